@@ -9,24 +9,25 @@ use covenant::api::{Kind, crd};
 use covenant::controlplane::Output;
 use harness::claims::{Case, cases};
 use harness::rest::{Answer, Cause, Rest};
-use harness::{Finished as _, claims as table, eventually, kubectl, namespace};
+use harness::{Finished as _, claims as table, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 use copies::Copies;
 
 #[test]
 fn definitions_are_accepted_and_served() {
-    kubectl(&[
-        "apply",
-        "--server-side",
-        "--warnings-as-errors",
-        "-k",
-        &harness::installation::shipped("crds"),
-    ])
-    .success();
+    cluster()
+        .kubectl(&[
+            "apply",
+            "--server-side",
+            "--warnings-as-errors",
+            "-k",
+            &harness::installation::shipped("crds"),
+        ])
+        .success();
     for kind in Kind::ALL {
         let name = format!("{}.{}", kind.plural(), kind.group());
-        let stored = kubectl(&["get", "crd", &name, "-o", "json"]).success();
+        let stored = cluster().kubectl(&["get", "crd", &name, "-o", "json"]).success();
         let stored: Value = serde_json::from_str(&stored).unwrap();
         for condition in stored["status"]["conditions"].as_array().unwrap() {
             let good = if condition["type"] == "NonStructuralSchema" { "False" } else { "True" };
@@ -42,8 +43,8 @@ fn definitions_are_accepted_and_served() {
 fn short_names_categories_and_explain_work() {
     // Retry each command: the API server publishes a CRD's OpenAPI schema with a delay, and other tests add CRDs
     // concurrently.
-    let kubectl = |arguments: &[&str]| {
-        eventually(&arguments.join(" "), || Some(kubectl(arguments)).filter(Output::is_success))
+    let once_served = |arguments: &[&str]| {
+        eventually(&arguments.join(" "), || Some(cluster().kubectl(arguments)).filter(Output::is_success))
     };
     for (short, name) in [
         ("sctr", "secretcontracts.secrets.codepop.tech"),
@@ -51,15 +52,15 @@ fn short_names_categories_and_explain_work() {
         ("pgdb", "postgresqldatabases.database.ayatori.ddupan.top"),
         ("pgt", "postgresqltenants.database.ayatori.ddupan.top"),
     ] {
-        let listed = kubectl(&["api-resources", "-o", "name"]).success();
+        let listed = once_served(&["api-resources", "-o", "name"]).success();
         assert!(listed.lines().any(|line| line == name), "{listed}");
-        kubectl(&["get", short, "-A"]).success();
+        once_served(&["get", short, "-A"]).success();
     }
-    kubectl(&["get", "covenant-databases", "-A"]).success();
-    kubectl(&["get", "secrets-contracts", "-A"]).success();
-    let explained = kubectl(&["explain", "secretcontract.spec.requiredKeys.nonEmpty"]).success();
+    once_served(&["get", "covenant-databases", "-A"]).success();
+    once_served(&["get", "secrets-contracts", "-A"]).success();
+    let explained = once_served(&["explain", "secretcontract.spec.requiredKeys.nonEmpty"]).success();
     assert!(explained.contains("Omitted: true."), "{explained}");
-    let explained = kubectl(&["explain", "pgt.spec.secretName"]).success();
+    let explained = once_served(&["explain", "pgt.spec.secretName"]).success();
     assert!(explained.contains("<instance>-<tenant>-postgresql"), "{explained}");
 }
 

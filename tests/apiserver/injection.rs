@@ -28,7 +28,7 @@ fn start() -> Installation {
 fn component(covenant: &Installation, verb: &str) {
     let objects = json!({"apiVersion": "v1", "kind": "List", "items": covenant.plane.manifests("injection")});
     let objects = objects.to_string().replace(r#""port":443"#, &format!(r#""port":{}"#, covenant.port));
-    covenant.kubectl_with_input(&[verb, "-f", "-"], &objects).success();
+    covenant.plane.kubectl_with_input(&[verb, "-f", "-"], &objects).success();
 }
 
 fn install_component(covenant: &Installation) {
@@ -87,8 +87,9 @@ fn pod(namespace: &str, contracts: &str) -> Value {
 
 /// Creates the Pod in a server-side dry run. Returns the Pod after admission, or the error message if it was refused.
 fn create(covenant: &Installation, pod: &Value) -> Result<Value, String> {
-    let output =
-        covenant.kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
+    let output = covenant
+        .plane
+        .kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
     if output.is_success() { Ok(serde_json::from_str(&output.stdout).unwrap()) } else { Err(output.stderr) }
 }
 
@@ -99,7 +100,7 @@ fn reference(variable: &str) -> Value {
 /// Runs `kubectl` repeatedly until its output contains `expected`.
 #[track_caller]
 fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
-    let output = || covenant.kubectl(arguments).stdout;
+    let output = || covenant.plane.kubectl(arguments).stdout;
     eventually_or(expected, || output().contains(expected).then_some(()), || format!(": {}", output()));
 }
 
@@ -231,7 +232,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     );
     covenant.apply(&contract(namespace, "db", "URL", name, "app"));
     until_configured(covenant, namespace, "db", "names SecretContract \"mail\", which does not exist");
-    assert_eq!(covenant.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
+    assert_eq!(covenant.plane.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
     covenant.apply(&contract(namespace, "mail", "MAIL", name, "app"));
     until_configured(covenant, namespace, "db", "True");
     until(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
@@ -248,7 +249,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     let checked = cli(covenant, &["check", "-"], &contract(namespace, "db", "MAIL", name, "app").to_string());
     assert!(checked.contains("from both SecretContract \"db\" and SecretContract \"mail\""), "{checked}");
 
-    covenant.kubectl(&["delete", "sctr", "mail", "-n", namespace]).success();
+    covenant.plane.kubectl(&["delete", "sctr", "mail", "-n", namespace]).success();
     until_configured(covenant, namespace, "db", "False");
 }
 
@@ -284,6 +285,7 @@ fn a_cluster_or_namespace_without_injection_is_a_finding() {
     let path = "/webhooks/0/namespaceSelector/matchExpressions/0/values/-";
     let exclude = json!([{"op": "add", "path": path, "value": namespace}]).to_string();
     covenant
+        .plane
         .kubectl(&["patch", "mutatingwebhookconfiguration/covenant", "--type=json", "-p", &exclude])
         .success();
     until_configured(covenant, namespace, "db", "injection webhook excludes");
@@ -306,7 +308,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     let renew = [0, 1, 2]
         .map(|entry| json!({"op": "replace", "path": bundle(entry), "value": STANDARD.encode(&renewed)}));
     let patch = |name, patch: Value| {
-        covenant.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
+        covenant.plane.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
     };
     patch("validatingwebhookconfiguration/covenant", json!(renew));
     until_renewed();
@@ -318,7 +320,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
 #[ignore = "slow"]
 fn the_webhook_gets_ready_in_a_cluster_without_contracts() {
     let covenant = Installation::new();
-    covenant.kubectl(&["delete", "crd", "secretcontracts.secrets.codepop.tech"]).success();
+    covenant.plane.kubectl(&["delete", "crd", "secretcontracts.secrets.codepop.tech"]).success();
     covenant.kill_webhook();
     covenant.start_webhook();
     eventually("the webhook is ready", || {

@@ -5,7 +5,7 @@ use base64::Engine as _;
 use harness::environment::Command;
 use harness::installation::shipped;
 use harness::user::User;
-use harness::{Finished as _, cluster, eventually, kubectl, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 /// Applies a kustomization under `manifests/`, treating warnings as errors.
@@ -13,7 +13,7 @@ fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
     let folder = shipped(name);
     let arguments =
         ["apply", "--server-side", "--force-conflicts", "--warnings-as-errors", "--kustomize", &folder];
-    kubectl(&[&arguments[..], more].concat())
+    cluster().kubectl(&[&arguments[..], more].concat())
 }
 
 /// The API server warns if a Pod template violates its namespace's Pod Security level, so this test catches such violations
@@ -64,7 +64,8 @@ fn files_overlay_installs_the_certificate_and_ca() {
     let overlay = overlay.to_str().unwrap();
     let arguments =
         ["apply", "--server-side", "--force-conflicts", "--warnings-as-errors", "--dry-run=server"];
-    let applied = kubectl(&[&arguments[..], &["-o", "json", "--kustomize", overlay]].concat()).success();
+    let applied =
+        cluster().kubectl(&[&arguments[..], &["-o", "json", "--kustomize", overlay]].concat()).success();
     let applied: Value = serde_json::from_str(&applied).unwrap();
     let find = |name: &str| -> &Value {
         applied["items"].as_array().unwrap().iter().find(|object| object["metadata"]["name"] == name).unwrap()
@@ -95,13 +96,21 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
     };
     let apply = |path: &std::path::Path| {
         let path = path.to_str().unwrap();
-        kubectl(&["apply", "--dry-run=server", "--warnings-as-errors", "--namespace", &namespace, "-f", path])
+        cluster().kubectl(&[
+            "apply",
+            "--dry-run=server",
+            "--warnings-as-errors",
+            "--namespace",
+            &namespace,
+            "-f",
+            path,
+        ])
     };
     for path in files("accepted") {
         // One sample sets its own namespace, so omit `--namespace` for it.
         let path_text = path.to_str().unwrap();
         let output = if std::fs::read_to_string(&path).unwrap().contains("\n  namespace:") {
-            kubectl(&["apply", "--dry-run=server", "--warnings-as-errors", "-f", path_text])
+            cluster().kubectl(&["apply", "--dry-run=server", "--warnings-as-errors", "-f", path_text])
         } else {
             apply(&path)
         };
@@ -132,7 +141,9 @@ fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
         let name = format!("test-{user}");
         let role = format!("--clusterrole={role}");
         let user = format!("--user={user}");
-        kubectl(&["create", "rolebinding", &name, &role, &user, "--namespace", &namespace]).success();
+        cluster()
+            .kubectl(&["create", "rolebinding", &name, &role, &user, "--namespace", &namespace])
+            .success();
     };
     bind("aggregation-editor", "edit");
     bind("aggregation-viewer", "view");
@@ -168,7 +179,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
     std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: lease, version: 0.1.0}").unwrap();
     let file = chart.join("templates/lease.yaml");
     let kubectl_apply = |flags: &[&str]| {
-        kubectl(&[&["apply", "-f", file.to_str().unwrap()], flags].concat()).success();
+        cluster().kubectl(&[&["apply", "-f", file.to_str().unwrap()], flags].concat()).success();
     };
     let helm_upgrade = |major: u32| {
         let mut helm = Command::new(covenant::controlplane::binaries::helm(major).unwrap());
@@ -182,7 +193,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
             helm_upgrade(4);
         }];
     for install in tools {
-        kubectl(&["delete", "clusterrole,clusterrolebinding", "covenant-lease-viewer"]).success();
+        cluster().kubectl(&["delete", "clusterrole,clusterrolebinding", "covenant-lease-viewer"]).success();
         for (manifest, is_allowed) in [(&earlier, true), (&shipped, false)] {
             std::fs::write(&file, manifest).unwrap();
             install();

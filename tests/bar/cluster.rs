@@ -118,6 +118,7 @@ impl Cluster {
     pub(crate) fn unasked<T>(&self, act: impl FnOnce() -> T) -> T {
         let name = "covenant";
         self.covenant
+            .plane
             .kubectl(&["delete", "validatingwebhookconfiguration", name, "--ignore-not-found"])
             .success();
         self.until("nobody is asked", &faulty_contract("probe"), |answer| answer.code == 201);
@@ -142,13 +143,14 @@ impl Cluster {
 
     /// Creates a namespace and returns its name.
     pub(crate) fn namespace(&self, name: &str) -> String {
-        self.covenant.kubectl(&["create", "namespace", name]).success();
+        self.covenant.plane.kubectl(&["create", "namespace", name]).success();
         name.to_owned()
     }
 
     /// Removes the webhook configuration and the CRDs' validation rules, so that a check can store invalid objects.
     pub(crate) fn loosen(&self) {
         self.covenant
+            .plane
             .kubectl(&["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"])
             .success();
         self.replace_schemas(|kind| {
@@ -176,7 +178,7 @@ impl Cluster {
             let path = "/spec/versions/0/schema/openAPIV3Schema";
             let change = json!([{"op": "replace", "path": path, "value": schema(kind)}]).to_string();
             let name = format!("{}.{}", kind.plural(), kind.group());
-            self.covenant.kubectl(&["patch", "crd", &name, "--type=json", "-p", &change]).success();
+            self.covenant.plane.kubectl(&["patch", "crd", &name, "--type=json", "-p", &change]).success();
         }
     }
 }

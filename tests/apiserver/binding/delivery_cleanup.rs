@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::eventually;
 use harness::fault::{Fault, Write, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, uid};
 use harness::operator::definition;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 const VERSION: &str = "v1";
@@ -30,7 +30,7 @@ fn external_secret(lab: &Lab, name: &str, labels: &Value) {
 fn external_secrets(lab: &Lab) -> String {
     let arguments =
         ["get", "externalsecrets", "-n", &lab.namespace, "-o", "jsonpath={.items[*].metadata.name}"];
-    lab.kubectl(&arguments, None)
+    lab.plane().kubectl(&arguments).success()
 }
 
 /// Sets up a bound Tenant `shop` and an ExternalSecret labelled for it. Also returns the Tenant's UID.
@@ -113,7 +113,7 @@ fn register_unreachable_webhook(lab: &Lab) {
             "admissionReviewVersions": ["v1"], "sideEffects": "None",
         }],
     });
-    lab.kubectl(&["apply", "-f", "-"], Some(&away.to_string()));
+    lab.plane().kubectl_with_input(&["apply", "-f", "-"], &away.to_string()).success();
     let delete =
         ["delete", "externalsecret", "main-shop-postgresql", "--dry-run=server", "-n", &lab.namespace];
     eventually("it is asked", || lab.is_refused(&delete).then_some(()));
@@ -126,7 +126,7 @@ fn the_operators_webhook_is_unreachable() {
     register_unreachable_webhook(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"], None);
+    lab.plane().kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"]).success();
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.check();
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::eventually;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
+use harness::{Finished as _, eventually};
 use serde_json::json;
 
 #[test]
@@ -128,7 +128,7 @@ fn a_namespace_is_gone_before_its_tenants() {
         "nothing is begun: {new:#}"
     );
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
-    lab.kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"], None);
+    lab.plane().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.check();

@@ -66,7 +66,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
 #[ignore = "slow"]
 fn missing_objects_are_logged_and_picked_up_when_created() {
     let setup = CertificateSetup::new();
-    setup.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
+    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
     let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     for words in [
         "ValidatingWebhookConfiguration \\\"covenant\\\" does not exist",
@@ -76,7 +76,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
         eventually(words, || setup.log("controller").contains(words).then_some(()));
     }
     assert!(metric(port, "covenant_ca_bundle_in_sync") < 0.5);
-    setup.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("there is a certificate", || (!setup.value(LEAF, "tls.crt").is_empty()).then_some(()));
     setup.start_webhook(&[]);
     setup.until_ready();
@@ -89,7 +89,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
 #[ignore = "slow"]
 fn an_installation_with_files_becomes_self_managed() {
     let setup = CertificateSetup::new();
-    setup.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let ours = authority();
     let (folder, pair) = (setup.plane.folder(), good(&ours));
     let (certificate, key) = (folder.join("files.crt"), folder.join("files.key"));
@@ -97,20 +97,20 @@ fn an_installation_with_files_becomes_self_managed() {
     std::fs::write(&key, pair.key_pem.pem()).unwrap();
     let (certificate, key) =
         (format!("--cert={}", certificate.display()), format!("--key={}", key.display()));
-    setup.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
+    setup.plane.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
     setup.start_webhook(&[]);
     setup.until_ready();
     let apply = ["apply", "-k", &shipped("rbac/certificates")];
     assert!(
-        setup.kubectl(&apply).failure().contains("field is immutable"),
+        setup.plane.kubectl(&apply).failure().contains("field is immutable"),
         "else there were nothing to explain"
     );
 
     setup.apply_configuration();
-    setup.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     let delete = ["-n", SYSTEM, "delete", "secret", AUTHORITY, LEAF, "--ignore-not-found"];
-    setup.kubectl(&delete).success();
-    setup.kubectl(&apply).success();
+    setup.plane.kubectl(&delete).success();
+    setup.plane.kubectl(&apply).success();
     setup.apply_configuration();
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     setup.until_strict();

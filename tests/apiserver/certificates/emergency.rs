@@ -22,12 +22,12 @@ fn commands() -> Vec<String> {
 fn run(setup: &CertificateSetup, command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().collect();
     let ["kubectl", arguments @ ..] = words.as_slice() else { panic!("no command of kubectl: {command}") };
-    setup.kubectl(arguments).success()
+    setup.plane.kubectl(arguments).success()
 }
 
 /// Returns the webhook configuration of the self-managed overlay, with the port of this test's webhook.
 fn overlay_configuration(setup: &CertificateSetup) -> String {
-    let built = setup.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
+    let built = setup.plane.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
     let is_it = |object: &&Value| object["kind"] == "ValidatingWebhookConfiguration";
     let mut configuration = objects.iter().find(is_it).expect("the overlay holds it").clone();
@@ -58,7 +58,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     eventually("writes are blocked", || {
         setup.create_faulty().stderr.contains("failed calling webhook").then_some(())
     });
-    let apply = |name: &str| setup.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
+    let apply = |name: &str| setup.plane.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
     let stderr = apply("emergency").failure();
     assert!(stderr.contains("failed calling webhook"), "{stderr}");
 
@@ -67,6 +67,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     }
     eventually("a new contract passes", || apply("emergency").is_success().then_some(()));
     setup
+        .plane
         .kubectl(&[
             "patch",
             "sctr",
@@ -76,17 +77,17 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
             "{\"spec\":{\"secretRef\":{\"name\":\"t\"}}}",
         ])
         .success();
-    setup.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup.plane.kubectl(&["delete", "sctr", "emergency"]).success();
     // The running controller must not recreate the deleted webhook configuration.
     std::thread::sleep(Duration::from_secs(6));
-    setup.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
+    setup.plane.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
     eventually("the controller says so", || {
         let log = setup.log("controller");
         log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist").then_some(())
     });
 
     // Re-applying the configuration must not block writes while the webhook is still down.
-    setup.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
+    setup.plane.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
     eventually("the bundle is back", || {
         setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())
     });
@@ -95,8 +96,8 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     setup.start_webhook(&[]);
     setup.until_strict();
     setup.create_faulty().failure();
-    setup.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup.plane.kubectl(&["delete", "sctr", "emergency"]).success();
     setup.kill("webhook");
     setup.kill("controller");
-    setup.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
 }

@@ -1,10 +1,10 @@
 //! Tests of `covenant check --server --affected`, which checks its input against the contracts that are already in the
 //! cluster.
 
-use harness::contracts::{apply, contract, kubectl, secret};
+use harness::contracts::{apply, contract, secret};
 use harness::operator::definition;
 use harness::program::{Run, covenant};
-use harness::{cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 fn deployment(key: &str) -> String {
@@ -84,7 +84,7 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
 #[ignore = "slow"]
 fn advice_for_a_missing_secret_names_its_producer() {
     let namespace = &application();
-    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
     let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
         "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
     let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());

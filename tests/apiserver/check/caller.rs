@@ -2,7 +2,7 @@
 //! same messages as the controller.
 
 use harness::audit::audit;
-use harness::contracts::{apply, get, kubectl, until};
+use harness::contracts::{apply, get, until};
 use harness::controller::Controller;
 use harness::program::covenant;
 use harness::{Finished as _, cluster, eventually, namespace};
@@ -164,26 +164,30 @@ fn check_uses_stored_objects_and_existing_claims() {
     let same = covenant(admin, &["check", "--server", "-o", "json", "-"], &old.to_string()).json();
     assert_eq!(same["results"][0]["verdict"], "Valid", "{same}");
     assert_eq!(same["summary"]["warnings"], 1, "{same}");
-    kubectl(&["delete", "postgresqltenants", "first", "--namespace", namespace, "--wait=false"]);
+    cluster()
+        .kubectl(&["delete", "postgresqltenants", "first", "--namespace", namespace, "--wait=false"])
+        .success();
 }
 
 #[test]
 #[ignore = "slow"]
 fn missing_permissions_are_reported_and_nothing_is_written() {
     let namespace = &namespace("rights");
-    kubectl(&["create", "serviceaccount", "nobody", "--namespace", namespace]);
-    kubectl(&["create", "serviceaccount", "reader", "--namespace", namespace]);
-    kubectl(&[
-        "create",
-        "rolebinding",
-        "reader",
-        "--namespace",
-        namespace,
-        "--clusterrole",
-        "covenant-contract-viewer",
-        "--serviceaccount",
-        &format!("{namespace}:reader"),
-    ]);
+    cluster().kubectl(&["create", "serviceaccount", "nobody", "--namespace", namespace]).success();
+    cluster().kubectl(&["create", "serviceaccount", "reader", "--namespace", namespace]).success();
+    cluster()
+        .kubectl(&[
+            "create",
+            "rolebinding",
+            "reader",
+            "--namespace",
+            namespace,
+            "--clusterrole",
+            "covenant-contract-viewer",
+            "--serviceaccount",
+            &format!("{namespace}:reader"),
+        ])
+        .success();
     let user = format!("system:serviceaccount:{namespace}:reader");
     let request = json!({"namespace": namespace, "verb": "get", "group": "secrets.codepop.tech",
         "resource": "secretcontracts"});
@@ -262,7 +266,7 @@ fn status_and_check_follow_kubectl_conventions() {
     let status = |arguments: &[&str]| covenant(kubeconfig, &[&["status"], arguments].concat(), "");
 
     let expected = format!("SecretContract {namespace}/web has not been evaluated yet\n");
-    let pasted = kubectl(&["get", "sctr", "--namespace", namespace, "-o", "name"]);
+    let pasted = cluster().kubectl(&["get", "sctr", "--namespace", namespace, "-o", "name"]).success();
     for target in
         [&["sctr/web"][..], &["sctr", "web"], &[pasted.trim()], &["sctr"], &[], &["--all-namespaces"]]
     {
@@ -332,35 +336,39 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
     apply(&tenant.to_string());
     let ready = json!({"status": {"secretName": "web", "conditions": [{"type": "Ready", "status": "True", "reason": "Ready",
         "message": "Delivered.", "observedGeneration": 1, "lastTransitionTime": "2026-10-10T08:30:00Z"}]}});
-    kubectl(&[
-        "patch",
-        "pgt/web",
-        "-n",
-        namespace,
-        "--subresource=status",
-        "--type=merge",
-        "-p",
-        &ready.to_string(),
-    ]);
+    cluster()
+        .kubectl(&[
+            "patch",
+            "pgt/web",
+            "-n",
+            namespace,
+            "--subresource=status",
+            "--type=merge",
+            "-p",
+            &ready.to_string(),
+        ])
+        .success();
 
     let remedy = status("sctr/web")["results"][0]["problems"][0]["remedy"].to_string();
     assert!(remedy.contains("undoes edits") && remedy.contains("edit sctr web"), "{remedy}");
     assert_eq!(status("pgt/web")["results"][0]["problems"], json!([]));
-    kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]);
+    cluster().kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]).success();
     let problem = status("pgt/web")["results"][0]["problems"][0].to_string();
     assert!(
         problem.contains("tenant-release") && problem.contains("check that the controller is running"),
         "{problem}"
     );
-    kubectl(&[
-        "patch",
-        "pgt/web",
-        "-n",
-        namespace,
-        "--type=merge",
-        "-p",
-        r#"{"metadata":{"finalizers":null}}"#,
-    ]);
+    cluster()
+        .kubectl(&[
+            "patch",
+            "pgt/web",
+            "-n",
+            namespace,
+            "--type=merge",
+            "-p",
+            r#"{"metadata":{"finalizers":null}}"#,
+        ])
+        .success();
 }
 
 #[test]
@@ -368,16 +376,18 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
 fn a_refusal_names_the_namespace_flag_or_the_role_that_a_team_lacks() {
     let namespace = &namespace("team");
     let account = format!("--serviceaccount={namespace}:team");
-    kubectl(&["create", "serviceaccount", "team", "-n", namespace]);
-    kubectl(&[
-        "create",
-        "rolebinding",
-        "team",
-        "--clusterrole=covenant-tenant-editor",
-        &account,
-        "-n",
-        namespace,
-    ]);
+    cluster().kubectl(&["create", "serviceaccount", "team", "-n", namespace]).success();
+    cluster()
+        .kubectl(&[
+            "create",
+            "rolebinding",
+            "team",
+            "--clusterrole=covenant-tenant-editor",
+            &account,
+            "-n",
+            namespace,
+        ])
+        .success();
     let team = &cluster().kubeconfig_for_service_account(namespace, "team").unwrap();
 
     let own = eventually("the role counts", || {

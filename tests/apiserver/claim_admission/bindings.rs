@@ -74,7 +74,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     cluster.set_status(&legacy, &json!({"phase": "Released", "release": release}));
     let live = expected("cannot be removed while the tenant still exists; wait until it is gone");
     assert_eq!(reopen().failure(), live);
-    cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
+    cluster.plane.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
     let more = json!({"spec": {"tenantRef": null, "reclaimPolicy": "Delete"}});
     cluster.patch(&legacy, &more, &[]).failure();
     let reopened = eventually("the database is re-opened", || {
@@ -176,7 +176,7 @@ fn targets_are_frozen_from_phase_binding_on() {
     let frozen = &edits[1];
     let printed = refused("the edit", || cluster.patch(&asks, &frozen.0, &["--dry-run=server"]));
     assert_eq!(printed, invalid(&asks, &[frozen.1]));
-    cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
+    cluster.plane.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 
 /// A Database refers to a Tenant that exists, but is not yet in the webhook's cache.

@@ -22,9 +22,9 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
             "rules": rules})
     };
     cluster.apply(&role(&["postgresqldatabases", "postgresqlinstances"]));
-    cluster.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
+    cluster.plane.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
-    cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
+    cluster.plane.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
     let half = cluster.plane.kubeconfig_for_service_account("covenant-system", "half").unwrap();
     cluster.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
@@ -75,7 +75,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     assert!(known.contains("Duplicate value: \"before\""), "{known}");
     cluster.create(&database("after", "main", "after", "after")).success();
     refused("a name taken after", || cluster.rehearse(&dynamic(&shop, "after", "main")));
-    cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
+    cluster.plane.kubectl(&["delete", "postgresqldatabase", "before"]).success();
     eventually("a name that is free again passes", || {
         cluster.rehearse(&dynamic(&shop, "before", "main")).is_success().then_some(())
     });

@@ -34,12 +34,12 @@ impl WebhookCluster {
     }
 
     pub(super) fn get(&self, arguments: &[&str]) -> Option<Value> {
-        let output = self.kubectl(&[&["get", "-o", "json"], arguments].concat());
+        let output = self.plane.kubectl(&[&["get", "-o", "json"], arguments].concat());
         output.is_success().then(|| serde_json::from_str(&output.stdout).unwrap())
     }
 
     fn delete(&self, arguments: &[&str]) -> covenant::controlplane::Output {
-        self.kubectl(&[&["delete", "--wait=false"], arguments].concat())
+        self.plane.kubectl(&[&["delete", "--wait=false"], arguments].concat())
     }
 }
 
@@ -89,7 +89,7 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
     // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
-    cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
+    cluster.plane.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
     eventually("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none().then_some(()));
     let phase = eventually("the Database is released", || {
         let database = cluster.get(&["postgresqldatabase", &name])?;
@@ -143,7 +143,7 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     );
     assert_eq!(printed, text);
     let arguments: Vec<&str> = found.split(' ').skip(1).chain(["-o", "name"]).collect();
-    assert_eq!(cluster.kubectl(&arguments).success().lines().count(), 1);
+    assert_eq!(cluster.plane.kubectl(&arguments).success().lines().count(), 1);
     let printed = cluster.delete(&["postgresqlinstance", "main"]).failure();
     let text = "PostgreSQLInstance \"main\" is still referred to by 2 PostgreSQLDatabases (\"free\", \"legacy\") and 1 \
                 PostgreSQLTenant without a database yet. Check reclaimPolicy first: Retain keeps the data, and \

@@ -52,11 +52,11 @@ fn backup(cluster: &WebhookCluster, namespace: &str) -> (Verifying, Value, Value
 fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
-    cluster.kubectl(&binding).success();
+    cluster.plane.kubectl(&binding).success();
     eventually("the role is in force", || {
-        cluster.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success().then_some(())
+        cluster.plane.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success().then_some(())
     });
-    cluster.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
+    cluster.plane.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
 }
 
 fn hand_back(cluster: &WebhookCluster, namespace: &str) {

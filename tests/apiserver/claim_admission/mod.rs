@@ -58,13 +58,13 @@ impl WebhookCluster {
     /// Runs `kubectl create` for an object.
     #[track_caller]
     fn create(&self, object: &Value) -> Output {
-        self.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
+        self.plane.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
     }
 
     /// Creates an object as a server-side dry run.
     #[track_caller]
     fn rehearse(&self, object: &Value) -> Output {
-        self.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
+        self.plane.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 
     /// Creates an object and returns its UID.
@@ -78,7 +78,7 @@ impl WebhookCluster {
         let (plural, namespace, name) = address(object);
         let patch = patch.to_string();
         let arguments = ["-n", &namespace, "patch", &plural, &name, "--type=merge", "-p", &patch];
-        self.kubectl(&[&arguments[..], more].concat())
+        self.plane.kubectl(&[&arguments[..], more].concat())
     }
 
     /// Writes the status, as a controller or a restored backup would.

@@ -83,7 +83,7 @@ pub(super) fn ready(object: &Value) -> (&str, &str) {
 const REOPEN: &str = r#"{"spec": {"tenantRef": null}}"#;
 
 fn reopen(cluster: &WebhookCluster, name: &str) -> covenant::controlplane::Output {
-    cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
+    cluster.plane.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
 /// The message that kubectl prints when the webhook rejects the removal of a Database's `spec.tenantRef`.
@@ -110,9 +110,10 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let of_database = ["postgresqldatabase", name.as_str()];
     let hold = r#"{"metadata": {"finalizers": ["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]}}"#;
     cluster
+        .plane
         .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", hold])
         .success();
-    cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
+    cluster.plane.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
     let releasing =
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
@@ -126,7 +127,10 @@ fn a_terminating_tenant_still_keeps_its_database() {
         (reopen(&cluster, &name).failure() == text).then_some(())
     });
     let off = r#"{"metadata": {"finalizers": null}}"#;
-    cluster.kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off]).success();
+    cluster
+        .plane
+        .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
+        .success();
     eventually("it is opened once the Tenant is gone", || reopen(&cluster, &name).is_success().then_some(()));
     let _controller = cluster.start_controller();
     let opened = cluster.until(&of_database, "is opened", |database| database["status"]["release"].is_null());
@@ -144,8 +148,11 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     cluster.until(&of_database, "is bound", |database| database["status"]["phase"] == "Bound");
     drop(controller);
     let off = r#"{"metadata": {"finalizers": null}}"#;
-    cluster.kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off]).success();
-    cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
+    cluster
+        .plane
+        .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
+        .success();
+    cluster.plane.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
     let text = "cannot be removed before the release of the database is recorded; set reclaimPolicy Retain to keep the data, \
                 delete the tenant, and wait for phase Released";
     assert_eq!(reopen(&cluster, &name).failure(), not_reopened(&name, text));

@@ -3,11 +3,10 @@
 
 use std::path::Path;
 
-use covenant::controlplane::ControlPlane;
 use harness::audit::audit;
 use harness::contracts::MANIFESTS;
 use harness::controller::Controller;
-use harness::{ClusterGuard, eventually, kubectl_on};
+use harness::{Cluster, ClusterGuard, Finished as _, eventually};
 use serde_json::{Value, json};
 
 fn shipped(plural: &str) -> Value {
@@ -15,12 +14,13 @@ fn shipped(plural: &str) -> Value {
     serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
-fn define(plane: &ControlPlane, definition: &Value) {
-    kubectl_on(
-        plane,
-        &["apply", "--server-side", "--force-conflicts", "-f", "-"],
-        Some(&definition.to_string()),
-    );
+fn define(plane: &Cluster, definition: &Value) {
+    plane
+        .kubectl_with_input(
+            &["apply", "--server-side", "--force-conflicts", "-f", "-"],
+            &definition.to_string(),
+        )
+        .success();
 }
 
 fn remove(object: &mut Value, pointer: &str, name: &str) {
@@ -42,7 +42,7 @@ fn crds_of_another_version_stop_reconciliation() {
     let own = ClusterGuard::empty();
     let plane = own.as_static();
     for folder in ["namespace", "rbac"] {
-        kubectl_on(plane, &["apply", "-k", &format!("{MANIFESTS}/{folder}")], None);
+        plane.kubectl(&["apply", "-k", &format!("{MANIFESTS}/{folder}")]).success();
     }
     let controller = Controller::start_as(plane, "covenant-controller", "definitions", &[]);
     let text = until_check_fails(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
@@ -70,11 +70,14 @@ fn crds_of_another_version_stop_reconciliation() {
             // Remove the CEL rules too, because those that refer to the removed field would not compile.
             remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
         }
-        kubectl_on(
-            plane,
-            &["delete", "crd", "--ignore-not-found", "postgresqldatabases.database.ayatori.ddupan.top"],
-            None,
-        );
+        plane
+            .kubectl(&[
+                "delete",
+                "crd",
+                "--ignore-not-found",
+                "postgresqldatabases.database.ayatori.ddupan.top",
+            ])
+            .success();
         define(plane, &old);
         // One outdated CRD fails the readiness checks of all three PostgreSQL kinds, because they depend on each other.
         for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
@@ -91,7 +94,7 @@ fn crds_of_another_version_stop_reconciliation() {
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
         "metadata": {"name": "shop", "namespace": "default"}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
     for object in [&instance, &tenant] {
-        kubectl_on(plane, &["create", "-f", "-"], Some(&object.to_string()));
+        plane.kubectl_with_input(&["create", "-f", "-"], &object.to_string()).success();
     }
     std::thread::sleep(std::time::Duration::from_secs(5));
     let user = "system:serviceaccount:covenant-system:covenant-controller";
@@ -109,7 +112,7 @@ fn crds_of_another_version_stop_reconciliation() {
         (controller.http("/readyz").0 == 200).then_some(())
     });
     eventually("the Tenant is bound", || {
-        let found = kubectl_on(plane, &["get", "postgresqltenant", "shop", "-o", "json"], None);
+        let found = plane.kubectl(&["get", "postgresqltenant", "shop", "-o", "json"]).success();
         let found: Value = serde_json::from_str(&found).unwrap();
         (found["status"]["phase"] == "Bound").then_some(())
     });

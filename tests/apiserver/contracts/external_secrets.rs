@@ -6,6 +6,7 @@
 
 use std::cell::Cell;
 
+use covenant::controlplane::Output;
 use covenant::process::clock;
 use harness::contracts::{before_a_deadline, condition};
 use harness::controller::Controller;
@@ -33,10 +34,10 @@ impl Site {
         site
     }
 
-    #[track_caller]
-    fn kubectl(&self, arguments: &[&str]) -> String {
+    #[must_use]
+    fn kubectl(&self, arguments: &[&str]) -> Output {
         let all: Vec<&str> = ["-n", &self.namespace].into_iter().chain(arguments.iter().copied()).collect();
-        self.plane.kubectl(&all, None).expect("kubectl runs").success()
+        self.plane.kubectl(&all)
     }
 
     #[track_caller]
@@ -203,7 +204,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     site.until("old", "True", "ExternalSecretReady");
     until_logged(&format!("watching externalsecrets of {V1}"));
 
-    site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]);
+    site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]).success();
     site.until("web", "Unknown", "APINotServed");
     site.until("old", "Unknown", "APINotServed");
     // Before reinstalling the CRD, wait until the controller's ExternalSecret watch has logged the deletion. Otherwise the
@@ -305,7 +306,7 @@ fn a_contract_follows_its_external_secret() {
         )
     };
     set_finalizers(json!(["example.com/wait"]));
-    site.kubectl(&["delete", "externalsecret", "web", "--wait=false"]);
+    site.kubectl(&["delete", "externalsecret", "web", "--wait=false"]).success();
     site.until("web", "False", "ExternalSecretTerminating");
     set_finalizers(Value::Null);
     site.until("web", "False", "ExternalSecretNotFound");
@@ -375,7 +376,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
             json!({"metadata": {"name": name}, "roleRef": reference, "subjects": subject}),
         )
     };
-    site.kubectl(&["create", "serviceaccount", account, "-n", "covenant-system"]);
+    site.kubectl(&["create", "serviceaccount", account, "-n", "covenant-system"]).success();
     site.plane.apply(&object("ClusterRole", json!({"rules": rules})));
     site.plane.apply(&binding("without-producers-own", account));
     site.plane.apply(&binding("without-producers", "covenant-controller"));
@@ -388,7 +389,8 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
         "covenant-system",
         "--role=covenant-controller",
         &account,
-    ]);
+    ])
+    .success();
     let account = "without-producers";
     let arguments = ["--leader-elect=false", "--watch-namespace", site.namespace.as_str()];
     let controller = Controller::start_as(cluster(), account, &site.namespace, &arguments);

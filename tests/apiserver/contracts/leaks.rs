@@ -2,9 +2,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use harness::contracts::{apply, kubectl, until};
+use harness::contracts::{apply, until};
 use harness::controller::Controller;
-use harness::{eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::json;
 
 const CANARY: &str = "kanarienvogel/+7f3Q==~";
@@ -73,7 +73,7 @@ fn secret_values_appear_in_no_output() {
         8 * 2 + 6,
         "every key breaks minLength, pattern, three formats twice"
     );
-    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
     until(&object, "Ready", "False", "SecretNotFound");
 
     // Another thread writes the log, so it can lag behind the status.
@@ -83,7 +83,7 @@ fn secret_values_appear_in_no_output() {
     let outputs = [
         ("log", log),
         ("status", found["status"].to_string()),
-        ("events", kubectl(&["get", "events", "-n", namespace, "-o", "json"])),
+        ("events", cluster().kubectl(&["get", "events", "-n", namespace, "-o", "json"]).success()),
         ("metrics", controller.http("/metrics").1),
         ("readiness", controller.http("/readyz?verbose").1),
     ];

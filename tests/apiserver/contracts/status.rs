@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use covenant::process::clock;
 use harness::contracts::{
-    apply, before_a_deadline, condition, contract, get, kubectl, secret, simple, status_writes, until,
+    apply, before_a_deadline, condition, contract, get, secret, simple, status_writes, until,
 };
 use harness::controller::Controller;
 use harness::{ClusterGuard, Finished as _, cluster, eventually, namespace};
@@ -43,9 +43,9 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
         (reported["type"] == "Normal").then_some(())
     });
 
-    kubectl(&["delete", "secret", "web", "-n", namespace]);
+    cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
     until(&object, "SecretExists", "False", "SecretNotFound");
-    kubectl(&["delete", "secretcontract", "web", "-n", namespace]);
+    cluster().kubectl(&["delete", "secretcontract", "web", "-n", namespace]).success();
     eventually("the contract is no longer counted", || {
         (controller.metric("covenant_contracts{ready=\"False\"}") == 0.0).then_some(())
     });
@@ -78,7 +78,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
         eventually("the replaced Secret is told of", || (reported() >= expected).then_some(()));
-        kubectl(&["delete", "secret", "web", "-n", namespace]);
+        cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
         until(&object, "SecretExists", "False", "SecretNotFound");
     }
     assert_eq!(reported(), 2, "the first Secret could change");
@@ -116,9 +116,9 @@ fn second_reconcile_and_restart_write_nothing() {
     eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
     // Make changes that do not affect any contract's result. They must not cause status writes.
     let passes = controller.passes();
-    kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team=a"]);
-    kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]);
-    kubectl(&["create", "secret", "generic", "other", "-n", namespace]);
+    cluster().kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team=a"]).success();
+    cluster().kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]).success();
+    cluster().kubectl(&["create", "secret", "generic", "other", "-n", namespace]).success();
     let after = versions();
     assert_ne!(before, after, "labels are writes, but not ours");
     let writes = status_writes(namespace);
@@ -256,7 +256,7 @@ fn controller_waits_for_a_missing_crd() {
     plane.apply_folder("crds");
     plane.wait_for_definitions();
     let run = |arguments: &[&str], input: Option<&str>| {
-        plane.kubectl(arguments, input).expect("kubectl runs").success()
+        plane.kubectl_with_input(arguments, input.unwrap_or_default()).success()
     };
     run(&["apply", "-f", "-"], Some(&contract("default", "web", &simple("web"))));
     eventually("the contract is judged", || {

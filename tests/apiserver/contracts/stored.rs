@@ -67,7 +67,7 @@ fn deep(levels: usize) -> Value {
 fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let plane = cluster();
     let run = |arguments: &[&str], input: Option<&str>| {
-        plane.kubectl(arguments, input).expect("kubectl runs").success()
+        plane.kubectl_with_input(arguments, input.unwrap_or_default()).success()
     };
     let open = |properties| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": properties});
     // Keep `spec.injection.mode` in the permissive schema, because the CRD lists it in `selectableFields`.
@@ -113,7 +113,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     run(&["patch", "crd", definition, "--type=json", "-p", &back.to_string()], None);
     let fixed = contract("default", "pattern", &simple("web"));
     eventually("a contract is mended", || {
-        let output = plane.kubectl(&["replace", "-f", "-"], Some(&fixed)).ok()?;
+        let output = plane.kubectl_with_input(&["replace", "-f", "-"], &fixed);
         output.stderr.is_empty().then_some(())
     });
     expect("pattern", ["True", "ContractSatisfied", "satisfied"]);

@@ -1,9 +1,9 @@
 //! Tests that a contract's status is updated when the workloads in its `workloadRefs` change.
 
 use harness::audit::{AuditObject, audit};
-use harness::contracts::{apply, condition, contract, get, kubectl, secret, until};
+use harness::contracts::{apply, condition, contract, get, secret, until};
 use harness::controller::Controller;
-use harness::{cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 /// Builds a workload that has the given container and runs no Pods.
@@ -100,10 +100,10 @@ fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
         // Add a finalizer, so that the workload stays terminating after it is deleted.
         let (hold, free) =
             (r#"{"metadata":{"finalizers":["example.com/hold"]}}"#, r#"{"metadata":{"finalizers":null}}"#);
-        kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", hold]);
-        kubectl(&["delete", kind, "web", "-n", namespace, "--wait=false"]);
+        cluster().kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", hold]).success();
+        cluster().kubectl(&["delete", kind, "web", "-n", namespace, "--wait=false"]).success();
         until(&object, "WorkloadsConfigured", "False", "WorkloadTerminating");
-        kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", free]);
+        cluster().kubectl(&["patch", kind, "web", "-n", namespace, "--type=merge", "-p", free]).success();
         until(&object, "WorkloadsConfigured", "False", "WorkloadNotFound");
         put(kind, &good());
         until(&object, "WorkloadsConfigured", "True", "WorkloadsReferenceSecret");
@@ -167,9 +167,9 @@ fn workload_status_change_triggers_no_reconcile() {
     for round in 0..5 {
         let status = json!({"status": {"replicas": round, "unavailableReplicas": round}}).to_string();
         let kind = ["--subresource=status", "--type=merge", "-p", &status];
-        kubectl(&[&["patch", "deployment", "web", "-n", namespace][..], &kind].concat());
+        cluster().kubectl(&[&["patch", "deployment", "web", "-n", namespace][..], &kind].concat()).success();
     }
-    kubectl(&["label", "deployment", "web", "-n", namespace, "team=a"]);
+    cluster().kubectl(&["label", "deployment", "web", "-n", namespace, "team=a"]).success();
     settle(&good(), "True", "WorkloadsReferenceSecret");
     let after = (reads(namespace, "web"), get(&of("web"))["metadata"]["resourceVersion"].clone());
     assert_eq!(after, before, "neither read nor written again");
@@ -256,9 +256,9 @@ fn jobs_are_watched_only_once_a_contract_names_one() {
     apply(&contract(namespace, "web", &spec));
     let found = until(&object, "Ready", "True", "ContractSatisfied");
     assert_eq!(condition(&found, "PodsCurrent"), None);
-    kubectl(&["create", "job", "migrate", "--image=example.com/app:1", "-n", namespace]);
+    cluster().kubectl(&["create", "job", "migrate", "--image=example.com/app:1", "-n", namespace]).success();
     until(&object, "Ready", "False", "ReferenceMissing");
-    kubectl(&["delete", "job", "migrate", "-n", namespace]);
+    cluster().kubectl(&["delete", "job", "migrate", "-n", namespace]).success();
     until(&object, "Ready", "True", "ContractSatisfied");
     assert!(was_requested("jobs") && !was_requested("cronjobs"));
     assert_eq!(controller.stop(), Some(0));

@@ -8,18 +8,16 @@ use std::time::Duration;
 
 use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Processes, Signal};
 use harness::audit::{AuditEvent, audit};
-use harness::cluster;
 use harness::cluster::make_room;
-use harness::{
-    Finished as _, admin_client, binaries, eventually, kubectl, kubectl_with_input, namespace, script,
-};
+use harness::{Finished as _, admin_client, binaries, cluster, eventually, namespace, script};
 use kube::Api;
 use kube::config::Kubeconfig;
 use serde_json::{Value, json};
 
 #[test]
 fn the_server_is_the_version_that_was_asked_for() {
-    let version: Value = serde_json::from_str(&kubectl(&["get", "--raw", "/version"]).success()).unwrap();
+    let version: Value =
+        serde_json::from_str(&cluster().kubectl(&["get", "--raw", "/version"]).success()).unwrap();
     let asked = cluster().version();
     assert_eq!((&version["major"], &version["minor"]), (&json!("1"), &json!(asked.minor.to_string())));
     assert!(version["gitVersion"].as_str().unwrap().starts_with(&format!("v1.{}.", asked.minor)));
@@ -29,10 +27,10 @@ fn the_server_is_the_version_that_was_asked_for() {
 #[ignore = "slow"]
 fn deleting_a_namespace_deletes_its_contents() {
     let namespace = namespace("deleted");
-    kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
-    kubectl(&["delete", "namespace", &namespace, "--wait=false"]).success();
+    cluster().kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
+    cluster().kubectl(&["delete", "namespace", &namespace, "--wait=false"]).success();
     eventually("the namespace is gone", || {
-        let output = kubectl(&["get", "namespace", &namespace]);
+        let output = cluster().kubectl(&["get", "namespace", &namespace]);
         output.stderr.contains("NotFound").then_some(())
     });
 }
@@ -41,7 +39,8 @@ fn deleting_a_namespace_deletes_its_contents() {
 #[ignore = "slow"]
 fn dependents_are_garbage_collected() {
     let namespace = namespace("garbage");
-    let uid = kubectl(&["create", "configmap", "owner", "-n", &namespace, "-o", "jsonpath={.metadata.uid}"])
+    let uid = cluster()
+        .kubectl(&["create", "configmap", "owner", "-n", &namespace, "-o", "jsonpath={.metadata.uid}"])
         .success();
     let dependent = format!(
         "apiVersion: v1
@@ -51,10 +50,10 @@ metadata:
   ownerReferences: [{{apiVersion: v1, kind: ConfigMap, name: owner, uid: {uid}}}]
 "
     );
-    kubectl_with_input(&["create", "-n", &namespace, "-f", "-"], &dependent).success();
-    kubectl(&["delete", "configmap", "owner", "-n", &namespace]).success();
+    cluster().kubectl_with_input(&["create", "-n", &namespace, "-f", "-"], &dependent).success();
+    cluster().kubectl(&["delete", "configmap", "owner", "-n", &namespace]).success();
     eventually("the dependent object is gone", || {
-        let output = kubectl(&["get", "configmap", "dependent", "-n", &namespace]);
+        let output = cluster().kubectl(&["get", "configmap", "dependent", "-n", &namespace]);
         output.stderr.contains("NotFound").then_some(())
     });
 }
@@ -70,9 +69,9 @@ metadata:
 rules:
 - {apiGroups: [aggregation.test], resources: [things], verbs: [get]}
 ";
-    kubectl_with_input(&["create", "-f", "-"], role).success();
+    cluster().kubectl_with_input(&["create", "-f", "-"], role).success();
     eventually("the role view has the rule", || {
-        let view = kubectl(&["get", "clusterrole", "view", "-o", "json"]).success();
+        let view = cluster().kubectl(&["get", "clusterrole", "view", "-o", "json"]).success();
         view.contains("aggregation.test").then_some(())
     });
 }
@@ -81,11 +80,14 @@ rules:
 #[ignore = "slow"]
 fn service_account_has_only_its_own_permissions() {
     let namespace = namespace("account");
-    kubectl(&["create", "serviceaccount", "reader", "-n", &namespace]).success();
-    kubectl(&["create", "role", "reader", "--verb=get,list", "--resource=configmaps", "-n", &namespace])
+    cluster().kubectl(&["create", "serviceaccount", "reader", "-n", &namespace]).success();
+    cluster()
+        .kubectl(&["create", "role", "reader", "--verb=get,list", "--resource=configmaps", "-n", &namespace])
         .success();
     let subject = format!("--serviceaccount={namespace}:reader");
-    kubectl(&["create", "rolebinding", "reader", "--role=reader", &subject, "-n", &namespace]).success();
+    cluster()
+        .kubectl(&["create", "rolebinding", "reader", "--role=reader", &subject, "-n", &namespace])
+        .success();
 
     let plane = cluster();
     let kubeconfig = plane.kubeconfig_for_service_account(&namespace, "reader").unwrap();
@@ -124,8 +126,9 @@ async fn anonymous_requests_reach_only_health_endpoints() {
 fn audit_log_records_writes_without_secret_values() {
     let namespace = namespace("audit");
     let literal = "--from-literal=password=never-in-the-audit-log";
-    kubectl(&["create", "secret", "generic", "login", literal, "-n", &namespace]).success();
-    kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
+    cluster().kubectl(&["create", "secret", "generic", "login", literal, "-n", &namespace]).success();
+    cluster()
+        .kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
         .success();
     let plane = cluster();
     let writes: Vec<(String, String)> = audit(plane)

@@ -1,10 +1,10 @@
 //! Tests the requests that invalidate old passwords immediately: `revoke` on a Tenant or Database, and `rotate` on a
 //! Database.
 
-use harness::eventually;
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database, on_each};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 /// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
@@ -19,7 +19,7 @@ fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
 fn is_marked_as_revoked(world: &World) -> bool {
     let get =
         ["get", "secret", "main-shop-postgresql", "-n", &world.lab.namespace, "-o", "jsonpath={.metadata}"];
-    world.lab.kubectl(&get, None).contains("secrets.codepop.tech/revoked-at")
+    world.lab.plane().kubectl(&get).success().contains("secrets.codepop.tech/revoked-at")
 }
 
 #[test]

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::controller::database::credentials::{Credential, Password};
 use covenant::controller::database::delivery::DeliveryError;
 use harness::world::fixtures::credential;
-use harness::{Finished as _, kubectl, kubectl_with_input};
+use harness::{Finished as _, cluster};
 use serde_json::{Value, json};
 
 use super::{Delivered, SECRET, Team, tenant};
@@ -72,7 +72,7 @@ fn edited_immutable_or_deleted_secret_is_restored() {
 
     team.edit(&json!({"immutable": true, "data": {"password": "eA=="}}));
     put_back("immutable");
-    kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
+    cluster().kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
     put_back("deleted");
 }
 
@@ -81,7 +81,7 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let team = Team::new("taken");
     let other = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": SECRET, "namespace": team.namespace},
         "stringData": {"password": "theirs"}});
-    kubectl_with_input(&["create", "-f", "-"], &other.to_string()).success();
+    cluster().kubectl_with_input(&["create", "-f", "-"], &other.to_string()).success();
     let before = team.secret();
     let login = credential("ours");
     let Err(DeliveryError::NameTaken(why)) = team.deliver(&login) else { panic!("not taken") };
@@ -89,7 +89,7 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     assert!(why.contains("was not made by Covenant") && why.ends_with(&remedy), "{why}");
     assert_eq!(team.secret(), before);
     // Delete the conflicting Secret, as the error message suggests.
-    kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
+    cluster().kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();
     assert_eq!(team.deliver(&login), Ok(Delivered::Written));
 
     // A second Tenant that uses the same Secret name must not overwrite the first Tenant's Secret.

@@ -7,7 +7,7 @@ use covenant::controller::database::delivery::{DeliveryError, check_guard, deliv
 use harness::fault::{Fault, Write};
 use harness::user::User;
 use harness::world::fixtures::credential;
-use harness::{Finished as _, advice, cluster, eventually, kubectl};
+use harness::{Finished as _, advice, cluster, eventually};
 use serde_json::json;
 
 use super::{Delivered, Team};
@@ -103,7 +103,7 @@ fn missing_permissions_name_the_role_to_bind() {
     for message in [undelivered.to_string(), error.to_string()] {
         // The controller of this test has its service account in the team's namespace.
         let command = advice::shell(&message, "rolebinding").replace("covenant-system", &team.namespace);
-        kubectl(&command.split(' ').skip(1).collect::<Vec<_>>()).success();
+        cluster().kubectl(&command.split(' ').skip(1).collect::<Vec<_>>()).success();
     }
     eventually("the store can be read", || read().ok());
     eventually("the Secret is delivered", || deliver().ok());

@@ -2,7 +2,7 @@
 
 use covenant::controller::database::credentials::{Owner, StoreError};
 use harness::world::fixtures::credential;
-use harness::{Finished as _, kubectl, kubectl_with_input};
+use harness::{Finished as _, cluster};
 use serde_json::json;
 
 use super::Team;
@@ -28,14 +28,14 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
         "spec": {"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Provision"},
     });
     let uid = ["create", "-f", "-", "-o", "jsonpath={.metadata.uid}"];
-    let uid = kubectl_with_input(&uid, &database.to_string()).success();
+    let uid = cluster().kubectl_with_input(&uid, &database.to_string()).success();
     team.runtime.block_on(store.create(&Owner { name: &name, uid: &uid }, &credential("kept"))).unwrap();
     refused(
         "kubernetes",
         &uid,
         &format!("is the login of the PostgreSQLDatabase {name}, which still exists"),
     );
-    kubectl(&["delete", "postgresqldatabases.database.ayatori.ddupan.top", &name]).success();
+    cluster().kubectl(&["delete", "postgresqldatabases.database.ayatori.ddupan.top", &name]).success();
     assert_eq!(import("kubernetes", &uid).unwrap().password.expose(), "kept");
 
     refused("secret", "legacy", "set mount to kubernetes");
@@ -44,7 +44,7 @@ fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
     refused("kubernetes", &legacy, "there is none named");
     let secret = |data: serde_json::Value| {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": legacy, "namespace": NAMESPACE}, "stringData": data});
-        kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
+        cluster().kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
     };
     secret(json!({"username": "legacy"}));
     refused("kubernetes", &legacy, "has no key password");

@@ -18,7 +18,7 @@ use covenant::controller::database::credentials::{Credential, CredentialStore};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
 use covenant::controller::database::provision::Endpoint;
 use harness::fault::Rig;
-use harness::{Finished as _, cluster, eventually, kubectl, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -91,7 +91,7 @@ impl Team {
 
     /// Creates a service account in the team's namespace, and returns a client for it.
     fn account(&self, name: &str) -> Client {
-        kubectl(&["create", "serviceaccount", name, "--namespace", &self.namespace]).success();
+        cluster().kubectl(&["create", "serviceaccount", name, "--namespace", &self.namespace]).success();
         let kubeconfig = cluster().kubeconfig_for_service_account(&self.namespace, name).unwrap();
         self.runtime.block_on(client::connect(Some(&kubeconfig), "covenant-controller")).unwrap()
     }

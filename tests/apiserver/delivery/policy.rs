@@ -5,7 +5,7 @@ use covenant::controller::database::delivery::{DeliveryError, check_guard};
 use harness::fault::Fault;
 use harness::user::User;
 use harness::world::fixtures::credential;
-use harness::{Finished as _, eventually, kubectl, kubectl_with_input};
+use harness::{Finished as _, cluster, eventually};
 use serde_json::{Value, json};
 
 use super::{SECRET, Team};
@@ -39,7 +39,7 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     refused(&create, &secret("covenant-system", "admin", "Opaque", None).to_string());
     refused(&create, &secret("kube-system", "other", "Opaque", None).to_string());
 
-    kubectl_with_input(&create, &secret(namespace, "theirs", "Opaque", None).to_string()).success();
+    cluster().kubectl_with_input(&create, &secret(namespace, "theirs", "Opaque", None).to_string()).success();
     let patch = |namespace, name| {
         [
             "patch",
@@ -67,10 +67,12 @@ fn the_controller_writes_its_own_secrets_and_no_others() {
     // The controller may update the webhook's CA Secret, which it needs for self-managed certificates, but may not delete
     // it.
     let certificate = secret("covenant-system", "covenant-webhook-ca", "Opaque", None);
-    kubectl_with_input(&["apply", "-f", "-"], &certificate.to_string()).success();
+    cluster().kubectl_with_input(&["apply", "-f", "-"], &certificate.to_string()).success();
     controller.kubectl(&patch("covenant-system", "covenant-webhook-ca"), "").success();
     refused(&["delete", "secret", "covenant-webhook-ca", "--namespace", "covenant-system"], "");
-    kubectl(&["delete", "secret", "covenant-webhook-ca", "--namespace", "covenant-system"]).success();
+    cluster()
+        .kubectl(&["delete", "secret", "covenant-webhook-ca", "--namespace", "covenant-system"])
+        .success();
 }
 
 /// The policy matches the controller by its service account's name. A controller that runs under another name must notice
@@ -84,7 +86,9 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     User::new(&name).with_cluster_role("covenant-controller");
     let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(error.to_string().contains("covenant-secrets is not in force"), "{error}");
-    assert!(!kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden"));
+    assert!(
+        !cluster().kubectl(&["get", "namespaces", "-o", "name"]).success().contains("covenant-forbidden")
+    );
 }
 
 /// An unrelated admission policy must not break the controller's check that the policy `covenant-secrets` is active. The
@@ -111,13 +115,13 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
     let items =
         [object("ValidatingAdmissionPolicy", policy), object("ValidatingAdmissionPolicyBinding", binding)];
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
-    kubectl_with_input(&["create", "-f", "-"], &list).success();
+    cluster().kubectl_with_input(&["create", "-f", "-"], &list).success();
     eventually("the other policy is in force", || {
         let output = user.kubectl(&["create", "namespace", "unowned", "--dry-run=server"], "");
         output.stderr.contains("namespaces-need-owner").then_some(())
     });
     assert_eq!(team.runtime.block_on(check_guard(&client)), Ok(()));
-    kubectl_with_input(&["delete", "-f", "-"], &list).success();
+    cluster().kubectl_with_input(&["delete", "-f", "-"], &list).success();
 }
 
 #[test]

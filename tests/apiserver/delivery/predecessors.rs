@@ -6,7 +6,7 @@ use covenant::controller::database::delivery::{Delivery, DeliveryError, deliver}
 use harness::fault::Fault;
 use harness::lab::{DATABASE, GROUP, Lab, uid};
 use harness::world::fixtures::credential;
-use harness::{Finished as _, cluster, kubectl};
+use harness::{Finished as _, cluster};
 use serde_json::json;
 
 use super::{Team, tenant};
@@ -42,7 +42,7 @@ fn a_credential_is_kept_until_its_database_is_known_to_be_gone() {
     assert!(matches!(forget(), Err(StoreError::Unavailable(_))), "an unreadable Database is not gone");
     assert_eq!(is_stored(), Ok(true));
 
-    kubectl(&["delete", "pgdb", "orders"]).success();
+    cluster().kubectl(&["delete", "pgdb", "orders"]).success();
     forget().unwrap();
     assert_eq!(is_stored(), Ok(false));
 }
@@ -63,7 +63,7 @@ fn a_secret_without_an_owner_passes_only_from_a_tenant_that_is_gone_to_one_with_
 
     assert!(matches!(deliver_for("orders"), Err(DeliveryError::NameTaken(_))), "its Tenant exists");
 
-    kubectl(&["delete", "pgt", "orders", "--namespace", &team.namespace]).success();
+    cluster().kubectl(&["delete", "pgt", "orders", "--namespace", &team.namespace]).success();
     assert!(matches!(deliver_for("other"), Err(DeliveryError::NameTaken(_))), "it has another login");
 
     fail_next_read(&team, "postgresqltenants");

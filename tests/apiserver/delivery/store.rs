@@ -5,7 +5,7 @@ use covenant::api::postgresql_tenant::rotation::Requests;
 use covenant::controller::database::credentials::{Credential, Owner, Password, StoreError};
 use covenant::controller::database::rotation::Rotation;
 use harness::world::fixtures::credential;
-use harness::{Finished as _, kubectl};
+use harness::{Finished as _, cluster};
 
 use super::Team;
 
@@ -49,14 +49,16 @@ fn credential_is_stored_with_its_identity_and_stale_writes_conflict() {
         store.replace(&owner, &read, &rotated).await.unwrap();
         assert_eq!(store.read(owner.uid).await.unwrap().unwrap().credential, rotated);
 
-        let object = kubectl(&["get", "secret", owner.uid, "--namespace", NAMESPACE, "-o", "json"]).success();
+        let object = cluster()
+            .kubectl(&["get", "secret", owner.uid, "--namespace", NAMESPACE, "-o", "json"])
+            .success();
         assert!(!object.contains("ownerReferences") && !object.contains("next-password"), "{object}");
         store.remove(owner.uid).await.unwrap();
         assert!(store.read(owner.uid).await.unwrap().is_none());
         store.remove(owner.uid).await.unwrap();
     });
     // No manifest contains this namespace, so the credential store must have created it.
-    kubectl(&["get", "namespace", NAMESPACE]).success();
+    cluster().kubectl(&["get", "namespace", NAMESPACE]).success();
 }
 
 #[test]
@@ -66,7 +68,8 @@ fn damaged_credential_is_not_treated_as_missing() {
     let owner = Owner { name: "orders", uid: &format!("damaged-{}", team.tenant_uid) };
     team.runtime.block_on(store.create(&owner, &credential("first"))).unwrap();
     let edit = r#"{"data": {"password": null}}"#;
-    kubectl(&["patch", "secret", owner.uid, "--namespace", NAMESPACE, "--type=merge", "--patch", edit])
+    cluster()
+        .kubectl(&["patch", "secret", owner.uid, "--namespace", NAMESPACE, "--type=merge", "--patch", edit])
         .success();
     let error = team.runtime.block_on(store.read(owner.uid)).unwrap_err();
     let expected = format!("Secret {NAMESPACE}/{} has no key password; restore it from a backup", owner.uid);

@@ -9,7 +9,7 @@ use harness::environment::Command;
 use harness::health::free_port;
 use harness::installation::{shipped, wait_for_webhook};
 use harness::world::{instance_spec, majors, server};
-use harness::{ClusterGuard, Finished as _, eventually, eventually_or, kubectl_on};
+use harness::{ClusterGuard, Finished as _, eventually, eventually_or};
 use serde_json::{Value, json};
 
 use super::{DATABASE_API, SYSTEM};
@@ -42,7 +42,7 @@ impl GitOpsCluster {
         let kustomization = json!({"resources": paths(resources), "components": paths(components)});
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join("kustomization.yaml"), kustomization.to_string()).unwrap();
-        self.localized(&self.kubectl(&format!("kustomize {}", folder.display())))
+        self.localized(&self.kubectl(&format!("kustomize {}", folder.display())).success())
     }
 
     /// Parses the YAML manifests, and changes the webhook's Service to point to the webhook process on this host.
@@ -102,23 +102,23 @@ impl GitOpsCluster {
         wait_for_webhook(&self.plane);
     }
 
-    /// Runs `kubectl` with `line` split at spaces as its arguments, and returns its output. Panics if it fails.
-    #[track_caller]
-    pub fn kubectl(&self, line: &str) -> String {
-        kubectl_on(&self.plane, &line.split(' ').collect::<Vec<_>>(), None)
+    /// Runs `kubectl` with `line` split at spaces as its arguments.
+    #[must_use]
+    pub fn kubectl(&self, line: &str) -> Output {
+        self.plane.kubectl(&line.split(' ').collect::<Vec<_>>())
     }
 
     /// Like `kubectl`, but also passes `objects` on stdin with `-f=-`.
-    #[track_caller]
-    pub fn kubectl_with(&self, line: &str, objects: &[Value]) -> String {
+    #[must_use]
+    pub fn kubectl_with(&self, line: &str, objects: &[Value]) -> Output {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-        kubectl_on(&self.plane, &line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), Some(&list.to_string()))
+        self.plane.kubectl_with_input(&line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), &list.to_string())
     }
 
     /// Runs `kubectl get` with `words` as its arguments. Returns the object, or JSON null if it does not exist.
     #[track_caller]
     pub fn get(&self, words: &str) -> Value {
-        serde_json::from_str(&self.kubectl(&format!("get {words} --ignore-not-found -o=json")))
+        serde_json::from_str(&self.kubectl(&format!("get {words} --ignore-not-found -o=json")).success())
             .unwrap_or_default()
     }
 
@@ -154,10 +154,10 @@ impl GitOpsCluster {
 
     /// Waits for a Pod in the namespace and patches its status to "running since 2020", as a kubelet would.
     pub fn fake_kubelet(&self, namespace: &str) {
-        let pods = || self.kubectl(&format!("get pods -n {namespace} -o=name"));
+        let pods = || self.kubectl(&format!("get pods -n {namespace} -o=name")).success();
         let pod = eventually("a Pod", || pods().lines().next().map(str::to_owned));
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}}]}});
-        self.kubectl(&format!("patch {pod} -n {namespace} --subresource=status -p {status}"));
+        self.kubectl(&format!("patch {pod} -n {namespace} --subresource=status -p {status}")).success();
     }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use harness::Finished as _;
 use harness::audit::audit;
 use harness::operator::install_stand_in;
 use harness::vault::{IN_MEMORY, Vault};
@@ -42,7 +43,8 @@ impl Neighbour<'_> {
     }
 
     fn stored(&self, command: &str, objects: &[Value]) -> Vec<Value> {
-        let output = self.cluster.kubectl_with(&format!("{command} -o=json --show-managed-fields"), objects);
+        let output =
+            self.cluster.kubectl_with(&format!("{command} -o=json --show-managed-fields"), objects).success();
         let output: Value = serde_json::from_str(&output).unwrap();
         output["items"].as_array().cloned().unwrap_or_else(|| vec![output])
     }
@@ -149,7 +151,7 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     cluster.start_webhook();
     cluster.start_controller(&["--leader-elect=true".to_owned()]);
     cluster.fake_kubelet("shop");
-    cluster.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m");
+    cluster.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m").success();
     cluster.wait_for("validatingwebhookconfiguration/covenant", |it| {
         it["webhooks"][0]["failurePolicy"] == "Fail"
     });
@@ -160,7 +162,7 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     neighbour.adopt(&format!("secret/{} -n covenant-credentials", text(&uid)));
     neighbour.adopt(&format!("secret/{DELIVERED} -n shop"));
     let generation = cluster.get("deployment/web -n shop")["metadata"]["generation"].take();
-    cluster.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1"));
+    cluster.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1")).success();
     cluster.wait_for("deployment/web -n shop", |it| it["metadata"]["generation"] != generation);
     assert_eq!(
         neighbour.take_lost_fields(),
@@ -180,14 +182,15 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     let external = "externalsecret/main-vault-postgresql -n shop";
     neighbour.adopt(external);
     cluster
-        .kubectl(r#"patch pgt/vault -n shop --type=merge -p {"spec":{"delivery":{"labels":{"new":"yes"}}}}"#);
+        .kubectl(r#"patch pgt/vault -n shop --type=merge -p {"spec":{"delivery":{"labels":{"new":"yes"}}}}"#)
+        .success();
     cluster.wait_for(external, |it| it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes");
     let tenant = neighbour.applied[0].clone();
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
     // Delete the Tenant, so that the controller removes its finalizer.
     neighbour.applied.push(tenant);
-    cluster.kubectl("delete pgt/vault -n shop --wait=false");
+    cluster.kubectl("delete pgt/vault -n shop --wait=false").success();
     cluster.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 

@@ -40,16 +40,18 @@ fn wait_for_answer(cluster: &GitOpsCluster, manual: &Manual, answer: &str) {
 /// Follows the manual from step 2, and checks that a Tenant and a contract work in the namespace `team`.
 fn assert_limited_to(cluster: &GitOpsCluster, manual: &Manual, team: &str) {
     // No webhook runs in this test.
-    cluster.kubectl("delete validatingwebhookconfiguration covenant");
-    cluster.kubectl_with("apply", &[namespace(team)]);
+    cluster.kubectl("delete validatingwebhookconfiguration covenant").success();
+    cluster.kubectl_with("apply", &[namespace(team)]).success();
     shell(cluster, &manual.bind.replace("TEAM", team)).success();
     cluster.start_controller(&[format!("--watch-namespace={team}")]);
     wait_for_answer(cluster, manual, "no");
 
     let secret = format!("main-{team}-postgresql");
-    cluster.kubectl_with("apply", &cluster.instance());
-    cluster.kubectl_with("apply", &[tenant(team, team, "main"), contract(team, &secret)]);
-    cluster.kubectl(&format!("wait --for=condition=Ready --timeout=2m -n {team} pgt/{team} sctr/web"));
+    cluster.kubectl_with("apply", &cluster.instance()).success();
+    cluster.kubectl_with("apply", &[tenant(team, team, "main"), contract(team, &secret)]).success();
+    cluster
+        .kubectl(&format!("wait --for=condition=Ready --timeout=2m -n {team} pgt/{team} sctr/web"))
+        .success();
     assert!(cluster.logs_in(&cluster.get(&format!("secret/{secret} -n {team}"))));
     cluster.stop_controller();
 }
@@ -67,9 +69,9 @@ fn controller_reads_only_the_chosen_namespaces() {
     cluster.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
     assert_limited_to(&cluster, &manual, "shop");
 
-    cluster.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials");
+    cluster.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials").success();
     let overlay = shipped("overlays/self-managed");
-    cluster.kubectl(&format!("apply --server-side --force-conflicts -k {overlay}"));
+    cluster.kubectl(&format!("apply --server-side --force-conflicts -k {overlay}")).success();
     wait_for_answer(&cluster, &manual, "yes");
     shell(&cluster, &manual.unbind).success();
     assert_limited_to(&cluster, &manual, "billing");

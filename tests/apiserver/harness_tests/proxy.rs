@@ -10,7 +10,7 @@ use covenant::cluster::client;
 use harness::environment::Command;
 use harness::fault::{Fault, Rig, Write, point};
 use harness::user::User;
-use harness::{Finished as _, cluster, eventually, kubectl};
+use harness::{Finished as _, cluster, eventually};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, PostParams};
 use serde_json::json;
@@ -105,10 +105,10 @@ fn watch_events_are_held_back_while_reads_stay_current() {
         .spawn()
         .unwrap();
     let has = |name: &str| std::fs::read_to_string(Path::new(&seen)).unwrap().contains(name);
-    kubectl(&["create", "configmap", "one", "-n", &space]).success();
+    cluster().kubectl(&["create", "configmap", "one", "-n", &space]).success();
     eventually("an event comes", || has("configmap/one").then_some(()));
     rig.hold("configmaps");
-    kubectl(&["create", "configmap", "two", "-n", &space]).success();
+    cluster().kubectl(&["create", "configmap", "two", "-n", &space]).success();
     let read = kubectl_through(&["get", "configmap", "two", "-o", "name"]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&read.stdout), "configmap/two\n");
     assert!(!has("configmap/two"));

@@ -2,7 +2,7 @@
 
 use harness::contracts::get;
 use harness::controller::Controller;
-use harness::eventually;
+use harness::{Finished as _, eventually};
 use serde_json::Value;
 
 fn holder() -> Option<String> {
@@ -44,16 +44,18 @@ fn standby_replica_takes_over() {
 
     // If another process takes over the Lease, the current leader must exit.
     let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
-    harness::contracts::kubectl(&[
-        "patch",
-        "lease",
-        "covenant-controller",
-        "-n",
-        "covenant-system",
-        "--type=merge",
-        "-p",
-        patch,
-    ]);
+    harness::cluster()
+        .kubectl(&[
+            "patch",
+            "lease",
+            "covenant-controller",
+            "-n",
+            "covenant-system",
+            "--type=merge",
+            "-p",
+            patch,
+        ])
+        .success();
     let status =
         third.plane.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
     assert_eq!(status.code(), Some(1));

@@ -11,6 +11,7 @@ mod tenants;
 
 use std::sync::Arc;
 
+use harness::Finished as _;
 use harness::installation::shipped;
 use harness::lab::{DATABASE, uid};
 use harness::operator::{self, Operator};
@@ -32,10 +33,11 @@ impl Platform {
     fn new(id: &str) -> Self {
         let world = Arc::new(World::new(id, *majors().last().unwrap()));
         let vault = Arc::new(Vault::start(world.lab.plane(), IN_MEMORY));
-        world.lab.kubectl(
-            &["apply", "-f", &shipped("openbao/rbac.yaml"), "-f", &shipped("openbao/policy.yaml")],
-            None,
-        );
+        world
+            .lab
+            .plane()
+            .kubectl(&["apply", "-f", &shipped("openbao/rbac.yaml"), "-f", &shipped("openbao/policy.yaml")])
+            .success();
         operator::install(&world.lab, &vault);
         world.restart_with(vault.flags(&[]));
         Self { world, vault }

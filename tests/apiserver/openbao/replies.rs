@@ -10,7 +10,7 @@ use covenant::controller::database::rotation::Rotation;
 use harness::vault::{IN_MEMORY, Vault};
 use harness::world::fixtures::credential;
 use harness::world::store;
-use harness::{Finished as _, admin_client, cluster, eventually, kubectl};
+use harness::{Finished as _, admin_client, cluster, eventually};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
@@ -129,7 +129,7 @@ fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     refused(read_with(&format!("--openbao-token-file={other}")), "cannot read its --openbao-token-file");
     std::fs::write(
         &other,
-        kubectl(&["create", "token", "covenant-controller", "-n", "covenant-system"]).success(),
+        cluster().kubectl(&["create", "token", "covenant-controller", "-n", "covenant-system"]).success(),
     )
     .unwrap();
     refused(read_with(&format!("--openbao-token-file={other}")), "login failed (403 invalid audience");

@@ -19,7 +19,9 @@ impl Platform {
     fn delete(&self, kind: &str, name: &str) {
         self.world
             .lab
-            .kubectl(&["delete", kind, name, "-n", &self.world.lab.namespace, "--wait=false"], None);
+            .plane()
+            .kubectl(&["delete", kind, name, "-n", &self.world.lab.namespace, "--wait=false"])
+            .success();
     }
 }
 
@@ -125,8 +127,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let lab = &platform.world.lab;
     lab.create(TENANT, "shop", &new_database());
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    lab.kubectl(
-        &[
+    lab.plane()
+        .kubectl(&[
             "create",
             "rolebinding",
             "team",
@@ -134,13 +136,13 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
             "--user=team",
             "-n",
             &lab.namespace,
-        ],
-        None,
-    );
+        ])
+        .success();
     let as_team = |arguments: &[&str], input: Option<&str>| {
-        lab.plane()
-            .kubectl(&[arguments, &["--as=team", "--dry-run=server", "-n", &lab.namespace]].concat(), input)
-            .unwrap()
+        lab.plane().kubectl_with_input(
+            &[arguments, &["--as=team", "--dry-run=server", "-n", &lab.namespace]].concat(),
+            input.unwrap_or_default(),
+        )
     };
     let create = |object: &str| as_team(&["create", "-f", "-"], Some(object));
     let patch = |edit: Value| {
@@ -177,8 +179,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
         "dataFrom": [{"extract": entry}], "target": {"template": {"mergePolicy": "Merge"}}}})
         .to_string();
-    lab.kubectl(
-        &[
+    lab.plane()
+        .kubectl(&[
             "patch",
             "externalsecret",
             DELIVERED,
@@ -188,9 +190,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
             "--type=merge",
             "-p",
             &edit,
-        ],
-        None,
-    );
+        ])
+        .success();
     platform.world.restart_with(platform.vault.flags(&[]));
     let restored = eventually("it is restored", || {
         Some(platform.object("externalsecret", DELIVERED))
@@ -199,7 +200,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     assert_eq!(restored["spec"], delivered);
     assert_eq!(restored["metadata"]["labels"]["team"], "shop");
 
-    lab.kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")], None);
+    lab.plane().kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")]).success();
     eventually("the policy is gone", || create(&plain).is_success().then_some(()));
     lab.create(TENANT, "late", &new_database());
     platform.until_says(TENANT, "late", "DeliveryFailed", "covenant-deliver is not in force");
@@ -246,8 +247,8 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let _operator = platform.operator();
     let theirs = external_secret(DELIVERED, &json!({"secretStoreRef": {"name": "theirs"}}));
-    lab.kubectl(&["create", "-n", &lab.namespace, "-f", "-"], Some(&theirs));
-    lab.kubectl(&["create", "-n", &lab.namespace, "secret", "generic", "login"], None);
+    lab.plane().kubectl_with_input(&["create", "-n", &lab.namespace, "-f", "-"], &theirs).success();
+    lab.plane().kubectl(&["create", "-n", &lab.namespace, "secret", "generic", "login"]).success();
     lab.create(
         TENANT,
         "shop",
@@ -338,7 +339,7 @@ fn a_restored_external_secret_is_taken_back() {
         "-p",
         &restored.to_string(),
     ];
-    lab.kubectl(&patch, None);
+    lab.plane().kubectl(&patch).success();
     world.start();
     eventually("the Tenant owns it again", || {
         (owner(&platform.object("externalsecret", DELIVERED)) == tenant).then_some(())

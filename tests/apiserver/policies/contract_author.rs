@@ -2,7 +2,7 @@
 //! object that the contract references.
 
 use harness::user::{User, grant};
-use harness::{Finished, kubectl, kubectl_with_input, namespace};
+use harness::{Finished, cluster, namespace};
 use serde_json::{Value, json};
 
 const POLICY: &str = "ValidatingAdmissionPolicy 'covenant-contract-author' with binding 'covenant-contract-author' denied request: ";
@@ -95,7 +95,8 @@ fn largest_contract_is_allowed_with_get_on_each_object() {
     let namespace = namespace("author-all");
     let author = User::new("author-all").with_rules(&namespace, &rules(None));
     author.kubectl(&["create", "-f", "-"], &contract(&namespace, "mine", &full_spec()).to_string()).success();
-    kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
+    cluster()
+        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
         .success();
 
     // The author may also update the contract. This edit changes a required key and every workload reference, so the policy
@@ -141,7 +142,16 @@ fn the_answer_is_the_same_whether_or_not_the_secret_exists() {
     let object = contract(&namespace, "c", &spec).to_string();
     let answer = || author.kubectl(&["create", "-f", "-"], &object).failure();
     let absent = answer();
-    kubectl(&["create", "secret", "generic", "web", "--from-literal=token=abc", "--namespace", &namespace])
+    cluster()
+        .kubectl(&[
+            "create",
+            "secret",
+            "generic",
+            "web",
+            "--from-literal=token=abc",
+            "--namespace",
+            &namespace,
+        ])
         .success();
     assert_eq!(answer(), absent);
     assert!(
@@ -178,7 +188,8 @@ fn update_checks_only_the_changed_references() {
         "workloadRefs": workload_refs(&[("Deployment", "a".to_owned()), ("StatefulSet", "b".to_owned())]),
         "rotation": {"maxAge": "720h"},
     });
-    kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &stored).to_string())
+    cluster()
+        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &stored).to_string())
         .success();
     let refused = |edit: &Value, asked: &str| {
         let answer = patch(&author, &namespace, edit).failure();
@@ -243,7 +254,8 @@ fn update_checks_only_the_changed_references() {
 #[ignore = "slow"]
 fn status_update_needs_no_extra_permission() {
     let namespace = namespace("author-status");
-    kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &full_spec()).to_string())
+    cluster()
+        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &full_spec()).to_string())
         .success();
     let controller = User::new("author-status").with_rules(
         &namespace,

@@ -2,7 +2,7 @@
 //! users that have the ClusterRoles from `manifests/`.
 
 use harness::user::User;
-use harness::{Finished, eventually, kubectl, kubectl_with_input};
+use harness::{Finished, cluster, eventually};
 use serde_json::{Value, json};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
@@ -63,22 +63,25 @@ fn refusal(user: &User, name: &str, edit: &Value) -> String {
 /// Patches the Database's status, as the controller would.
 fn set_status(name: &str, status: &Value) {
     let edit = json!({"status": status}).to_string();
-    kubectl(&[
-        "patch",
-        "postgresqldatabases.database.ayatori.ddupan.top",
-        name,
-        "--subresource=status",
-        "--type=merge",
-        "--patch",
-        &edit,
-    ])
-    .success();
+    cluster()
+        .kubectl(&[
+            "patch",
+            "postgresqldatabases.database.ayatori.ddupan.top",
+            name,
+            "--subresource=status",
+            "--type=merge",
+            "--patch",
+            &edit,
+        ])
+        .success();
 }
 
 /// Creates a Database with `spec.tenantRef` set. It does so as the cluster administrator, who passes every policy's
 /// permission check.
 fn bound(name: &str) {
-    kubectl_with_input(&["create", "-f", "-"], &database(name, Some(tenant_ref())).to_string()).success();
+    cluster()
+        .kubectl_with_input(&["create", "-f", "-"], &database(name, Some(tenant_ref())).to_string())
+        .success();
 }
 
 #[test]

@@ -5,16 +5,16 @@
 
 use std::time::{Duration, Instant};
 
-use covenant::controlplane::{ControlPlane, Output};
+use covenant::controlplane::Output;
 use harness::installation::shipped;
-use harness::{Finished as _, admin_client, cluster, eventually};
+use harness::{Cluster, Finished as _, admin_client, cluster, eventually};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 
-fn apply(plane: &ControlPlane, object: &Value, flags: &[&str]) -> Output {
+fn apply(plane: &Cluster, object: &Value, flags: &[&str]) -> Output {
     let arguments = [&["apply", "--server-side", "-f", "-"], flags].concat();
-    plane.kubectl(&arguments, Some(&object.to_string())).unwrap()
+    plane.kubectl_with_input(&arguments, &object.to_string())
 }
 
 fn secret(name: &str, keys: &Value) -> Value {
@@ -28,13 +28,13 @@ fn contract(name: &str) -> Value {
 }
 
 /// Returns the test's cluster with the contract `web`.
-fn start() -> &'static ControlPlane {
+fn start() -> &'static Cluster {
     cluster().create(&contract("web"));
     cluster()
 }
 
-fn install_policy(plane: &ControlPlane) {
-    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")], None).unwrap().success();
+fn install_policy(plane: &Cluster) {
+    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")]).success();
     eventually("the policy is in force", || {
         let output = apply(plane, &secret("web", &json!({})), &["--dry-run=server"]);
         output.stderr.contains("covenant-required-keys").then_some(())
@@ -62,7 +62,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     assert_eq!(warning(&secret("other", &json!({"user": "canary"})), &[]), "");
     assert_eq!(warning(&secret("web", &json!({"user": "canary", "password": "canary"})), &[]), "");
 
-    plane.kubectl(&["delete", "-k", &shipped("crds")], None).unwrap().success();
+    plane.kubectl(&["delete", "-k", &shipped("crds")]).success();
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 

@@ -2,7 +2,7 @@
 //! needs `get` and `patch` on the Tenant's Secret.
 
 use harness::user::User;
-use harness::{eventually, kubectl};
+use harness::{cluster, eventually};
 use serde_json::{Value, json};
 
 #[test]
@@ -24,7 +24,7 @@ fn labels_need_get_and_patch_on_the_delivered_secret() {
     assert!(is_refused("shop", "annotations"));
 
     let secret = "--resource-name=main-shop-postgresql";
-    kubectl(&[
+    cluster().kubectl(&[
         "create",
         "role",
         "labeller",
@@ -34,7 +34,15 @@ fn labels_need_get_and_patch_on_the_delivered_secret() {
         "--resource=secrets",
         secret,
     ]);
-    kubectl(&["create", "rolebinding", "labeller", "-n", "default", "--role=labeller", "--user=labeller"]);
+    cluster().kubectl(&[
+        "create",
+        "rolebinding",
+        "labeller",
+        "-n",
+        "default",
+        "--role=labeller",
+        "--user=labeller",
+    ]);
     eventually("labels are accepted", || {
         create("shop", json!({"labels": {"copy": "yes"}})).is_success().then_some(())
     });

@@ -1,7 +1,7 @@
 //! Tests the admission policy `covenant-tenant-grants`. To add or widen a grant, a user needs `get` on the Tenant's Secret.
 
 use harness::user::User;
-use harness::{Finished as _, eventually, kubectl};
+use harness::{Finished as _, cluster, eventually};
 use serde_json::{Value, json};
 
 const NAMESPACE: &str = "policy-grants";
@@ -13,7 +13,7 @@ fn grant(namespace: Option<&str>, name: &str, access: &str) -> Value {
 
 #[test]
 fn only_a_reader_of_the_secret_may_give_more_access() {
-    kubectl(&["create", "namespace", NAMESPACE]).success();
+    cluster().kubectl(&["create", "namespace", NAMESPACE]).success();
     let secret = json!([{"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"],
         "resourceNames": ["main-orders-postgresql"]}]);
     let editor = User::new("grants-editor").with_cluster_role("covenant-tenant-editor");

@@ -9,29 +9,28 @@ use serde_json::{Value, json};
 #[test]
 fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     let plane = cluster();
-    let kubectl = |arguments: &[&str], input: Option<&str>| plane.kubectl(arguments, input).unwrap();
     let apply = |name: &str, spec: &Value, flags: &[&str]| {
         let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": name, "namespace": "default"}, "spec": spec});
-        kubectl(&[&["apply", "-f", "-"], flags].concat(), Some(&tenant.to_string()))
+        plane.kubectl_with_input(&[&["apply", "-f", "-"], flags].concat(), &tenant.to_string())
     };
     let on = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}}});
     let refusal = |name: &str, spec: &Value| apply(name, spec, &["--dry-run=server"]).stderr;
     apply("early", &on("main"), &[]).success();
-    kubectl(&["apply", "-k", &shipped("use-policy")], None).success();
+    plane.kubectl(&["apply", "-k", &shipped("use-policy")]).success();
 
     let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
     eventually("the policy is in force", || refusal("shop", &on("main")).contains(denied).then_some(()));
     let import = json!({"databaseRef": {"name": "legacy"}});
     assert!(refusal("shop", &import).contains(r#"may not use postgresqldatabases "legacy""#));
-    kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"], None).success();
+    plane.kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"]).success();
 
     let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "use-main"},
         "rules": [{"apiGroups": ["database.ayatori.ddupan.top"], "resources": ["postgresqlinstances"],
             "resourceNames": ["main"], "verbs": ["use"]}]});
-    kubectl(&["apply", "-f", "-"], Some(&role.to_string())).success();
+    plane.kubectl_with_input(&["apply", "-f", "-"], &role.to_string()).success();
     let group = "--group=system:serviceaccounts:default";
-    kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group], None).success();
+    plane.kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group]).success();
     eventually("the grant is in force", || apply("shop", &on("main"), &[]).is_success().then_some(()));
     assert!(refusal("shop", &on("other")).contains(r#"may not use postgresqlinstances "other""#));
 }

@@ -31,7 +31,7 @@ impl StoredRelease {
         let cluster = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
         store::replace(cluster.plane(), &cluster.rows);
         for part in ["crds", "namespace", "rbac", "policies", "restarts"] {
-            cluster.kubectl(&["apply", "-k", &shipped(part)]);
+            cluster.plane().kubectl(&["apply", "-k", &shipped(part)]).success();
         }
         cluster
     }
@@ -41,13 +41,10 @@ impl StoredRelease {
     }
 
     #[track_caller]
-    fn kubectl(&self, arguments: &[&str]) -> String {
-        self.plane().kubectl(arguments, None).expect("kubectl runs").success()
-    }
-
-    #[track_caller]
     fn edit(&self, object: &[&str], edit: &Value) {
-        self.kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat());
+        self.plane()
+            .kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat())
+            .success();
     }
 
     /// Returns two versions of each Covenant object: (from the etcd dump, from the cluster now). Panics if any object in the
@@ -56,7 +53,9 @@ impl StoredRelease {
     fn objects(&self) -> Vec<(Value, Value)> {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
                      postgresqlinstances,postgresqldatabases,postgresqltenants";
-        let list: Value = serde_json::from_str(&self.kubectl(&["get", kinds, "-A", "-o", "json"])).unwrap();
+        let list: Value =
+            serde_json::from_str(&self.plane().kubectl(&["get", kinds, "-A", "-o", "json"]).success())
+                .unwrap();
         let objects = list["items"].as_array().unwrap();
         let found = self.rows.iter().filter_map(|row| {
             let now = objects.iter().find(|object| row.is(object));
@@ -69,7 +68,8 @@ impl StoredRelease {
     /// Returns the `data` of every Secret in the cluster, keyed by `namespace/name`.
     fn secrets(&self) -> BTreeMap<String, Value> {
         let list: Value =
-            serde_json::from_str(&self.kubectl(&["get", "secrets", "-A", "-o", "json"])).unwrap();
+            serde_json::from_str(&self.plane().kubectl(&["get", "secrets", "-A", "-o", "json"]).success())
+                .unwrap();
         let entry = |secret: &Value| {
             let [namespace, name] =
                 ["namespace", "name"].map(|key| secret["metadata"][key].as_str().unwrap());
@@ -90,7 +90,7 @@ impl StoredRelease {
             self.edit(&["postgresqlinstance", name], &json!({"spec": spec}));
         }
         let addresses = "jsonpath={.items[*].spec.endpoint.hostaddr}";
-        let addresses = self.kubectl(&["get", "postgresqlinstances", "-o", addresses]);
+        let addresses = self.plane().kubectl(&["get", "postgresqlinstances", "-o", addresses]).success();
         assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
     }
 
@@ -113,7 +113,7 @@ impl StoredRelease {
         let name = tenant["status"]["secretName"].as_str().expect("a Secret's name");
         let text = |key: &str| {
             let template = format!("go-template={{{{index .data {key:?} | base64decode}}}}");
-            self.kubectl(&["get", "secret", name, "-n", namespace, "-o", &template])
+            self.plane().kubectl(&["get", "secret", name, "-n", namespace, "-o", &template]).success()
         };
         let (user, password) = (text("username"), text("password"));
         server.psql_as(&user, &password, &text("database"), "SELECT 1").is_success()
@@ -253,8 +253,10 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
         json!({"metadata": {"annotations": {names::ROTATE_ANNOTATION: "1"}}, "spec": {"rotation": {}}});
     cluster.edit(&tenant, &opt_in);
     let rotated = eventually("a database of that release has a second login", || {
-        let found: Value =
-            serde_json::from_str(&cluster.kubectl(&[&["get", "-o", "json"], &tenant[..]].concat())).ok()?;
+        let found: Value = serde_json::from_str(
+            &cluster.plane().kubectl(&[&["get", "-o", "json"], &tenant[..]].concat()).success(),
+        )
+        .ok()?;
         (found["status"]["login"]["username"] == "_invoices").then_some(found)
     });
     assert!(cluster.logs_in(&rotated, &main));

@@ -45,7 +45,7 @@ impl StoredRelease {
     #[track_caller]
     fn until_tenant(&self, tenant: &str, what: &str, holds: impl Fn(&Value) -> bool) {
         eventually(&format!("{tenant}: {what}"), || {
-            let found = self.kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]);
+            let found = self.plane().kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]).success();
             holds(&serde_json::from_str(&found).unwrap()).then_some(())
         });
     }
@@ -99,7 +99,7 @@ fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
 
 fn assert_rotation_still_works(cluster: &StoredRelease, main: &PostgreSql) {
     let before = TENANTS.map(|tenant| cluster.delivered(tenant));
-    cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
+    cluster.plane().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
     let edit = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "next"}}, "spec": {"rotation": {"minOverlap": "0s"}}});
     for tenant in TENANTS {
         cluster.edit(&["pgt", tenant, "-n", "shop"], &edit);
@@ -134,7 +134,7 @@ fn assert_reopening_ends_the_access(cluster: &StoredRelease, main: &PostgreSql) 
     cluster.edit(&["pgdb", name], &json!({"spec": {"tenantRef": null}}));
     let tenant = json!({"apiVersion": released["apiVersion"], "kind": "PostgreSQLTenant",
         "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
-    cluster.plane().kubectl(&["create", "-f", "-"], Some(&tenant.to_string())).unwrap().success();
+    cluster.plane().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
     cluster.until_tenant("next", "Ready", |found| found["status"]["phase"] == "Ready");
     assert!(reads(main, &cluster.delivered("next"), "released") && !reads(main, &former, "released"));
 }
@@ -142,7 +142,7 @@ fn assert_reopening_ends_the_access(cluster: &StoredRelease, main: &PostgreSql) 
 /// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
 pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
     let cluster = StoredRelease::start(rows);
-    cluster.kubectl(&["apply", "-k", &shipped("injection")]);
+    cluster.plane().kubectl(&["apply", "-k", &shipped("injection")]).success();
     for (stored, now) in cluster.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
@@ -246,7 +246,7 @@ fn assert_pending_request_is_carried_out(cluster: &StoredRelease, main: &Postgre
     let _controller =
         Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
     assert_reopening_ends_the_access(cluster, main);
-    cluster.kubectl(&["delete", "pod", "midway", "-n", "shop"]);
+    cluster.plane().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
     cluster.until_tenant("midway", "rotated a second time", |found| {
         let status = &found["status"];
         status["login"]["request"] == "2"

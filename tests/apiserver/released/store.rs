@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::controlplane::{ControlPlane, ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Signal};
+use covenant::controlplane::{ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Signal};
 use harness::environment::Command;
 use harness::health::{ask, free_port};
-use harness::{PATIENCE, binaries, eventually};
+use harness::{Cluster, PATIENCE, binaries, eventually};
 use serde_json::{Value, json};
 
 /// One key of etcd with its value: JSON for custom resources, protobuf for everything else.
@@ -56,7 +56,7 @@ pub fn read(lines: &str) -> Vec<Row> {
 }
 
 /// Stops the control plane, replaces the contents of its etcd with `rows`, and starts it again.
-pub fn replace(plane: &ControlPlane, rows: &[Row]) {
+pub fn replace(plane: &Cluster, rows: &[Row]) {
     for part in [KUBE_CONTROLLER_MANAGER, KUBE_APISERVER, ETCD] {
         plane.processes().stop(part, Signal::TERM, Duration::ZERO).expect("it ends");
     }
@@ -71,7 +71,7 @@ pub fn replace(plane: &ControlPlane, rows: &[Row]) {
 
 /// Writes `rows` to an empty etcd data directory. It starts a temporary etcd without TLS, because etcd's JSON gateway does
 /// not work when client certificates are required.
-fn fill(plane: &ControlPlane, rows: &[Row]) {
+fn fill(plane: &Cluster, rows: &[Row]) {
     const FILLED: &str = "etcd-filled";
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use harness::controller::Controller;
-use harness::eventually;
 use harness::fault::{Fault, Rig};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{Application, LONG_AGO};
@@ -63,8 +63,8 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 #[ignore = "slow"]
 fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     let app = Application::new(false);
-    app.kubectl("scale deployment/web --replicas=0");
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    app.kubectl("scale deployment/web --replicas=0").success();
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
     app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
@@ -105,7 +105,7 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
     app.until("Unknown", "NoRecord");
     app.set("password", "second");
     app.until("False", "PodsOutdated");
-    app.kubectl("delete statefulset ledger --cascade=orphan");
+    app.kubectl("delete statefulset ledger --cascade=orphan").success();
     app.until("Unknown", "NotEvaluated");
     controller.kill();
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::controller::Controller;
-use harness::eventually;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -18,9 +18,10 @@ impl Application {
         let variable =
             json!({"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "token"}}});
         let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
-        app.kubectl(&format!("patch deployment/web -p {}", json!({"spec": {"template": template}})));
+        app.kubectl(&format!("patch deployment/web -p {}", json!({"spec": {"template": template}})))
+            .success();
         app.fake_kubelet(LONG_AGO);
-        app.kubectl("rollout status deployment/web");
+        app.kubectl("rollout status deployment/web").success();
         app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": "mail", "namespace": app.namespace}, "spec": {
                 "secretRef": {"name": "mail"}, "requiredKeys": [{"name": "token"}],
@@ -71,7 +72,7 @@ fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair()
 
     app.set_mail("second");
     app.fake_kubelet(FUTURE);
-    app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m");
+    app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m").success();
     assert_eq!(app.generation(), 3);
 }
 
@@ -80,7 +81,7 @@ fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair()
 fn a_missing_secret_blocks_even_a_revocation_from_the_first_reconcile() {
     let app = Application::with_mail();
     app.control(&app.flags()).kill();
-    app.kubectl("delete secret mail");
+    app.kubectl("delete secret mail").success();
     app.cluster.patch("secret", &app.namespace, "web", &revocation(&json!({"password": "second"})));
     let _controller = app.control(&app.flags());
     app.until_message("SecretContract \"mail\" blocks the restart, because new Pods could not start");
@@ -96,7 +97,7 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     let app = Application::with_mail();
     let flags = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = app.control(&flags);
-    app.kubectl("delete secret mail");
+    app.kubectl("delete secret mail").success();
     app.set("password", "second");
     app.until_message("blocks the restart");
     // A contract tells its peers of a block before it stores it, and only a stored block outlasts the controller.
@@ -129,7 +130,7 @@ fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() 
         app.until_message("blocks the restart");
         match edit {
             Some(spec) => drop(app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}))),
-            None => drop(app.kubectl("delete sctr mail")),
+            None => drop(app.kubectl("delete sctr mail").success()),
         }
         app.until_generation(3);
         controller.kill();
@@ -157,7 +158,7 @@ fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
     assert_eq!(app.write(&json!({"data": {"PROXY": null}}))["workloads"][0]["reason"], "AllPodsCurrent");
     app.set("password", "second");
     app.until_message("new Pods would lack \"PROXY\"");
-    app.kubectl("rollout restart deployment/web");
+    app.kubectl("rollout restart deployment/web").success();
     app.fake_kubelet(FUTURE);
     let is_lifted = |contract: &Value| contract["status"]["content"]["faultyKeys"].is_null();
     app.cluster.wait_for("sctr", &app.namespace, "web", is_lifted);
@@ -170,7 +171,7 @@ fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
 fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
     let app = Application::new(true);
     app.allow_restarts();
-    app.kubectl("delete secret web");
+    app.kubectl("delete secret web").success();
     app.cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "type": "servicebinding.io/postgresql",
         "metadata": {"name": "web", "namespace": app.namespace}, "stringData": {"password": "first", "URL": "made-up"}}));
     let _controller = app.control(&app.flags());

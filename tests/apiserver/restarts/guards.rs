@@ -5,7 +5,7 @@ use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::contracts::condition;
 use harness::controller::Controller;
 use harness::fault::{Gate, Rig};
-use harness::{Cluster, cluster, namespace};
+use harness::{Cluster, Finished as _, cluster, namespace};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -42,7 +42,7 @@ fn label(value: &str) -> Value {
 fn roll_out(app: &Application, pod: &Value) {
     app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"template": {"spec": pod}}}));
     app.fake_kubelet(LONG_AGO);
-    app.kubectl("rollout status deployment/web");
+    app.kubectl("rollout status deployment/web").success();
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
 
     let gate = Gate::default();
     rig.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secrets", "mail"]);
-    app.kubectl("delete secret mail");
+    app.kubectl("delete secret mail").success();
     gate.until_holding();
     let workload = app.write(&revocation())["workloads"][0].take();
     assert_eq!(workload["reason"], "RestartPending", "{workload}");
@@ -76,7 +76,7 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
 fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
     let app = Application::new(true);
     app.allow_restarts();
-    app.kubectl("create deployment other --image=web");
+    app.kubectl("create deployment other --image=web").success();
     app.fake_kubelet(LONG_AGO);
     create_contract(app.cluster, &app.namespace, "other", "other");
     let write_other =

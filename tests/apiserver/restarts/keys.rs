@@ -1,5 +1,6 @@
 //! Tests which keys of the Secret count as a change.
 
+use harness::Finished as _;
 use harness::controller::Controller;
 use serde_json::{Value, json};
 
@@ -82,7 +83,7 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
     app.finish_restart(3);
 
     // A workload that is added later is not restarted for that change.
-    app.kubectl("create deployment late --image=web");
+    app.kubectl("create deployment late --image=web").success();
     app.fake_kubelet(LONG_AGO);
     let workloads =
         ["web", "late"].map(|name| json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": name}));
@@ -103,7 +104,7 @@ fn status_advises_no_restart_onto_a_faulty_secret() {
         report.contains("rollout restart")
     };
     let until_ready = |status: &str| {
-        app.kubectl(&format!("wait sctr/web --for=condition=Ready={status} --timeout=2m"));
+        app.kubectl(&format!("wait sctr/web --for=condition=Ready={status} --timeout=2m")).success();
     };
     assert!(advises_restart());
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use harness::controller::Controller;
-use harness::eventually;
 use harness::fault::{Fault, Rig};
 use harness::program::covenant;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -67,7 +67,7 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     app.assert_advice("without a surge");
 
     // Nothing that the controller watches changes when Argo replaces a Pod.
-    app.kubectl("delete pods --all");
+    app.kubectl("delete pods --all").success();
     app.fake_kubelet(FUTURE);
     app.until("True", "AllPodsCurrent");
     let before = rig.hits(lists);

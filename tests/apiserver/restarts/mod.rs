@@ -12,8 +12,8 @@ mod order;
 use std::sync::Arc;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
-use covenant::controlplane::Signal;
-use harness::contracts::{MANIFESTS, apply, get, kubectl, until};
+use covenant::controlplane::{Output, Signal};
+use harness::contracts::{MANIFESTS, apply, get, until};
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
 use harness::program::{Run, covenant};
@@ -50,8 +50,9 @@ impl Application {
         app
     }
 
-    fn kubectl(&self, line: &str) -> String {
-        kubectl(&line.split(' ').chain(["-n", &self.namespace]).collect::<Vec<_>>())
+    #[must_use]
+    fn kubectl(&self, line: &str) -> Output {
+        cluster().kubectl(&line.split(' ').chain(["-n", &self.namespace]).collect::<Vec<_>>())
     }
 
     /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
@@ -75,13 +76,13 @@ impl Application {
 
     fn allow_restarts(&self) {
         for file in ["role", "policy"] {
-            kubectl(&["apply", "--server-side", "-f", &format!("{MANIFESTS}/restarts/{file}.yaml")]);
+            cluster()
+                .kubectl(&["apply", "--server-side", "-f", &format!("{MANIFESTS}/restarts/{file}.yaml")])
+                .success();
         }
-        self.kubectl("create rolebinding restarts --clusterrole=covenant-controller-restarts --serviceaccount=covenant-system:covenant-controller");
+        self.kubectl("create rolebinding restarts --clusterrole=covenant-controller-restarts --serviceaccount=covenant-system:covenant-controller").success();
         let may = ["auth", "can-i", "patch", "deployments", ACCOUNT, "-n", &self.namespace];
-        eventually("the role is in force", || {
-            cluster().kubectl(&may, None).unwrap().is_success().then_some(())
-        });
+        eventually("the role is in force", || cluster().kubectl(&may).is_success().then_some(()));
     }
 
     fn flags(&self) -> [&str; 5] {
@@ -97,6 +98,7 @@ impl Application {
     fn set(&self, key: &str, value: &str) -> String {
         let patch = json!({"stringData": {key: value}});
         self.kubectl(&format!("patch secret web -p {patch} -o jsonpath={{.metadata.resourceVersion}}"))
+            .success()
     }
 
     /// Changes an annotation of the Secret, and waits until the controller has reconciled that change.
@@ -141,7 +143,7 @@ impl Application {
 #[ignore = "slow"]
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::new(false);
-    app.kubectl("rollout status deployment/web");
+    app.kubectl("rollout status deployment/web").success();
     let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
     let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let controller = Controller::start_with(cluster(), &rig.kubeconfig, &app.namespace, &app.flags());
@@ -159,7 +161,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
         report.out
     );
     let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
-    assert_eq!(app.kubectl(command), "deployment.apps/web restarted\n");
+    assert_eq!(app.kubectl(command).success(), "deployment.apps/web restarted\n");
     app.fake_kubelet("2100-01-01T00:00:00Z");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     let before = rig.hits(lists);
@@ -181,9 +183,10 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     app.kubectl(&format!(
         "patch deployment/web -p {}",
         json!({"spec": {"replicas": 0, "template": template}})
-    ));
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
-    app.kubectl("scale deployment/web --replicas=1");
+    ))
+    .success();
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
+    app.kubectl("scale deployment/web --replicas=1").success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
@@ -208,8 +211,8 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     assert_eq!(app.generation(), 1);
 
     app.set("password", "third");
-    app.kubectl("wait deployment/web --for=jsonpath={.status.replicas}=2 --timeout=2m");
-    app.kubectl("rollout undo deployment/web");
+    app.kubectl("wait deployment/web --for=jsonpath={.status.replicas}=2 --timeout=2m").success();
+    app.kubectl("rollout undo deployment/web").success();
     app.until("False", "RestartReverted");
     app.touch("2");
     assert_eq!(app.generation(), 3);
@@ -230,12 +233,13 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
     ];
     let revoke = |time: &str| {
         let patch = json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: time}}, "stringData": {"password": time}});
-        app.kubectl(&format!("patch secret web -p {patch}"));
+        app.kubectl(&format!("patch secret web -p {patch}")).success();
     };
     let restarted = |generation: u8| {
         app.kubectl(&format!(
             "wait deployment/web --timeout=2m --for=jsonpath={{.metadata.generation}}={generation}"
-        ));
+        ))
+        .success();
     };
     let first = Controller::start(&app.namespace, &flags);
     app.until("Unknown", "NoRecord");
@@ -260,8 +264,8 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
 #[ignore = "slow"]
 fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
     let app = Application::new(true);
-    app.kubectl("scale deployment/web --replicas=0");
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").is_empty().then_some(()));
+    app.kubectl("scale deployment/web --replicas=0").success();
+    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
     let report = || {
         let run = app.status(&["--wait=2m"]);
         assert_eq!(run.code, 0, "{}", run.err);
@@ -302,7 +306,7 @@ fn controller_may_patch_only_the_restart_annotation() {
             "-p",
             &patch.to_string(),
         ];
-        cluster().kubectl(&arguments, None).unwrap()
+        cluster().kubectl(&arguments)
     };
     let template = |template| json!({"spec": {"template": template}});
     for other in [
@@ -362,11 +366,11 @@ fn one_change_causes_one_restart_despite_crashes() {
 fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     let app = Application::new(true);
     app.allow_restarts();
-    app.kubectl("create cronjob web --image=web --schedule=@yearly");
+    app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
     let workloads = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"},
         {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
     let spec = json!({"spec": {"workloadRefs": workloads, "policy": {"requirePlausibleValues": true}}});
-    app.kubectl(&format!("patch sctr/web --type=merge -p {spec}"));
+    app.kubectl(&format!("patch sctr/web --type=merge -p {spec}")).success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
@@ -378,7 +382,7 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     assert_eq!(app.generation(), 1);
 
     app.set("password", "second");
-    app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m");
+    app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m").success();
     assert_eq!(get(&["cronjob", &app.namespace, "web"])["metadata"]["generation"], 1);
     controller.kill();
 }

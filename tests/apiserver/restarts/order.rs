@@ -3,8 +3,8 @@
 use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
 use harness::controller::Controller;
-use harness::eventually;
 use harness::fault::{Fault, Rig};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -117,7 +117,7 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
     let app = Application::new(true);
     app.allow_restarts();
     // A late update of the Deployment's status would make a patch conflict, and so be sent again.
-    app.kubectl("rollout status deployment/web");
+    app.kubectl("rollout status deployment/web").success();
     let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
     let flags = app.flags_with_long_interval();
     let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &flags);
@@ -130,7 +130,10 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
     app.set("password", "first");
     let waiting = app.until_message("To restart it now");
     let command = shell(waiting["message"].as_str().unwrap(), "rollout restart");
-    assert_eq!(app.kubectl(command.strip_prefix("kubectl ").unwrap()), "deployment.apps/web restarted\n");
+    assert_eq!(
+        app.kubectl(command.strip_prefix("kubectl ").unwrap()).success(),
+        "deployment.apps/web restarted\n"
+    );
     app.fake_kubelet(FUTURE);
     app.until("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 3);
@@ -147,7 +150,7 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     // Move the change, and so the start of the block, back by years.
     status["workloads"][0]["waitingSince"] = json!("2021-01-01T00:00:00Z");
     app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
-    app.kubectl("set image deployment/web web=next");
+    app.kubectl("set image deployment/web web=next").success();
     app.set("password", "repaired");
     let _second = app.control(&app.flags());
     let is_decided = |contract: &Value| {
@@ -169,7 +172,7 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
     let patience = json!({"spec": {"progressDeadlineSeconds": 600}});
     app.cluster.patch("deployment", &app.namespace, "web", &patience);
     let _controller = app.control(&app.flags());
-    app.kubectl("set image deployment/web web=next");
+    app.kubectl("set image deployment/web web=next").success();
     app.set("password", "second");
     let is_decided = |contract: &Value| {
         let ledger = &contract["status"]["workloads"][1];
@@ -197,7 +200,7 @@ fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     app.until_message("freeze.example.com");
     app.assert_ledger_is_held();
 
-    app.kubectl("rollout restart deployment/web");
+    app.kubectl("rollout restart deployment/web").success();
     app.fake_kubelet(FUTURE);
     eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
 }

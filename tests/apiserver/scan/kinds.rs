@@ -4,12 +4,11 @@
 use std::io::Read as _;
 use std::process::Stdio;
 
-use covenant::controlplane::ControlPlane;
 use futures::StreamExt as _;
 use harness::audit::audit;
 use harness::environment::Command;
 use harness::program::covenant;
-use harness::{admin_client, binary, cluster, eventually, eventually_or, kubectl_on};
+use harness::{Cluster, Finished as _, admin_client, binary, cluster, eventually, eventually_or};
 use serde_json::{Value, json};
 
 pub(super) fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
@@ -40,9 +39,9 @@ fn secret(name: &str) -> Value {
     object("v1", "Secret", name, json!({"stringData": {"token": "CANARY"}}))
 }
 
-pub(super) fn create(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
+pub(super) fn create(plane: &Cluster, namespace: &str, objects: &[Value]) {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-    kubectl_on(plane, &["create", "-n", namespace, "-f", "-"], Some(&list.to_string()));
+    plane.kubectl_with_input(&["create", "-n", namespace, "-f", "-"], &list.to_string()).success();
 }
 
 /// Returns the report's findings as sorted `severity reason name` lines, and their messages joined into one string.
@@ -69,21 +68,21 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
     create(plane, "default", &definitions);
     plane.wait_for_definitions();
     eventually("the schemas are published", || {
-        let schemas = plane.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"], None).ok()?.stdout;
+        let schemas = plane.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"]).stdout;
         ["App", "Store", "Quota"]
             .iter()
             .all(|kind| schemas.contains(&format!("com.example.v1.{kind}")))
             .then_some(())
     });
     for namespace in ["shop", "operator"] {
-        kubectl_on(plane, &["create", "namespace", namespace], None);
+        plane.kubectl(&["create", "namespace", namespace]).success();
     }
     references_are_compared_with_stored_secrets(plane);
     failed_sealed_secret_is_an_error_until_the_input_changes_it(plane);
     unreadable_kinds_are_counted_in_one_note(plane);
 }
 
-fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
+fn references_are_compared_with_stored_secrets(plane: &Cluster) {
     let taking = |name, key| json!({"tokenSecretRef": {"name": name, "key": key}});
     let mut delivered = secret("orders-db-login");
     delivered["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
@@ -115,11 +114,12 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
     let mut deep = taking("mail", "other");
     deep["nested"] = json!("NESTED");
     let deep = app("deep", deep).to_string().replace("\"NESTED\"", &nested);
-    kubectl_on(
-        plane,
-        &["create", "--raw", "/apis/example.com/v1/namespaces/shop/apps", "-f", "-"],
-        Some(&deep),
-    );
+    plane
+        .kubectl_with_input(
+            &["create", "--raw", "/apis/example.com/v1/namespaces/shop/apps", "-f", "-"],
+            &deep,
+        )
+        .success();
 
     let run = covenant(plane.kubeconfig(), &["scan", "--server", "-A", "-o", "json"], "");
     assert!(!run.out.contains("CANARY") && !run.out.contains("hunter2"), "{}", run.out);
@@ -165,7 +165,7 @@ fn references_are_compared_with_stored_secrets(plane: &ControlPlane) {
     assert!(has("/apps?limit=") && !has("/quotas") && !has("hunter2"));
 }
 
-fn failed_sealed_secret_is_an_error_until_the_input_changes_it(plane: &ControlPlane) {
+fn failed_sealed_secret_is_an_error_until_the_input_changes_it(plane: &Cluster) {
     let sealed = |text| {
         object("bitnami.com/v1", "SealedSecret", "keys", json!({"spec": {"encryptedData": {"a": text}}}))
     };
@@ -181,7 +181,7 @@ fn failed_sealed_secret_is_an_error_until_the_input_changes_it(plane: &ControlPl
     }
 }
 
-fn unreadable_kinds_are_counted_in_one_note(plane: &ControlPlane) {
+fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
     // Register an unavailable API group. The APIService's Service does not exist, so the API server has no address to call.
     let spec = json!({"group": "down.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
         "service": {"namespace": "shop", "name": "absent"}});

@@ -1,9 +1,8 @@
 //! Tests the warnings of `covenant scan --server` about Secrets that exist and have every key, and still do not work. No
 //! operator and no kubelet runs, so the tests write the statuses themselves.
 
-use covenant::controlplane::ControlPlane;
 use harness::program::covenant;
-use harness::{cluster, eventually, kubectl_on};
+use harness::{Cluster, Finished as _, cluster, eventually};
 use serde_json::{Value, json};
 
 use super::kinds::{create, definition, findings, free_form, object};
@@ -30,33 +29,31 @@ fn secrets_that_exist_are_not_always_fine() {
     changed_database_password_gets_its_own_advice(plane);
 }
 
-fn start(plane: &ControlPlane, namespace: &str, objects: &[Value]) {
-    kubectl_on(plane, &["create", "namespace", namespace], None);
+fn start(plane: &Cluster, namespace: &str, objects: &[Value]) {
+    plane.kubectl(&["create", "namespace", namespace]).success();
     eventually("the namespace has its ServiceAccount", || {
-        let output = plane.kubectl(&["-n", namespace, "get", "serviceaccount", "default"], None).ok()?;
+        let output = plane.kubectl(&["-n", namespace, "get", "serviceaccount", "default"]);
         output.stdout.contains("default").then_some(())
     });
     create(plane, namespace, objects);
 }
 
 /// Runs `covenant` in `namespace`, and returns its JSON output.
-fn run(plane: &ControlPlane, namespace: &str, arguments: &[&str], input: &str) -> Value {
+fn run(plane: &Cluster, namespace: &str, arguments: &[&str], input: &str) -> Value {
     let run = covenant(plane.kubeconfig(), &[arguments, &["-n", namespace, "-o", "json"]].concat(), input);
     assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
     run.json()
 }
 
-fn scan(plane: &ControlPlane, namespace: &str) -> (Vec<String>, String) {
+fn scan(plane: &Cluster, namespace: &str) -> (Vec<String>, String) {
     findings(&run(plane, namespace, &["scan", "--server"], ""))
 }
 
-fn set_status(plane: &ControlPlane, namespace: &str, object: &str, status: Value) {
+fn set_status(plane: &Cluster, namespace: &str, object: &str, status: Value) {
     let patch = json!({"status": status}).to_string();
-    kubectl_on(
-        plane,
-        &["-n", namespace, "patch", object, "--subresource=status", "--type=merge", "-p", &patch],
-        None,
-    );
+    plane
+        .kubectl(&["-n", namespace, "patch", object, "--subresource=status", "--type=merge", "-p", &patch])
+        .success();
 }
 
 fn secret(name: &str, data: Value) -> Value {
@@ -70,7 +67,7 @@ fn pod(name: &str, secret: &str) -> Value {
 }
 
 /// Creates a contract for `secret`, with the status that the controller would write.
-fn contract(plane: &ControlPlane, namespace: &str, secret: &str, status: Value) {
+fn contract(plane: &Cluster, namespace: &str, secret: &str, status: Value) {
     let spec = json!({"spec": {"secretRef": {"name": secret}, "requiredKeys": [{"name": "password"}]}});
     create(plane, namespace, &[object("secrets.codepop.tech/v1alpha1", "SecretContract", secret, spec)]);
     set_status(plane, namespace, &format!("secretcontract/{secret}"), status);
@@ -86,7 +83,7 @@ fn failing(mut object: Value, type_: &str, reason: &str) -> Value {
     object
 }
 
-fn failing_makers_are_named_with_their_reasons(plane: &ControlPlane) {
+fn failing_makers_are_named_with_their_reasons(plane: &Cluster) {
     let store = json!({"spec": {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "central"}}});
     let external = |name| object("external-secrets.io/v1", "ExternalSecret", name, store.clone());
     let store = object("external-secrets.io/v1", "ClusterSecretStore", "central", json!({}));
@@ -131,7 +128,7 @@ fn failing_makers_are_named_with_their_reasons(plane: &ControlPlane) {
     );
 }
 
-fn certificates_fail_only_if_stuck_or_unhandled(plane: &ControlPlane) {
+fn certificates_fail_only_if_stuck_or_unhandled(plane: &Cluster) {
     let certificate = |name: &str, conditions: Value| {
         object(
             "cert-manager.io/v1",
@@ -161,7 +158,7 @@ fn certificates_fail_only_if_stuck_or_unhandled(plane: &ControlPlane) {
     assert_eq!(scan_with_cluster(plane, "issuing", &unhandled), ["error SecretNotMade unhandled"]);
 }
 
-fn a_new_tenant_conflicts_with_a_secret_of_someone_else(plane: &ControlPlane) {
+fn a_new_tenant_conflicts_with_a_secret_of_someone_else(plane: &Cluster) {
     let mut secrets = ["delivered", "taken"].map(|name| secret(name, json!({"uri": "CANARY"})));
     secrets[0]["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
     start(plane, "tenants", &secrets);
@@ -173,12 +170,12 @@ fn a_new_tenant_conflicts_with_a_secret_of_someone_else(plane: &ControlPlane) {
     assert_eq!(scan_with_cluster(plane, "tenants", &input), ["error MakerConflict taken"]);
 }
 
-fn scan_with_cluster(plane: &ControlPlane, namespace: &str, input: &[Value]) -> Vec<String> {
+fn scan_with_cluster(plane: &Cluster, namespace: &str, input: &[Value]) -> Vec<String> {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": input});
     findings(&run(plane, namespace, &["scan", "-", "--server"], &list.to_string())).0
 }
 
-fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &ControlPlane) {
+fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &Cluster) {
     let key = rcgen::KeyPair::generate().unwrap();
     let certificate =
         rcgen::CertificateParams::new(["*.Example.com".to_owned()]).unwrap().self_signed(&key).unwrap();
@@ -200,7 +197,7 @@ fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &ControlPlane
     assert!(messages.contains("still encrypted by SOPS"), "{messages}");
 }
 
-fn failed_pull_without_a_login_is_a_warning(plane: &ControlPlane) {
+fn failed_pull_without_a_login_is_a_warning(plane: &Cluster) {
     let logins = json!({"auths": {"images.example.com": {"auth": "CANARY"}}});
     let mut login = secret("login", json!({".dockerconfigjson": logins.to_string()}));
     login["type"] = json!("kubernetes.io/dockerconfigjson");
@@ -223,7 +220,7 @@ fn failed_pull_without_a_login_is_a_warning(plane: &ControlPlane) {
     assert!(messages.contains("exactly \"images.example.com:5000\""), "{messages}");
 }
 
-fn changed_database_password_gets_its_own_advice(plane: &ControlPlane) {
+fn changed_database_password_gets_its_own_advice(plane: &Cluster) {
     const ADVICE: &str = "keeps the old one in its volume";
     let variable = json!({"name": "POSTGRES_PASSWORD", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}});
     let container = json!({"name": "app", "image": "example.com/db", "env": [variable]});

@@ -1,8 +1,8 @@
 //! Tests `covenant scan --server` on running Pods, and its SARIF output for objects that do not come from a file.
 
-use harness::contracts::{apply, contract, get, kubectl};
+use harness::contracts::{apply, contract, get};
 use harness::program::covenant;
-use harness::{cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 fn secret(namespace: &str, data: Value) -> String {
@@ -46,17 +46,19 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
         let container = json!({"name": "app", "image": "example.com/app", "imageID": "", "ready": true,
             "restartCount": 0, "state": {"running": {"startedAt": time}}});
         let status = json!({"status": {"phase": "Running", "containerStatuses": [container]}}).to_string();
-        kubectl(&[
-            "-n",
-            namespace,
-            "patch",
-            "pod",
-            "store-1",
-            "--subresource=status",
-            "--type=merge",
-            "-p",
-            &status,
-        ]);
+        cluster()
+            .kubectl(&[
+                "-n",
+                namespace,
+                "patch",
+                "pod",
+                "store-1",
+                "--subresource=status",
+                "--type=merge",
+                "-p",
+                &status,
+            ])
+            .success();
     };
     let started = written_by(namespace, "kubectl-client-side-apply");
     start(&started);
@@ -66,7 +68,9 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
         eventually("a write after the start", || {
             count += 1;
             let patch = json!({"stringData": {key: format!("CANARY-{count}")}}).to_string();
-            kubectl(&["-n", namespace, "patch", "secret", "auth", &manager, "-p", &patch]);
+            cluster()
+                .kubectl(&["-n", namespace, "patch", "secret", "auth", &manager, "-p", &patch])
+                .success();
             Some(written_by(namespace, key)).filter(|time| *time != started)
         })
     };

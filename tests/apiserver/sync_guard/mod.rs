@@ -4,11 +4,11 @@
 mod nightly;
 mod speed;
 
-use harness::contracts::{kubectl, until};
+use harness::contracts::until;
 use harness::controller::Controller;
 use harness::operator::definition;
 use harness::program::covenant;
-use harness::{cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 const LABEL: &str = "secrets.codepop.tech/guard-syncs";
@@ -108,15 +108,17 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
     for manager in ["", "kubectl-edit", &format!("{OPERATOR}/other"), &format!("{OPERATOR}/sha3/00")] {
         assert_eq!(team.refusal("web", manager, &emptied()), None, "{manager}");
     }
-    kubectl(&[
-        "create",
-        "secret",
-        "generic",
-        "new",
-        "-n",
-        &team.namespace,
-        &format!("--field-manager={OPERATOR}/new"),
-    ]);
+    cluster()
+        .kubectl(&[
+            "create",
+            "secret",
+            "generic",
+            "new",
+            "-n",
+            &team.namespace,
+            &format!("--field-manager={OPERATOR}/new"),
+        ])
+        .success();
 
     cluster().patch("secret", &team.namespace, "web", &json!({"stringData": {"bad": "corrected"}}));
     cluster().create(&team.object("external-secrets.io/v1", "ExternalSecret", "web", json!({"spec": {}})));

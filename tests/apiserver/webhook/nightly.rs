@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use harness::probe::{Probe, Reply};
-use harness::{Finished as _, cluster, eventually, kubectl, kubectl_with_input, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use hyper::Version;
 use serde_json::{Value, json};
 
@@ -61,7 +61,7 @@ impl TestWebhook {
 
     fn create(&self, name: &str) -> covenant::controlplane::Output {
         let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": self.namespace}});
-        kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
+        cluster().kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 
     /// The admission requests that the test webhook received for the ConfigMap `name`.
@@ -119,7 +119,8 @@ fn denial_with_causes_is_printed_like_a_built_in_error() {
     let two = ["one", "two"].map(|name| {
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": webhook.namespace}}).to_string()
     });
-    let both = kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &two.join("\n")).failure();
+    let both =
+        cluster().kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &two.join("\n")).failure();
     for name in ["one", "two"] {
         let message = format!(
             "Probe.covenant.test \"{name}\" is invalid: [spec.a: Required value, spec.b: Invalid value: 1: must be 2]"
@@ -219,9 +220,9 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
 fn create_only_webhook_is_not_called_on_delete() {
     let webhook = TestWebhook::new("facts-scope", Target::Service, |_, _| Reply::allow());
     let namespace = webhook.namespace.clone();
-    kubectl(&["create", "-n", &namespace, "configmap", "real"]).success();
+    cluster().kubectl(&["create", "-n", &namespace, "configmap", "real"]).success();
     // Count only the calls for this name, because kube-controller-manager also creates a ConfigMap in every new namespace.
     assert_eq!(webhook.calls("real").len(), 1);
-    kubectl(&["delete", "-n", &namespace, "configmap", "real"]).success();
+    cluster().kubectl(&["delete", "-n", &namespace, "configmap", "real"]).success();
     assert_eq!(webhook.calls("real").len(), 1);
 }

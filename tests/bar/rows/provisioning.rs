@@ -79,7 +79,7 @@ pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "h2", "namespace": names::NAMESPACE},
         "stringData": {"username": server.administrator, "password": server.administrator_password,
             "ca.crt": server.authority}});
-    cluster.covenant.kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
+    cluster.covenant.plane.kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
     let spec = json!({"endpoint": {"host": "localhost", "hostaddr": "127.0.0.1", "port": server.port},
         "adminCredentialRef": {"name": "h2"}});
     let instance = object(Kind::PostgreSQLInstance, "", "h2", &spec);
@@ -88,6 +88,7 @@ pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
         .success("an Instance");
     cluster
         .covenant
+        .plane
         .kubectl(&["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"])
         .success();
 }
@@ -149,7 +150,7 @@ impl Cost {
 }
 
 fn requests(cluster: &Cluster) -> u32 {
-    let metrics = cluster.covenant.kubectl(&["get", "--raw=/metrics"]).success();
+    let metrics = cluster.covenant.plane.kubectl(&["get", "--raw=/metrics"]).success();
     let series = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{"));
     series.map(|line| line.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()).sum()
 }

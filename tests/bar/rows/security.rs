@@ -189,7 +189,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
         let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
         (judged["status"].to_string(), metrics)
     });
-    let events = cluster.covenant.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;
+    let events = cluster.covenant.plane.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;
     vec![
         ("the status", outputs.0),
         ("the controller's metrics", outputs.1),
@@ -281,7 +281,8 @@ fn restricted(_: &Rig) -> Outcome {
         for part in ["webhook", "controller"] {
             // Use kubectl to parse the YAML, so that an octal file mode becomes the number that the API server expects.
             let file = shipped(&format!("{part}/deployment.yaml"));
-            let read = cluster.covenant.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
+            let read =
+                cluster.covenant.plane.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
             let deployment: Value = serde_json::from_str(&read.stdout).expect("a Deployment");
             let pod = |change: &dyn Fn(&mut Value)| {
                 let mut pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": part},

@@ -39,16 +39,10 @@ pub fn status_writes(namespace: &str) -> Vec<AuditEvent> {
 
 pub const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../manifests");
 
-/// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
-#[track_caller]
-pub fn kubectl(arguments: &[&str]) -> String {
-    cluster().kubectl(arguments, None).expect("kubectl runs").success()
-}
-
 /// Applies objects written as YAML or JSON.
 #[track_caller]
 pub fn apply(objects: &str) {
-    cluster().kubectl(&["apply", "-f", "-"], Some(objects)).expect("kubectl runs").success();
+    cluster().kubectl_with_input(&["apply", "-f", "-"], objects).success();
 }
 
 /// Reads an object, given as `[kind, namespace, name]`. An empty name reads the list.

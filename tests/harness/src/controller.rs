@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use covenant::controlplane::{ControlPlane, Signal};
+use covenant::controlplane::Signal;
 
 use crate::environment::Command;
 use crate::health::{ask, free_port, metric};
-use crate::{binary, cluster, eventually};
+use crate::{Cluster, binary, cluster, eventually};
 
 /// A running `covenant-controller` process, managed by the test control plane's process supervisor.
 pub struct Controller {
-    pub plane: &'static ControlPlane,
+    pub plane: &'static Cluster,
     pub name: String,
     pub pid: u32,
     pub port: u16,
@@ -31,7 +31,7 @@ impl Controller {
     }
 
     /// Starts a controller with the token of the service account `account`.
-    pub fn start_as(plane: &'static ControlPlane, account: &str, name: &str, arguments: &[&str]) -> Self {
+    pub fn start_as(plane: &'static Cluster, account: &str, name: &str, arguments: &[&str]) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let kubeconfig = plane.kubeconfig_for_service_account("covenant-system", account).expect("a token");
         Self::start_with(
@@ -43,12 +43,7 @@ impl Controller {
     }
 
     /// Starts a controller with this kubeconfig.
-    pub fn start_with(
-        plane: &'static ControlPlane,
-        kubeconfig: &Path,
-        name: &str,
-        arguments: &[&str],
-    ) -> Self {
+    pub fn start_with(plane: &'static Cluster, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
         let name = format!("controller-{name}");
         let port = free_port();
         let log = plane.processes().log_file(&name);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use covenant::controlplane::{Output, Signal};
+use covenant::controlplane::Signal;
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
@@ -156,14 +156,6 @@ impl Installation {
 
     pub fn wait_until_asked(&self) {
         wait_for_webhook(&self.plane);
-    }
-
-    pub fn kubectl(&self, arguments: &[&str]) -> Output {
-        self.plane.kubectl(arguments, None).expect("kubectl runs")
-    }
-
-    pub fn kubectl_with_input(&self, arguments: &[&str], input: &str) -> Output {
-        self.plane.kubectl(arguments, Some(input)).expect("kubectl runs")
     }
 
     /// Applies an object as the administrator.

@@ -16,7 +16,7 @@ use crate::environment::Command;
 use crate::installation::shipped;
 use crate::lab::Lab;
 use crate::vault::Vault;
-use crate::{Cluster, admin_client, eventually};
+use crate::{Cluster, Finished as _, admin_client, eventually};
 
 pub fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -29,14 +29,14 @@ pub fn install(lab: &Lab, vault: &Vault) {
         install_stand_in(lab.plane());
         return;
     };
-    lab.kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()], None);
+    lab.plane().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
     lab.plane().wait_for_definitions();
     let server = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"ca.crt": vault.authority},
         "metadata": {"name": "covenant-openbao", "namespace": "covenant-system"}});
     let mut store: Value =
         serde_saphyr::from_str(&std::fs::read_to_string(shipped("openbao/store.yaml")).unwrap()).unwrap();
     store["spec"]["provider"]["vault"]["server"] = json!(vault.address);
-    lab.kubectl(&["apply", "-f", "-"], Some(&format!("{server}\n{store}")));
+    lab.plane().kubectl_with_input(&["apply", "-f", "-"], &format!("{server}\n{store}")).success();
 }
 
 /// Installs minimal CRDs for the fake operator, and a stub ClusterSecretStore that is marked Ready.
@@ -52,7 +52,7 @@ pub fn install_stand_in(plane: &Cluster) {
     plane.wait_for_definitions();
     let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
-    let apply = || plane.kubectl(&["apply", "-f", "-"], Some(&store.to_string())).unwrap();
+    let apply = || plane.kubectl_with_input(&["apply", "-f", "-"], &store.to_string());
     eventually("stores are served", || apply().is_success().then_some(()));
 }
 
@@ -62,11 +62,12 @@ pub fn break_store(lab: &Lab) {
         Some(_) => json!({"spec": {"provider": {"vault": {"auth": {"kubernetes": {"role": "mistyped"}}}}}}),
         None => json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),
     };
-    lab.kubectl(&["patch", "clustersecretstore/covenant", "--type=merge", "-p", &patch.to_string()], None);
-    lab.kubectl(
-        &["wait", "clustersecretstore/covenant", "--for=condition=Ready=False", "--timeout=2m"],
-        None,
-    );
+    lab.plane()
+        .kubectl(&["patch", "clustersecretstore/covenant", "--type=merge", "-p", &patch.to_string()])
+        .success();
+    lab.plane()
+        .kubectl(&["wait", "clustersecretstore/covenant", "--for=condition=Ready=False", "--timeout=2m"])
+        .success();
 }
 
 /// A running operator, stopped on drop.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{cluster, eventually, kubectl_with_input};
+use crate::{cluster, eventually};
 
 /// A user with only the permissions that a test grants.
 pub struct User {
@@ -67,7 +67,7 @@ impl User {
     pub fn kubectl(&self, arguments: &[&str], input: &str) -> covenant::controlplane::Output {
         let mut all = vec!["--as", &self.name];
         all.extend(arguments);
-        kubectl_with_input(&all, input)
+        cluster().kubectl_with_input(&all, input)
     }
 }
 

@@ -4,7 +4,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use covenant::controlplane::{ControlPlane, Processes, from_conda_forge};
+use covenant::controlplane::{Processes, from_conda_forge};
 use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ use crate::environment::Command;
 use crate::health::free_port;
 use crate::installation::shipped;
 use crate::world::evidence::Store;
-use crate::{Finished as _, eventually, eventually_or};
+use crate::{Cluster, Finished as _, eventually, eventually_or};
 
 pub const IN_MEMORY: &str = r#"storage "inmem" {}"#;
 
@@ -88,7 +88,7 @@ impl Vault {
 
     /// Starts and unseals a Vault with a KV engine at `secret`, the policies from `manifests/openbao`, and Kubernetes auth
     /// for `plane`.
-    pub fn start(plane: &ControlPlane, storage: &str) -> Self {
+    pub fn start(plane: &Cluster, storage: &str) -> Self {
         let mut vault = Self::launch(storage);
         let keys = vault.post("sys/init", &json!({"secret_shares": 1, "secret_threshold": 1}));
         vault.unseal_key = keys["keys"][0].clone();
@@ -96,8 +96,7 @@ impl Vault {
         vault.unseal();
         vault.mount("secret");
 
-        let kubectl =
-            |line: &str| plane.kubectl(&line.split(' ').collect::<Vec<_>>(), None).unwrap().success();
+        let kubectl = |line: &str| plane.kubectl(&line.split(' ').collect::<Vec<_>>()).success();
         let reviewer = vault.processes.folder().file_name().unwrap().to_string_lossy().to_lowercase();
         kubectl(&format!("create serviceaccount {reviewer} -n default"));
         kubectl(&format!(

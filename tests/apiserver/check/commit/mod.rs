@@ -6,10 +6,9 @@ mod kept;
 
 use std::path::{Path, PathBuf};
 
-use harness::contracts::kubectl;
 use harness::operator::definition;
 use harness::program::covenant;
-use harness::{cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace};
 use serde_json::{Value, json};
 
 const EXTERNAL: [&str; 2] = ["external-secrets.io/v1", "ExternalSecret"];
@@ -72,7 +71,7 @@ impl Team {
             &["role", "reader", "--verb=get,list", &resources],
             &["rolebinding", "reader", "--role=reader", &account],
         ] {
-            kubectl(&[&["create", "-n", &self.namespace], arguments].concat());
+            cluster().kubectl(&[&["create", "-n", &self.namespace], arguments].concat()).success();
         }
         let user = format!("system:serviceaccount:{}:reader", self.namespace);
         let read = json!({"namespace": self.namespace, "verb": "list", "group": "secrets.codepop.tech",

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::cluster::client;
 use harness::contracts::{apply, condition, contract, get, secret, simple, status_writes, until};
 use harness::controller::Controller;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Cluster, Finished as _, cluster, eventually, namespace};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
@@ -178,7 +178,7 @@ fn many_expensive_contracts_do_not_block_others() {
 
 /// Uses `kubectl create`, because the annotation that `kubectl apply` adds would be too large.
 fn apply_large(object: &str) {
-    cluster().kubectl(&["create", "-f", "-"], Some(object)).expect("kubectl runs").success();
+    cluster().kubectl_with_input(&["create", "-f", "-"], object).success();
 }
 
 /// Current and peak resident memory of a process, in MiB.
@@ -208,9 +208,9 @@ async fn large_secrets_of_others_stay_out_of_memory() {
     }
     // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
     let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
-    plane.kubectl(&["apply", "-f", "-"], Some(&mark)).expect("kubectl runs").success();
+    plane.kubectl_with_input(&["apply", "-f", "-"], &mark).success();
     eventually("the mark is judged", || {
-        let found = plane.kubectl(&["get", "secretcontract", "mark", "-o", "json"], None).ok()?.success();
+        let found = plane.kubectl(&["get", "secretcontract", "mark", "-o", "json"]).success();
         condition(&serde_json::from_str(&found).ok()?, "Ready")
     });
     let watching = memory(controller.pid);
@@ -228,7 +228,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
 }
 
 /// Starts a controller for all namespaces, and waits until its caches have synced.
-fn cluster_wide(plane: &'static covenant::controlplane::ControlPlane, name: &str) -> Controller {
+fn cluster_wide(plane: &'static Cluster, name: &str) -> Controller {
     let controller = Controller::start_with(plane, plane.kubeconfig(), name, &["--leader-elect=false"]);
     controller.ready();
     controller

@@ -1,5 +1,6 @@
 //! The advice after a team's slips: it keeps the data, and has commands that the reader's role may run.
 
+use harness::Finished as _;
 use harness::advice::shell;
 use harness::lab::{DATABASE, TENANT, message};
 use harness::world::{World, majors, new_database};
@@ -65,7 +66,9 @@ fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
     let status = format!("status sctr/web -n {namespace}");
     let check = format!("check --server {}", file.display());
 
-    lab.kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"], None);
+    lab.plane()
+        .kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"])
+        .success();
     lab.create(TENANT, "shop", &new_database());
     let taken = message(&lab.until_reason(TENANT, "shop", "SecretNameTaken"));
     assert!(

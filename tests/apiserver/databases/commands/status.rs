@@ -3,6 +3,7 @@
 use covenant::cluster::fence::Fence;
 use covenant::cluster::lease::Election;
 use covenant::process::health::Checks;
+use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT};
 use harness::program::Run;
 use harness::world::{World, majors, new_database};
@@ -129,7 +130,7 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
 
     world.sql("shop", "GRANT CREATE ON SCHEMA public TO PUBLIC");
     for namespace in [lab.namespace.as_str(), "covenant-system"] {
-        lab.kubectl(&["delete", "lease", LEASE, "-n", namespace], None);
+        lab.plane().kubectl(&["delete", "lease", LEASE, "-n", namespace]).success();
     }
     let mut guest = new_database();
     guest["delivery"] = json!({"database": "shop"});

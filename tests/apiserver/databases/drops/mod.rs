@@ -94,7 +94,7 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
 
     let (plane, credential) = (lab.plane(), uid(&lab.get(DATABASE, &database)));
     let delete =
-        move || drop(plane.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"], None));
+        move || drop(plane.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
     let records_identity =
         |write: &Write| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
     let rule = lab.rig.on(1, Fault::First(Arc::new(delete)), records_identity);

@@ -9,7 +9,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::statements::statements;
 use harness::world::team::rotating_database;
 use harness::world::{World, on_each, server};
-use harness::{binary, program};
+use harness::{Finished as _, binary, program};
 use serde_json::{Value, json};
 
 use super::blocks;
@@ -28,8 +28,11 @@ const NOT_GRANTED: &str = "GRANT CONNECT ON DATABASE";
 
 /// Creates a Tenant from its manifest, and returns it as `namespace/name` once its Ready message contains `part`.
 fn create(world: &World, manifest: &str, namespace: &str, part: &str) -> String {
-    let name =
-        world.lab.kubectl(&["create", "-n", namespace, "-f-", "-ojsonpath={.metadata.name}"], Some(manifest));
+    let name = world
+        .lab
+        .plane()
+        .kubectl_with_input(&["create", "-n", namespace, "-f-", "-ojsonpath={.metadata.name}"], manifest)
+        .success();
     let tenant = format!("{namespace}/{name}");
     world.until_says(TENANT, &tenant, part);
     tenant
@@ -41,7 +44,7 @@ fn key(world: &World, tenant: &str, key: &str) -> String {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let (namespace, secret) = (text(&tenant["metadata"]["namespace"]), text(&tenant["status"]["secretName"]));
     let path = format!("-ojsonpath={{.data.{key}}}");
-    let encoded = world.lab.kubectl(&["get", "secret", &secret, "-n", &namespace, &path], None);
+    let encoded = world.lab.plane().kubectl(&["get", "secret", &secret, "-n", &namespace, &path]).success();
     String::from_utf8(base64::engine::general_purpose::STANDARD.decode(encoded).unwrap()).unwrap()
 }
 
@@ -110,10 +113,12 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         let reports = format!("{analytics}/reports");
         lab.another_namespace(&analytics);
         world.sql("template1", protect_schema);
-        lab.kubectl(
-            &["create", "-f-"],
-            Some(&manifests.replace("analytics", &analytics).replace("shop", &lab.namespace)),
-        );
+        lab.plane()
+            .kubectl_with_input(
+                &["create", "-f-"],
+                &manifests.replace("analytics", &analytics).replace("shop", &lab.namespace),
+            )
+            .success();
         let tenants = ["orders", "web", &reports];
         for tenant in tenants {
             lab.until_reason(TENANT, tenant, "Ready");

@@ -128,7 +128,7 @@ fn import(world: &World, login: &Value) {
         {"apiVersion": "v1", "kind": "Secret", "stringData": login,
             "metadata": {"name": "imported", "namespace": "covenant-credentials"}},
     ]});
-    world.lab.kubectl(&["apply", "-f", "-"], Some(&objects.to_string()));
+    world.lab.plane().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
     let spec = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "imported"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "imported", &spec);

@@ -1,9 +1,9 @@
 //! Begins and ends outages, and does and repairs damage.
 
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Narrowing, uid};
 use harness::world::backup::CREDENTIALS;
 use harness::world::instance_spec;
+use harness::{Finished as _, eventually};
 use serde_json::json;
 
 use super::actions::FINALIZER;
@@ -164,10 +164,13 @@ impl Run<'_> {
             Damage::PasswordsRestored => self.restore_passwords(name, &roles),
             Damage::CredentialLost => {
                 let credential = uid(&lab.get(DATABASE, &self[name].database));
-                lab.kubectl(
-                    &["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets/{credential}")],
-                    None,
-                );
+                lab.plane()
+                    .kubectl(&[
+                        "delete",
+                        "--raw",
+                        &format!("/api/v1/namespaces/{CREDENTIALS}/secrets/{credential}"),
+                    ])
+                    .success();
             }
             Damage::LoginDisabled => {
                 let statements = alter(&roles, "NOLOGIN");

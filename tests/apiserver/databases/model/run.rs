@@ -5,6 +5,7 @@ use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 use std::time::Duration;
 
+use harness::Finished as _;
 use harness::lab::AdmissionAway;
 use harness::world::backup::CREDENTIALS;
 use harness::world::standby::Standby;
@@ -70,7 +71,9 @@ impl<'a> Run<'a> {
     pub fn start(world: &'a Arc<World>) -> Self {
         let (lab, server) = (&world.lab, &world.server);
         // Delete the credentials left by earlier tests. Otherwise every `Restore` step would back them up and recreate them.
-        lab.kubectl(&["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets")], None);
+        lab.plane()
+            .kubectl(&["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets")])
+            .success();
         let account = json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}});
         lab.post("", "v1", "ServiceAccount", Some(&lab.namespace), &account);
         let closed_port = TcpSocket::new_v4().unwrap();

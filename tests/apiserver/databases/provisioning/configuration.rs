@@ -1,6 +1,7 @@
 //! Tests common configuration mistakes. The status must suggest a remedy, and the object must recover after the mistake is
 //! fixed.
 
+use harness::Finished as _;
 use harness::lab::{INSTANCE, TENANT, message};
 use harness::world::{World, instance_spec, majors, new_database, server};
 use serde_json::{Value, json};
@@ -97,7 +98,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     let namespace = world.lab.namespace.clone();
     let taken =
         ["create", "secret", "generic", "main-shop-postgresql", "-n", &namespace, "--from-literal=a=b"];
-    world.lab.kubectl(&taken, None);
+    world.lab.plane().kubectl(&taken).success();
     world.lab.create(TENANT, "shop", &new_database());
     let tenant = world.lab.until_reason(TENANT, "shop", "SecretNameTaken");
     world.lab.follow(&message(&tenant), "delete secret main-shop-postgresql");
@@ -109,7 +110,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     for arguments in [vec!["delete"], vec!["patch", "-p", edit]] {
         let arguments: Vec<&str> =
             arguments[..1].iter().chain(&of_secret).chain(&arguments[1..]).copied().collect();
-        world.lab.kubectl(&arguments, None);
+        world.lab.plane().kubectl(&arguments).success();
         harness::eventually("it is put back", || {
             world.find_secret("shop").filter(|secret| *secret == before)
         });

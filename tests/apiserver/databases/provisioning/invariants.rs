@@ -226,7 +226,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         assert_eq!(again["password"], secret["password"]);
         assert!(world.logs_in(&again));
         let kept = ["get", "secrets", "-n", "covenant-credentials", "-o", "name"];
-        let kept = world.lab.kubectl(&kept, None);
+        let kept = world.lab.plane().kubectl(&kept).success();
         assert!(!kept.contains(&former), "the credential under the former UID is gone: {kept}");
     });
 }
@@ -364,7 +364,7 @@ fn an_import_is_dropped_by_its_own_role() {
             let mut notes = events.iter().filter_map(|event| event["note"].as_str());
             notes.any(|note| note.contains("role \"old\"")).then_some(())
         });
-        world.lab.kubectl(&["get", "secret", "old", "-n", "covenant-credentials"], None);
+        world.lab.plane().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
     });
 }
 
@@ -376,6 +376,10 @@ fn an_import_follows_the_secret_that_it_names() {
     world.tenant("shop", &json!({"databaseRef": {"name": "old"}}));
     world.sql("postgres", "ALTER ROLE old PASSWORD 'since today';");
     let patch = json!({"stringData": {"password": "since today"}}).to_string();
-    world.lab.kubectl(&["patch", "secret", "old", "-n", "covenant-credentials", "-p", &patch], None);
+    world
+        .lab
+        .plane()
+        .kubectl(&["patch", "secret", "old", "-n", "covenant-credentials", "-p", &patch])
+        .success();
     eventually("its Tenant has the new password", || world.logs_in(&world.secret("shop")).then_some(()));
 }

@@ -3,9 +3,9 @@
 use covenant::api::names::CONFIRMED_SERVER_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::environment::Command;
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::world::{World, new_database, server};
+use harness::{Finished as _, eventually};
 use serde_json::json;
 
 /// Upgrades the data of `old` into `new`, and starts `new`.
@@ -73,7 +73,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
             .lab
             .patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": "Delete"}}))
             .unwrap();
-        world.lab.kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace], None);
+        world.lab.plane().kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace]).success();
     }
     let left = "SELECT count(*) FROM pg_roles WHERE shobj_description(oid, 'pg_authid') LIKE 'covenant:%'";
     eventually("both are dropped", || (query(left) == "0").then_some(()));

@@ -2,9 +2,9 @@
 //! and metadata.
 
 use harness::environment::Command;
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::{World, majors, new_database, on_each};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 fn provision(more: Value) -> Value {
@@ -33,7 +33,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
             world.lab.patch(DATABASE, &world.database_of("chat"), &edit).unwrap();
             eventually("the limit follows", || (limit() == expected).then_some(()));
         }
-        world.lab.kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace], None);
+        world.lab.plane().kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace]).success();
         eventually("the database is dropped", || (world.count("chat") == (0, 0)).then_some(()));
 
         world.lab.create(TENANT, "klingon", &provision(json!({"locale": "tlh_QO.UTF-8"})));
@@ -112,7 +112,7 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
 
     let secret_command = |words: &[&str]| {
         let place = ["secret/main-flows-postgresql", "-n", &world.lab.namespace];
-        world.lab.kubectl(&[&words[..1], &place, &words[1..]].concat(), None)
+        world.lab.plane().kubectl(&[&words[..1], &place, &words[1..]].concat()).success()
     };
     let metadata = || secret_command(&["get", "-o", "jsonpath={.metadata.labels}{.metadata.annotations}"]);
     assert!(metadata().contains(r#""example.com/reload":"yes""#) && metadata().contains("{{ text }}"));

@@ -6,7 +6,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::fixtures::world;
 use harness::world::new_database;
 use harness::world::team::rotating_database;
-use harness::{eventually, program};
+use harness::{Finished as _, eventually, program};
 use serde_json::json;
 
 #[test]
@@ -14,7 +14,9 @@ use serde_json::json;
 fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     let world = world("secret-name");
     let lab = &world.lab;
-    lab.kubectl(&["create", "secret", "generic", "db", "-n", &lab.namespace, "--from-literal=a=b"], None);
+    lab.plane()
+        .kubectl(&["create", "secret", "generic", "db", "-n", &lab.namespace, "--from-literal=a=b"])
+        .success();
     let mut spec = new_database();
     spec["secretName"] = json!("db");
     lab.create(TENANT, "shop", &spec);
@@ -37,7 +39,9 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
     world.rotate("shop", "1");
     let before = world.secret("shop");
     let edit = json!({"stringData": {"DATABASE_URL": "canary", "host": "canary"}}).to_string();
-    lab.kubectl(&["patch", "secret", "main-shop-postgresql", "-n", &lab.namespace, "-p", &edit], None);
+    lab.plane()
+        .kubectl(&["patch", "secret", "main-shop-postgresql", "-n", &lab.namespace, "-p", &edit])
+        .success();
     let events = eventually("an Event", || {
         let events: Vec<_> =
             lab.events().into_iter().filter(|event| event["reason"] == "SecretEditUndone").collect();
@@ -153,7 +157,9 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
     };
     assert!(!status().contains("Note: the annotation"));
     let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
-    lab.kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request], None);
+    lab.plane()
+        .kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request])
+        .success();
     let report = status();
     lab.run_command(report.lines().find(|line| line.contains("covenant revoke")).expect(&report));
     assert!(!world.logs_in(&leaked));

@@ -1,5 +1,6 @@
 //! A password that does not work is neither delivered nor reported as Ready.
 
+use harness::Finished as _;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::fixtures::world;
@@ -43,7 +44,7 @@ fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     world.until_says(DATABASE, &database, "transaction");
     // A new controller does not know which login was delivered last.
     world.kill();
-    lab.kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace], None);
+    lab.plane().kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace]).success();
 
     world.start();
 

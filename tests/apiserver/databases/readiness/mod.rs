@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
+use harness::Finished as _;
 use harness::fault::{Fault, Write};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::statements::statements;
@@ -101,7 +102,11 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.start();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     until_usable(&world);
-    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    world
+        .lab
+        .plane()
+        .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
+        .success();
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     assert_eq!(ready(&tenant).unwrap().0, "False");
     world.lab.follow(&message(&tenant), "covenant revoke");

@@ -2,6 +2,7 @@
 //! A restore must bring back the same data and passwords, and must never put an empty database in the place of a lost one.
 
 use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
+use harness::Finished as _;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 use harness::world::backup::{CREDENTIALS, back_up, restore, restore_status};
 use harness::world::fixtures::{as_tenant, tenant_with_row, world};
@@ -266,7 +267,9 @@ fn a_namespace_is_restored_twice_with_its_status() {
         assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
         let owner = "-ojsonpath={.metadata.ownerReferences[*].uid}";
         assert_eq!(
-            lab.kubectl(&["get", "secret", "main-shop-postgresql", "-n", &lab.namespace, owner], None),
+            lab.plane()
+                .kubectl(&["get", "secret", "main-shop-postgresql", "-n", &lab.namespace, owner])
+                .success(),
             uid(&tenant)
         );
     }

@@ -10,7 +10,7 @@ use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::program::run;
 use harness::world::fixtures::import;
 use harness::world::{World, majors, new_database};
-use harness::{binary, eventually};
+use harness::{Finished as _, binary, eventually};
 use serde_json::{Value, json};
 
 #[test]
@@ -153,7 +153,9 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
     let gate = Gate::default();
     let rule = lab.rig.on_reads(1, gate.fault(), is_compared);
-    lab.kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace], None);
+    lab.plane()
+        .kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace])
+        .success();
     eventually("a delivery is under way", || (lab.rig.hits(rule) == 1).then_some(()));
     let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
     lab.patch(DATABASE, &database, &edit).unwrap();
@@ -170,7 +172,12 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.tenant("shop", &new_database());
     let (lab, database, secret) = (&world.lab, world.database_of("shop"), "main-shop-postgresql");
     let kubectl = |line: &str, input: Option<&str>| {
-        lab.kubectl(&line.split(' ').chain(["-n", &lab.namespace]).collect::<Vec<_>>(), input)
+        lab.plane()
+            .kubectl_with_input(
+                &line.split(' ').chain(["-n", &lab.namespace]).collect::<Vec<_>>(),
+                input.unwrap_or_default(),
+            )
+            .success()
     };
     kubectl("create serviceaccount team", None);
     kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);

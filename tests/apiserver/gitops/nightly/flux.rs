@@ -176,14 +176,18 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
 
     // Stop the controller, so that Flux syncs before the controller has seen the `revoke` annotation.
     cluster.stop_controller();
-    cluster.kubectl(&format!(
-        "annotate --overwrite pgt leaked -n leak {REVOKE}=1 --field-manager=covenant-request"
-    ));
-    cluster.kubectl("annotate pgt leaked -n leak without-field-manager=1");
+    cluster
+        .kubectl(&format!(
+            "annotate --overwrite pgt leaked -n leak {REVOKE}=1 --field-manager=covenant-request"
+        ))
+        .success();
+    cluster.kubectl("annotate pgt leaked -n leak without-field-manager=1").success();
     sync(&cluster, "leak", &folder);
     assert_eq!(cluster.get("pgt/leaked -n leak")["metadata"]["annotations"], json!({REVOKE: "1"}));
 
     cluster.start_controller(&[]);
-    cluster.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m");
+    cluster
+        .kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m")
+        .success();
     assert!(!cluster.logs_in(&leaked) && cluster.logs_in(&secret()));
 }

@@ -1,6 +1,7 @@
 //! Tests recovery from `kubectl replace`, which Argo CD uses for `Replace=true`. Replacing the chart's objects erases the
 //! keys and certificates that the controller has written to them.
 
+use harness::Finished as _;
 use serde_json::{Value, json};
 
 use super::{flux, installed_by_flux};
@@ -24,7 +25,9 @@ fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
 
     let chart = cluster.chart();
     let is_filled_in = |object: &&Value| object["kind"] == "Secret" || object["webhooks"].is_array();
-    cluster.kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>());
+    cluster
+        .kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>())
+        .success();
     cluster.wait_for(&fingerprint, |secret| secret["data"]["key"] == key);
     for secret in [ca, leaf] {
         cluster.wait_for(&secret, |secret| secret["data"]["tls.key"].is_string());

@@ -9,12 +9,11 @@
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use covenant::controlplane::ControlPlane;
 use harness::audit::{AuditEvent, audit};
 use harness::controller::Controller;
 use harness::fault::{Cut, Fault, Rig, point};
 use harness::lab::history::History;
-use harness::{Cluster, PATIENCE, admin_client, eventually, eventually_or, kubectl_on};
+use harness::{Cluster, Finished as _, PATIENCE, admin_client, eventually, eventually_or};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -43,7 +42,7 @@ struct Replica {
 }
 
 impl Replica {
-    fn start(plane: &'static ControlPlane, account: &str, name: &str) -> Self {
+    fn start(plane: &'static Cluster, account: &str, name: &str) -> Self {
         let rig = Rig::start(plane, account, name);
         let controller = Controller::start_with(plane, &rig.kubeconfig, name, &[]);
         Self { controller, rig, user: format!("system:serviceaccount:covenant-system:{account}") }
@@ -125,26 +124,26 @@ fn prepared() -> (&'static Cluster, tokio::runtime::Runtime, History) {
     (plane, runtime, history)
 }
 
-fn create_tenants(plane: &ControlPlane, names: &[String]) {
+fn create_tenants(plane: &Cluster, names: &[String]) {
     let items = names.iter().map(|name| {
         json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": name, "namespace": "default"},
             "spec": {"provision": {"instanceRef": {"name": "main"}}}})
     });
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()});
-    kubectl_on(plane, &["create", "-f", "-"], Some(&list.to_string()));
+    plane.kubectl_with_input(&["create", "-f", "-"], &list.to_string()).success();
 }
 
-fn delete_tenants(plane: &ControlPlane, names: &[String]) {
+fn delete_tenants(plane: &Cluster, names: &[String]) {
     let names = names.iter().map(String::as_str);
     let arguments: Vec<&str> =
         ["delete", "postgresqltenants", "--wait=false"].into_iter().chain(names).collect();
-    kubectl_on(plane, &arguments, None);
+    plane.kubectl(&arguments).success();
 }
 
-fn items(plane: &ControlPlane, what: &[&str]) -> Vec<Value> {
+fn items(plane: &Cluster, what: &[&str]) -> Vec<Value> {
     let arguments: Vec<&str> = ["get", "-o", "json"].into_iter().chain(what.iter().copied()).collect();
-    let list: Value = serde_json::from_str(&kubectl_on(plane, &arguments, None)).unwrap();
+    let list: Value = serde_json::from_str(&plane.kubectl(&arguments).success()).unwrap();
     list["items"].as_array().unwrap().clone()
 }
 
@@ -153,12 +152,12 @@ fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
 }
 
 /// Sets reclaimPolicy Delete on the Databases of these Tenants.
-fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
+fn mark_for_deletion(plane: &Cluster, tenants: &[String]) {
     for tenant in items(plane, &["postgresqltenants"]) {
         if tenants.iter().any(|name| name == text(&tenant, "/metadata/name")) {
             let patch = r#"{"spec": {"reclaimPolicy": "Delete"}}"#;
             let name = text(&tenant, "/status/databaseRef/name");
-            kubectl_on(plane, &["patch", "postgresqldatabase", name, "--type=merge", "-p", patch], None);
+            plane.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", patch]).success();
         }
     }
 }
@@ -166,7 +165,7 @@ fn mark_for_deletion(plane: &ControlPlane, tenants: &[String]) {
 /// Waits until exactly `tenants` Tenants are bound, and `released` Databases are in the phase Released (their Tenant was
 /// deleted). Each Database must have two Leases, which reserve its database and role names.
 #[track_caller]
-fn until_settled(plane: &ControlPlane, tenants: usize, released: usize) {
+fn until_settled(plane: &Cluster, tenants: usize, released: usize) {
     let last = std::cell::RefCell::new(String::new());
     let settled = || {
         let databases = items(plane, &["postgresqldatabases"]);

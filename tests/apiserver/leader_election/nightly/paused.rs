@@ -6,10 +6,10 @@
 //!
 //! `COVENANT_TEST_ROUNDS` sets the number of rounds (50 for a nightly run).
 
-use covenant::controlplane::{ControlPlane, Signal};
+use covenant::controlplane::Signal;
 use harness::audit::{AuditEvent, audit};
 use harness::controller::Controller;
-use harness::{Cluster, PATIENCE, cluster, eventually, eventually_or, kubectl_on};
+use harness::{Cluster, Finished as _, PATIENCE, cluster, eventually, eventually_or};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ pub(super) fn rounds(few: usize) -> usize {
 
 /// Creates a second service account with the controller's permissions, so that the audit log tells the two controllers
 /// apart.
-pub(super) fn second_account(plane: &ControlPlane) {
+pub(super) fn second_account(plane: &Cluster) {
     let subject = json!([{"kind": "ServiceAccount", "name": ACCOUNTS[1], "namespace": "covenant-system"}]);
     let role =
         |kind: &str, name: &str| json!({"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name});
@@ -36,15 +36,13 @@ pub(super) fn second_account(plane: &ControlPlane) {
         binding("ClusterRoleBinding", "second-secrets", role("ClusterRole", "covenant-controller-secrets"), None),
         binding("RoleBinding", "second-controller", role("Role", "covenant-controller"), Some("covenant-system")),
     ]});
-    kubectl_on(plane, &["apply", "-f", "-"], Some(&all.to_string()));
+    plane.kubectl_with_input(&["apply", "-f", "-"], &all.to_string()).success();
 }
 
-pub(super) fn lease(plane: &ControlPlane) -> Value {
-    let text = kubectl_on(
-        plane,
-        &["get", "lease", "covenant-controller", "-n", "covenant-system", "-o", "json"],
-        None,
-    );
+pub(super) fn lease(plane: &Cluster) -> Value {
+    let text = plane
+        .kubectl(&["get", "lease", "covenant-controller", "-n", "covenant-system", "-o", "json"])
+        .success();
     serde_json::from_str(&text).unwrap()
 }
 
@@ -60,9 +58,9 @@ fn tenants(round: usize) -> String {
 
 /// Waits until `count` Tenants are bound to a Database. On timeout, prints the unbound ones and the leader's log.
 #[track_caller]
-fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
+fn until_bound(plane: &Cluster, count: usize, leader: &Controller) {
     let read = || -> Value {
-        let tenants = kubectl_on(plane, &["get", "postgresqltenants", "-o", "json"], None);
+        let tenants = plane.kubectl(&["get", "postgresqltenants", "-o", "json"]).success();
         serde_json::from_str(&tenants).unwrap()
     };
     let is_bound = |tenant: &&Value| tenant["status"]["phase"] == "Bound";
@@ -85,14 +83,14 @@ fn until_bound(plane: &ControlPlane, count: usize, leader: &Controller) {
 }
 
 /// Deletes all Tenants and their Databases, so that every round has the same load.
-fn delete_all_tenants(plane: &ControlPlane) {
+fn delete_all_tenants(plane: &Cluster) {
     let patch = ["patch", "-f", "-", "--type=merge", "-p", r#"{"spec": {"reclaimPolicy": "Delete"}}"#];
-    let databases = kubectl_on(plane, &["get", "postgresqldatabases", "-o", "json"], None);
-    kubectl_on(plane, &patch, Some(&databases));
-    kubectl_on(plane, &["delete", "postgresqltenants", "--all", "--wait=false"], None);
+    let databases = plane.kubectl(&["get", "postgresqldatabases", "-o", "json"]).success();
+    plane.kubectl_with_input(&patch, &databases).success();
+    plane.kubectl(&["delete", "postgresqltenants", "--all", "--wait=false"]).success();
     eventually("nothing is left", || {
         let left = ["get", "postgresqltenants,postgresqldatabases", "-A", "-o", "name"];
-        kubectl_on(plane, &left, None).trim().is_empty().then_some(())
+        plane.kubectl(&left).success().trim().is_empty().then_some(())
     });
 }
 
@@ -102,7 +100,7 @@ pub(super) fn plane_without_controller() -> &'static Cluster {
     second_account(plane);
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
-    kubectl_on(plane, &["apply", "-f", "-"], Some(&instance.to_string()));
+    plane.kubectl_with_input(&["apply", "-f", "-"], &instance.to_string()).success();
     plane
 }
 
@@ -117,7 +115,7 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
     for round in 0..rounds(2) {
         let (old, new) = (ACCOUNTS[round % 2], ACCOUNTS[(round + 1) % 2]);
         let next = Controller::start_as(plane, new, "round", &[]);
-        kubectl_on(plane, &["create", "-f", "-"], Some(&tenants(round)));
+        plane.kubectl_with_input(&["create", "-f", "-"], &tenants(round)).success();
         plane.processes().signal(&leader.name, Signal::STOP);
         eventually("the other leads", || (next.metric("covenant_leader") > 0.0).then_some(()));
         let taken: Timestamp = lease(plane)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
@@ -139,7 +137,7 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
         // eight for Tenants and eight for Databases.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
-        let databases = kubectl_on(plane, &databases, None);
+        let databases = plane.kubectl(&databases).success();
         let mut tenants: Vec<&str> = databases.split(' ').collect();
         tenants.sort_unstable();
         tenants.dedup();

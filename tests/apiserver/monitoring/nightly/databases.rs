@@ -246,6 +246,6 @@ impl Server<'_> {
             database,
             &json!({"spec": {"reclaimPolicy": "Delete"}}),
         );
-        self.covenant.kubectl(&["delete", TENANT, name, "--namespace=team"]).success();
+        self.covenant.plane.kubectl(&["delete", TENANT, name, "--namespace=team"]).success();
     }
 }

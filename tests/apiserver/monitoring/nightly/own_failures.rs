@@ -43,7 +43,7 @@ fn a_leader_that_cannot_read_tenants_pages_but_a_limited_one_does_not() {
     let covenant = Installation::new();
     let cluster = covenant.plane.as_static();
     let account = "system:serviceaccount:covenant-system:covenant-controller";
-    covenant.kubectl(&["delete", "clusterrolebinding", "covenant-controller-secrets"]).success();
+    covenant.plane.kubectl(&["delete", "clusterrolebinding", "covenant-controller-secrets"]).success();
     let secrets = json!({"namespace": "default", "resource": "secrets", "verb": "list"});
     eventually("the binding is gone", || (!cluster.allows(account, &secrets)).then_some(()));
     let flags = ["--leader-elect=false", "--certificates=external", "--watch-namespace=default"];

@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use harness::contracts::{kubectl, until};
+use harness::contracts::until;
 use harness::controller::Controller;
 use harness::environment::Command;
 use harness::operator::{Operator, real};
 use harness::vault::{IN_MEMORY, Vault};
-use harness::{cluster, eventually_or};
+use harness::{Finished as _, cluster, eventually_or};
 use serde_json::{Value, json};
 
 use crate::sync_guard::{LABEL, Team, unwrapped};
@@ -38,7 +38,7 @@ fn create_store(team: &Team, vault: &Vault) {
 fn the_good_value_stays_until_the_vault_or_the_contract_is_corrected() {
     let folder = operator_folder();
     let team = Team::new();
-    kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]);
+    cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
     cluster().wait_for_definitions();
     cluster().apply_folder("sync-guard");
     let vault = Vault::start(cluster(), IN_MEMORY);
@@ -101,7 +101,9 @@ fn the_good_value_stays_until_the_vault_or_the_contract_is_corrected() {
         synced("renamed", "<no value>");
     }
     assert!(
-        !kubectl(&["get", "events,sctr,externalsecrets", "-n", &team.namespace, "-o", "json"])
+        !cluster()
+            .kubectl(&["get", "events,sctr,externalsecrets", "-n", &team.namespace, "-o", "json"])
+            .success()
             .contains("canary")
     );
 }

@@ -104,7 +104,7 @@ impl Installer {
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let rest = runtime.block_on(Rest::to(&plane));
         let port = free_port();
-        let built = plane.kubectl(&["kustomize", &shipped("overlays/self-managed")], None).unwrap().success();
+        let built = plane.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
         let mut objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
         for object in &mut objects {
             match object["kind"].as_str() {
@@ -122,13 +122,9 @@ impl Installer {
         Self { plane, rest, runtime, objects, port }
     }
 
-    fn kubectl(&self, arguments: &[&str]) -> Output {
-        self.plane.kubectl(arguments, None).unwrap()
-    }
-
     fn with_input(&self, arguments: &[&str], objects: &[Value]) -> Output {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
-        self.plane.kubectl(arguments, Some(&list)).unwrap()
+        self.plane.kubectl_with_input(arguments, &list)
     }
 
     /// Calls the closure until it returns `Some`. On timeout, panics with the last line of the controller's log.
@@ -232,7 +228,7 @@ impl Installer {
     }
 
     fn is_strict(&self) -> bool {
-        let found = self.kubectl(&["get", "validatingwebhookconfiguration", "covenant", "-o", "json"]);
+        let found = self.plane.kubectl(&["get", "validatingwebhookconfiguration", "covenant", "-o", "json"]);
         let found: Value = serde_json::from_str(&found.stdout).unwrap_or_default();
         ["Fail", "Fail", "Ignore"]
             .iter()
@@ -282,7 +278,7 @@ impl Installer {
         for (number, part) in order.into_iter().enumerate() {
             self.delete_part(part);
             if number == 0 {
-                self.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
+                self.plane.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
                 let held = format!("{}/held", collection(Kind::SecretContract, TEAM));
                 let free = json!({"metadata": {"finalizers": null}});
                 let answer = self.wait(self.rest.patch(&held, &free));
@@ -299,7 +295,7 @@ impl Installer {
             self.until_gone("crd", &format!("{}.{}", kind.plural(), kind.group()));
         }
         round.gone_after = begun.elapsed();
-        let left = self.kubectl(&["get", "validatingwebhookconfigurations", "-o", "name"]).success();
+        let left = self.plane.kubectl(&["get", "validatingwebhookconfigurations", "-o", "name"]).success();
         if !left.trim().is_empty() {
             round.wrong.push(format!("{order:?}: left behind: {left}"));
         }
@@ -313,20 +309,20 @@ impl Installer {
         match part {
             Namespace => {
                 self.stop_processes();
-                self.kubectl(&["delete", "namespace", SYSTEM, "--wait=false"]).success();
+                self.plane.kubectl(&["delete", "namespace", SYSTEM, "--wait=false"]).success();
             }
             Configuration => {
-                self.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+                self.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
             }
             Definitions => {
-                self.kubectl(&["delete", "--wait=false", "-k", &shipped("crds")]).success();
+                self.plane.kubectl(&["delete", "--wait=false", "-k", &shipped("crds")]).success();
             }
         }
     }
 
     fn until_gone(&self, kind: &str, name: &str) {
         self.until(&format!("{kind} {name} is gone"), || {
-            let found = self.kubectl(&["get", kind, name, "--ignore-not-found", "-o", "name"]);
+            let found = self.plane.kubectl(&["get", kind, name, "--ignore-not-found", "-o", "name"]);
             (found.is_success() && found.stdout.trim().is_empty()).then_some(())
         });
     }

@@ -60,7 +60,7 @@ impl Form {
             }
         }
         arguments.extend(["--dry-run=server", "-f", "-"]);
-        cluster.covenant.kubectl_with_input(&arguments, &input)
+        cluster.covenant.plane.kubectl_with_input(&arguments, &input)
     }
 }
 

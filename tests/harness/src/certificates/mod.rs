@@ -69,14 +69,6 @@ impl CertificateSetup {
         self.runtime.spawn(future)
     }
 
-    pub fn kubectl(&self, arguments: &[&str]) -> Output {
-        self.plane.kubectl(arguments, None).expect("kubectl runs")
-    }
-
-    pub fn kubectl_with_input(&self, arguments: &[&str], input: &str) -> Output {
-        self.plane.kubectl(arguments, Some(input)).expect("kubectl runs")
-    }
-
     // Helpers for the CA Secret and the TLS Secret.
 
     pub fn patch_secret(&self, name: &str, patch: &Value) {
@@ -116,7 +108,7 @@ impl CertificateSetup {
     /// Applies the webhook configuration from `manifests/` with `kubectl apply`.
     pub fn apply_configuration(&self) {
         let configuration = self.shipped_configuration().to_string();
-        self.kubectl_with_input(&["apply", "-f", "-"], &configuration).success();
+        self.plane.kubectl_with_input(&["apply", "-f", "-"], &configuration).success();
     }
 
     pub fn configuration(&self) -> Value {
@@ -249,7 +241,7 @@ impl CertificateSetup {
     /// Dry-run creates an invalid contract and returns kubectl's output.
     pub fn create_faulty(&self) -> Output {
         let file = shipped("samples/refused/contract-five-faults.yaml");
-        self.kubectl(&["create", "--dry-run=server", "-f", &file])
+        self.plane.kubectl(&["create", "--dry-run=server", "-f", &file])
     }
 }
 

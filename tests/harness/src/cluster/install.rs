@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::Cluster;
 use super::objects::text;
 use crate::installation::shipped;
-use crate::{eventually, kubectl_on};
+use crate::{Finished as _, eventually};
 
 /// The name of the admission policy that shows when the API server has loaded the others.
 pub(super) const CANARY: &str = "test-canary";
@@ -59,7 +59,7 @@ impl Cluster {
     /// Returns the objects of the kustomization in `manifests/<folder>`.
     pub fn manifests(&self, folder: &'static str) -> Vec<Value> {
         static BUILT: Mutex<BTreeMap<&str, Vec<Value>>> = Mutex::new(BTreeMap::new());
-        let build = || serde_saphyr::from_multiple(&kubectl_on(self, &["kustomize", &shipped(folder)], None));
+        let build = || serde_saphyr::from_multiple(&self.kubectl(&["kustomize", &shipped(folder)]).success());
         BUILT.lock().unwrap().entry(folder).or_insert_with(|| build().expect("YAML")).clone()
     }
 

@@ -4,6 +4,7 @@
 //! manifests, and `reset` removes what the previous test left. `objects` reads and writes objects.
 
 mod install;
+mod kubectl;
 mod objects;
 mod pool;
 mod reset;
@@ -17,6 +18,7 @@ use tokio::runtime::Runtime;
 use crate::binaries;
 use crate::rest::{Answer, Rest};
 
+pub use kubectl::Finished;
 pub use pool::{ClusterGuard, cluster, make_room};
 
 /// A running control plane. Its methods act as the cluster's administrator.

@@ -11,14 +11,15 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use covenant::controlplane::ControlPlane;
 use jiff::Timestamp;
 use serde_json::Value;
 use tokio::sync::watch;
 
+use crate::Cluster;
+use proxy::Proxy;
+
 pub use gate::Gate;
 pub use points::{Write, point};
-use proxy::Proxy;
 
 /// A failure that the proxy injects into one request.
 #[derive(Clone)]
@@ -150,7 +151,7 @@ pub struct Rig {
 impl Rig {
     /// Starts a proxy in front of `plane`'s API server, for the service account `account` in `covenant-system`. `name` makes
     /// the kubeconfig's file name unique.
-    pub fn start(plane: &'static ControlPlane, account: &str, name: &str) -> Self {
+    pub fn start(plane: &'static Cluster, account: &str, name: &str) -> Self {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);

@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use covenant::controlplane::ControlPlane;
 use covenant::pki::{Authority, LeafRequest};
 use futures::StreamExt as _;
 use http_body_util::combinators::UnsyncBoxBody;
@@ -24,6 +23,7 @@ use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
 use super::{Cut, Fault, Plan, Write};
+use crate::Cluster;
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
@@ -48,7 +48,7 @@ pub struct Proxy {
 
 impl Proxy {
     pub fn start(
-        plane: &'static ControlPlane,
+        plane: &'static Cluster,
         plan: Arc<Mutex<Plan>>,
         held: watch::Receiver<Vec<String>>,
         cut: watch::Receiver<Cut>,

@@ -8,15 +8,9 @@ use crate::installation::shipped;
 use crate::{Finished as _, eventually};
 
 impl Lab {
-    /// Runs `kubectl` as the cluster administrator and returns its output. Panics if the command fails.
-    #[track_caller]
-    pub fn kubectl(&self, arguments: &[&str], input: Option<&str>) -> String {
-        self.plane.kubectl(arguments, input).expect("kubectl runs").success()
-    }
-
     /// Runs `kubectl` as the cluster administrator, and returns whether the command failed.
     pub fn is_refused(&self, arguments: &[&str]) -> bool {
-        self.plane.kubectl(arguments, None).expect("kubectl runs").code != Some(0)
+        self.plane.kubectl(arguments).code != Some(0)
     }
 
     /// Waits until `holds` returns true, unless the test has already failed.
@@ -41,12 +35,12 @@ impl Lab {
     /// Removes the top-level validation rules from the Tenant CRD.
     pub fn without_rules_of_tenants(&self) -> RulesAway<'_> {
         let name = format!("postgresqltenants.{GROUP}");
-        let text = self.kubectl(&["get", "crd", &name, "-o", "json"], None);
+        let text = self.plane().kubectl(&["get", "crd", &name, "-o", "json"]).success();
         let mut definition: Value = serde_json::from_str(&text).unwrap();
         let schema = &mut definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         assert!(schema.as_object_mut().unwrap().remove("x-kubernetes-validations").is_some(), "it has rules");
         let away = RulesAway(self);
-        self.kubectl(&["replace", "-f", "-"], Some(&definition.to_string()));
+        self.plane().kubectl_with_input(&["replace", "-f", "-"], &definition.to_string()).success();
         eventually("the rules are gone", || self.accepts_invalid_tenant().then_some(()));
         away
     }
@@ -72,7 +66,8 @@ impl AdmissionAway<'_> {
     /// Changes which writes are sent to the webhooks.
     pub fn asks(&self, narrowing: Narrowing) {
         let file = shipped("webhook/validating-webhook-configuration.yaml");
-        let text = self.0.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file], None);
+        let text =
+            self.0.plane().kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]).success();
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
             webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
@@ -85,14 +80,14 @@ impl AdmissionAway<'_> {
                 webhook.as_object_mut().unwrap().remove("matchConditions");
             }
         }
-        self.0.kubectl(&["apply", "-f", "-"], Some(&configuration.to_string()));
+        self.0.plane().kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
     }
 }
 
 impl Drop for AdmissionAway<'_> {
     fn drop(&mut self) {
         let gone = ["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"];
-        let _ = self.0.plane.kubectl(&gone, None);
+        let _ = self.0.plane.kubectl(&gone);
         self.0.settle(Lab::is_admitted);
     }
 }
@@ -103,7 +98,7 @@ pub struct RulesAway<'a>(&'a Lab);
 impl Drop for RulesAway<'_> {
     fn drop(&mut self) {
         let file = shipped("crds/postgresqltenants.yaml");
-        let _ = self.0.plane.kubectl(&["replace", "-f", &file], None);
+        let _ = self.0.plane.kubectl(&["replace", "-f", &file]);
         self.0.settle(|lab| !lab.accepts_invalid_tenant());
     }
 }

@@ -102,7 +102,7 @@ pub fn import(world: &World) {
         {"apiVersion": "v1", "kind": "Secret", "stringData": {"username": "old", "password": "long ago"},
             "metadata": {"name": "old", "namespace": "covenant-credentials"}},
     ]});
-    world.lab.kubectl(&["apply", "-f", "-"], Some(&credentials.to_string()));
+    world.lab.plane().kubectl_with_input(&["apply", "-f", "-"], &credentials.to_string()).success();
     let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "old", &spec);

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::backup::{back_up, lose, restore, restore_status};
 use super::fixtures::tenant_with_row;
 use super::{World, new_database};
+use crate::Finished as _;
 use crate::lab::{DATABASE, TENANT, message};
 
 /// Everything about the server's roles and databases that Covenant could change.
@@ -66,7 +67,7 @@ pub fn delete_with_secret(world: &World, tenant: &str) {
     lab.delete(TENANT, tenant);
     lab.until_gone(TENANT, tenant);
     let secret = format!("main-{tenant}-postgresql");
-    lab.kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"], None);
+    lab.plane().kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"]).success();
 }
 
 /// Deletes the Tenant `shop`, and returns the name of its Database once that is Available.

@@ -99,11 +99,14 @@ impl World {
             {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
                 "spec": {"serviceAccountName": "app", "containers": [container], "volumes": volumes}},
         ]});
-        self.lab.kubectl(&["apply", "-f", "-", "-n", &self.lab.namespace], Some(&objects.to_string()));
+        self.lab
+            .plane()
+            .kubectl_with_input(&["apply", "-f", "-", "-n", &self.lab.namespace], &objects.to_string())
+            .success();
     }
 
     pub fn delete_pod(&self, name: &str) {
-        self.lab.kubectl(&["delete", "pod", name, "-n", &self.lab.namespace], None);
+        self.lab.plane().kubectl(&["delete", "pod", name, "-n", &self.lab.namespace]).success();
     }
 
     /// The login of the admin role, in the shape of a Secret.
@@ -158,6 +161,9 @@ impl World {
     /// Runs `kubectl VERB` on the Secret in `covenant-credentials` in which the controller stores the Tenant's password.
     pub fn on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
         let uid = crate::lab::uid(&self.lab.get(DATABASE, &self.database_of(tenant)));
-        self.lab.kubectl(&[&[verb, "secret", &uid, "-n", "covenant-credentials"], arguments].concat(), None);
+        self.lab
+            .plane()
+            .kubectl(&[&[verb, "secret", &uid, "-n", "covenant-credentials"], arguments].concat())
+            .success();
     }
 }

@@ -1,5 +1,6 @@
 //! Tests a stored password, or a server, that was restored from before a password change.
 
+use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::world::backup::CREDENTIALS;
 use harness::world::fixtures::world;
@@ -12,7 +13,8 @@ use super::{password_works, until_password_is_refused};
 /// Returns the Secret in which the controller stores the password of the Tenant `shop`, as a backup has it.
 fn back_up_credential(world: &World) -> String {
     let name = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
-    let text = world.lab.kubectl(&["get", "secret", &name, "-n", CREDENTIALS, "-o", "json"], None);
+    let text =
+        world.lab.plane().kubectl(&["get", "secret", &name, "-n", CREDENTIALS, "-o", "json"]).success();
     let mut secret: Value = serde_json::from_str(&text).unwrap();
     secret["metadata"]["resourceVersion"] = json!("");
     secret.to_string()
@@ -20,7 +22,7 @@ fn back_up_credential(world: &World) -> String {
 
 fn restore_credential(world: &World, backup: &str) {
     world.kill();
-    world.lab.kubectl(&["replace", "-f", "-"], Some(backup));
+    world.lab.plane().kubectl_with_input(&["replace", "-f", "-"], backup).success();
     world.start();
 }
 
@@ -113,7 +115,9 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     let reword = r#"[{"op": "replace", "path": "/status/conditions/0/message", "value": "Other words."}]"#;
     world
         .lab
-        .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword], None);
+        .plane()
+        .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword])
+        .success();
     world.start();
     let warning = world.until_says(DATABASE, &database, "an earlier password may work");
     world.server.restart().unwrap();

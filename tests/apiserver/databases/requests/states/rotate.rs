@@ -1,5 +1,6 @@
 //! Tests that `rotate` on a Database never trades a working password for one that the application cannot use.
 
+use harness::Finished as _;
 use harness::fault::{Fault, Write};
 use harness::lab::{DATABASE, TENANT, message};
 use harness::world::fixtures::world;
@@ -31,7 +32,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     let world = world("unwritable");
     let lab = &world.lab;
     let on_secret = |verb: &str, arguments: &[&str]| {
-        lab.kubectl(&[&[verb, "secret", SECRET, "-n", &lab.namespace], arguments].concat(), None);
+        lab.plane().kubectl(&[&[verb, "secret", SECRET, "-n", &lab.namespace], arguments].concat()).success();
     };
 
     let working = world.tenant("shop", &new_database());
@@ -48,7 +49,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     let working = world.secret("shop");
     world.kill();
     on_secret("delete", &[]);
-    lab.kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace], None);
+    lab.plane().kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace]).success();
     world.start();
     lab.until_reason(TENANT, "shop", "SecretNameTaken");
     rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));

@@ -1,10 +1,10 @@
 //! Tests changes of an Instance's endpoint and CA.
 
 use covenant::controlplane::postgresql::PostgreSql;
-use harness::eventually;
 use harness::lab::{INSTANCE, TENANT, message, ready};
 use harness::world::wire::Wire;
 use harness::world::{World, majors, new_database, server};
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::readers::reader;
@@ -27,7 +27,11 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     edit(&world, &json!({"port": other.port}));
     world.until_says(TENANT, "shop", KEPT);
     assert!(world.secret("shop") == first);
-    world.lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace], None);
+    world
+        .lab
+        .plane()
+        .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
+        .success();
     assert!(eventually("the Secret is back", || world.find_secret("shop")) == first);
 
     // A new process keeps the endpoint too, and still delivers the team's own edit.
@@ -105,7 +109,7 @@ fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
-    lab.kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace], None);
+    lab.plane().kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace]).success();
     world.start();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     assert!(message(&lab.until_reason(TENANT, "shop", "DeliveryPending")).contains("not known to work"));
