@@ -5,7 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use harness::environment::Command;
 use harness::installation::Installation;
-use harness::{Finished as _, binary, eventually, eventually_or, program};
+use harness::{Finished as _, binary, eventually, program, wait_until_or};
 use serde_json::{Value, json};
 
 const LABEL: &str = "secrets.codepop.tech/inject";
@@ -101,7 +101,7 @@ fn reference(variable: &str) -> Value {
 #[track_caller]
 fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
     let output = || covenant.plane.kubectl(arguments).stdout;
-    eventually_or(expected, || output().contains(expected).then_some(()), || format!(": {}", output()));
+    wait_until_or(expected, || output().contains(expected), || format!(": {}", output()));
 }
 
 #[track_caller]

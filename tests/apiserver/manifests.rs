@@ -5,7 +5,7 @@ use base64::Engine as _;
 use harness::environment::Command;
 use harness::installation::shipped;
 use harness::user::User;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
 /// Applies a kustomization under `manifests/`, treating warnings as errors.
@@ -150,10 +150,8 @@ fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
     let editor = User::new("aggregation-editor");
     let viewer = User::new("aggregation-viewer");
     let tenants = "postgresqltenants.database.ayatori.ddupan.top";
-    eventually("edit may create tenants", || {
-        editor.may(Some(&namespace), "create", tenants, "").then_some(())
-    });
-    eventually("view may list tenants", || viewer.may(Some(&namespace), "list", tenants, "").then_some(()));
+    wait_until("edit may create tenants", || editor.may(Some(&namespace), "create", tenants, ""));
+    wait_until("view may list tenants", || viewer.may(Some(&namespace), "list", tenants, ""));
     assert!(!viewer.may(Some(&namespace), "create", tenants, ""));
     for (verb, resource) in [
         ("update", "postgresqltenants.database.ayatori.ddupan.top/status"),
@@ -197,7 +195,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
         for (manifest, is_allowed) in [(&earlier, true), (&shipped, false)] {
             std::fs::write(&file, manifest).unwrap();
             install();
-            eventually("the binding has taken effect", || (reads(&person) == is_allowed).then_some(()));
+            wait_until("the binding has taken effect", || reads(&person) == is_allowed);
         }
     }
     assert!(reads(&User::new("system:serviceaccount:default:pipeline")));
@@ -211,8 +209,8 @@ fn service_accounts_have_only_the_permissions_they_need() {
     let controller = User::new("system:serviceaccount:covenant-system:covenant-controller");
     let databases = "postgresqldatabases.database.ayatori.ddupan.top";
     let home = Some("covenant-system");
-    eventually("the controller is bound", || controller.may(None, "bind", databases, "").then_some(()));
-    eventually("the webhook is bound", || webhook.may(None, "watch", databases, "").then_some(()));
+    wait_until("the controller is bound", || controller.may(None, "bind", databases, ""));
+    wait_until("the webhook is bound", || webhook.may(None, "watch", databases, ""));
     let configurations = "validatingwebhookconfigurations.admissionregistration.k8s.io";
     for (user, namespace, verb, resource, name, expected) in [
         (&controller, None, "patch", configurations, "covenant", true),

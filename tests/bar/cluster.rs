@@ -10,7 +10,7 @@ use covenant::api::Kind;
 use covenant::controlplane::Signal;
 use harness::installation::Installation;
 use harness::rest::{Answer, Rest};
-use harness::{ClusterGuard, Finished as _, audit, eventually};
+use harness::{ClusterGuard, Finished as _, audit, eventually, wait_until};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
@@ -80,7 +80,7 @@ impl Cluster {
             }
             covenant.start_webhook();
         }
-        eventually("the webhook is ready", || answers("/readyz").then_some(()));
+        wait_until("the webhook is ready", || answers("/readyz"));
         self.until_asked();
         self.empty();
     }
@@ -88,7 +88,7 @@ impl Cluster {
     /// Deletes all Covenant objects. Repeats until none is left, because the webhook refuses to delete an object that is
     /// still in use.
     fn empty(&self) {
-        eventually("no object of ours is left", || {
+        wait_until("no object of ours is left", || {
             let mut left = 0;
             for kind in [
                 Kind::SecretContract,
@@ -110,7 +110,7 @@ impl Cluster {
                     self.wait(self.rest.delete(&path));
                 }
             }
-            (left == 0).then_some(())
+            left == 0
         });
     }
 

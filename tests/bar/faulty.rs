@@ -1,5 +1,5 @@
 //! Invalid Covenant objects to use as test input. The SecretContracts come from `tests/corpus`, and the PostgreSQL objects
-//! from `tests/support/claims.rs`.
+//! from `harness::claims`.
 
 use std::collections::BTreeSet;
 

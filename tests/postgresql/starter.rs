@@ -7,8 +7,8 @@ use std::time::Duration;
 use covenant::controlplane::Output;
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use harness::environment::Command;
-use harness::eventually;
 use harness::postgresql::{Frozen, majors, start, start_without_tls};
+use harness::{eventually, wait_until};
 
 /// The environment variable that a test sets when it runs this test binary as a child process. Its value is a file path. The
 /// child starts a PostgreSQL server, writes the server's port to that file, and waits to be killed.
@@ -126,9 +126,9 @@ fn a_server_ends_when_the_process_that_started_it_is_killed() {
     let mut holder = Command::downloading(std::env::current_exe().unwrap());
     holder.args(["--exact", name]).env(HOLDER, &file).stdout(Stdio::null()).stderr(Stdio::null());
     let mut holder = holder.spawn().unwrap();
-    eventually("the holder has a server", || {
+    wait_until("the holder has a server", || {
         assert!(holder.try_wait().unwrap().is_none(), "the holder has ended");
-        file.exists().then_some(())
+        file.exists()
     });
     let port: u16 = std::fs::read_to_string(&file).unwrap().parse().unwrap();
     std::fs::remove_file(&file).unwrap();

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
@@ -113,7 +113,7 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     });
     let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    eventually("it was changed", || (lab.rig.hits(rule) > 0).then_some(()));
+    wait_until("it was changed", || lab.rig.hits(rule) > 0);
     // The proxy strips `tenantRef` from the first two writes to the Database. The Tenant must not become Bound until a write
     // gets through intact.
     let shop = lab.until_bound("shop");
@@ -134,7 +134,7 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     });
     let rule = lab.rig.on(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
     lab.tenant("shop");
-    eventually("it was tried in six passes", || (lab.rig.hits(rule) > 5 * 16).then_some(()));
+    wait_until("it was tried in six passes", || lab.rig.hits(rule) > 5 * 16);
     std::thread::sleep(Duration::from_secs(4));
     assert!(lab.rig.hits(rule) <= 7 * 16, "each rests longer than the one before: {}", lab.rig.hits(rule));
     lab.rig.clear();

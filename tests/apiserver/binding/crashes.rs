@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use covenant::api::names;
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, message, ready, uid};
+use harness::{eventually, wait_until};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use serde_json::json;
 
@@ -44,9 +44,9 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     let kills = matches!(fault, Fault::KillBefore(_) | Fault::KillAfter(_));
     let rule = lab.rig.on(1, fault, move |write| point(write) == at);
     ask(&lab, asks);
-    eventually("the fault is met", || (lab.rig.hits(rule) == 1).then_some(()));
+    wait_until("the fault is met", || lab.rig.hits(rule) == 1);
     if kills {
-        eventually("it is killed", || (!lab.is_running()).then_some(()));
+        wait_until("it is killed", || !lab.is_running());
         lab.start();
     }
     let tenant = lab.until_bound("shop");
@@ -225,7 +225,7 @@ fn the_database_is_deleted_before_the_completion() {
     let lab = lab("database-deleted", Asks::New);
     lab.rig.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let first = uid(&lab.get(DATABASE, &name));
     lab.delete(DATABASE, &name);
@@ -324,7 +324,7 @@ fn two_tenants_race_for_one_name() {
     });
     assert_eq!(reasons.len(), 2);
     // The loser reports its Conflict while its Database still has a finalizer.
-    eventually("the loser's Database goes", || (lab.all(DATABASE).len() == 1).then_some(()));
+    wait_until("the loser's Database goes", || lab.all(DATABASE).len() == 1);
     lab.check();
     assert_eq!(lab.all(DATABASE).len(), 1, "the loser's Database is gone");
     let loser = if outcome("shop").as_deref() == Some("Conflict") { "shop" } else { "store" };
@@ -345,7 +345,7 @@ fn a_claim_that_is_removed_by_hand_comes_back() {
     lab.until_bound("shop");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     lab.wait(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
-    eventually("it is back", || (lab.claims().len() == 2).then_some(()));
+    wait_until("it is back", || lab.claims().len() == 2);
     lab.check();
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
 }

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::fault::point;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::{eventually, wait_until};
 use serde_json::json;
 
 use super::crashes::just_before;
@@ -61,7 +61,7 @@ fn the_database_is_recreated_before_the_completion() {
     let lab = with_orders("database-recreated");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     let first = uid(&lab.get(DATABASE, "orders"));
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
@@ -87,7 +87,7 @@ fn an_unused_database_can_be_deleted() {
     lab.delete(DATABASE, "goods");
     lab.until_gone(DATABASE, "goods");
     lab.check();
-    eventually("their claims go with them", || lab.claims().is_empty().then_some(()));
+    wait_until("their claims go with them", || lab.claims().is_empty());
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn an_instance_stays_while_it_is_referred_to() {
     for database in lab.all(DATABASE) {
         lab.delete(DATABASE, database["metadata"]["name"].as_str().unwrap());
     }
-    eventually("the Databases are gone", || lab.all(DATABASE).is_empty().then_some(()));
+    wait_until("the Databases are gone", || lab.all(DATABASE).is_empty());
     lab.check();
     assert!(lab.find(INSTANCE, "main").is_some(), "the waiting Tenant holds it alone");
     lab.delete(TENANT, "late");

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::fault::{Fault, Write, point};
+use harness::fault::{Fault, Request, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, uid};
 use harness::operator::definition;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 const VERSION: &str = "v1";
@@ -54,10 +54,10 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     external_secret(&lab, "of-another", &of("0000"));
     external_secret(&lab, "of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
     // Make reads of ExternalSecrets fail, as they do when the External Secrets Operator's conversion webhook is down.
-    let reads = |read: &Write| read.resource().first() == Some(&"externalsecrets");
+    let reads = |read: &Request| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.rig.on_reads(usize::MAX, Fault::Answer(500), reads);
     lab.delete(TENANT, "shop");
-    eventually("it is read in vain", || (lab.rig.hits(rule) > 0).then_some(()));
+    wait_until("it is read in vain", || lab.rig.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
     assert!(
         !lab.steps().contains(&"RecordRelease".to_owned()),
@@ -91,7 +91,7 @@ fn killed_after_the_removal() {
     let (lab, tenant) = delivered("cleanup-crash");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     assert_eq!(external_secrets(&lab), "");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -116,7 +116,7 @@ fn register_unreachable_webhook(lab: &Lab) {
     lab.plane().kubectl_with_input(&["apply", "-f", "-"], &away.to_string()).success();
     let delete =
         ["delete", "externalsecret", "main-shop-postgresql", "--dry-run=server", "-n", &lab.namespace];
-    eventually("it is asked", || lab.is_refused(&delete).then_some(()));
+    wait_until("it is asked", || lab.is_refused(&delete));
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
     let unanswered =
         lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
     lab.delete(TENANT, "shop");
-    eventually("it is tried again", || (lab.rig.hits(unanswered) > 2).then_some(()));
+    wait_until("it is tried again", || lab.rig.hits(unanswered) > 2);
     let (tried, times) = (lab.rig.hits(refused), lab.rig.hits(unanswered));
     assert!(tried <= times + 2, "once a pass, not in circles: {tried} and {times}");
     lab.rig.clear();

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Binds the Tenant `shop` to a new Database, then kills the controllers. Also returns the Database's name.
@@ -31,7 +31,7 @@ fn assert_kept_until_tenant_is_deleted(lab: &Lab, name: &str) {
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, name);
-    eventually("its claims go with it", || lab.claims().is_empty().then_some(()));
+    wait_until("its claims go with it", || lab.claims().is_empty());
     lab.quiet();
 }
 
@@ -147,7 +147,7 @@ fn assert_claim_is_restored(lab: &Lab, lease: &str, name: &str, before: &str) {
     lab.delete_lease(lease);
     let shop = lab.until_bound("shop");
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
-    eventually("it is taken again", || (lab.claims().len() == 2).then_some(()));
+    wait_until("it is taken again", || lab.claims().len() == 2);
     let is_right =
         |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
     lab.until(DATABASE, name, "out of conflict", is_right);
@@ -334,6 +334,6 @@ fn claim_without_database_name_blocks_until_deleted() {
     let is_right =
         |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
     lab.until(DATABASE, &name, "out of conflict", is_right);
-    eventually("it is taken again", || (lab.claims().len() == 2).then_some(()));
+    wait_until("it is taken again", || lab.claims().len() == 2);
     lab.quiet();
 }

@@ -6,9 +6,9 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::fault::{Gate, point};
 use harness::lab::{DATABASE, Lab, TENANT, ready, uid, with_orders, with_shop};
+use harness::wait_until;
 use serde_json::json;
 
 fn delete_claims(lab: &Lab) {
@@ -45,7 +45,7 @@ fn lose_claims(lab: &Lab, held_up: &str, (kind, rival): (&str, &str)) {
     lab.quiet();
     assert!(lab.claims().is_empty(), "the rival has taken a name");
     gate.open();
-    eventually("the claims are back", || (lab.claims().len() == 2).then_some(()));
+    wait_until("the claims are back", || lab.claims().len() == 2);
     lab.quiet();
 }
 

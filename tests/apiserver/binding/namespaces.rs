@@ -6,7 +6,7 @@ use std::time::Duration;
 use covenant::api::names;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::json;
 
 #[test]
@@ -22,9 +22,9 @@ fn a_namespace_is_deleted_with_all_its_tenants() {
     }
     lab.delete_namespace("doomed");
     lab.until_namespace_gone("doomed");
-    eventually("every Database is released", || {
+    wait_until("every Database is released", || {
         let databases = lab.all(DATABASE);
-        databases.iter().all(|database| database["status"]["phase"] == "Released").then_some(())
+        databases.iter().all(|database| database["status"]["phase"] == "Released")
     });
     assert_eq!(lab.all(DATABASE).len(), 5);
     lab.check();
@@ -44,7 +44,7 @@ fn a_namespace_is_deleted_while_the_controller_is_down() {
     lab.another_namespace("doomed-offline");
     lab.tenant("doomed-offline/bound");
     lab.until_bound("doomed-offline/bound");
-    eventually("the binding is told", || (events_sent(&lab, "doomed-offline") > 0).then_some(()));
+    wait_until("the binding is told", || events_sent(&lab, "doomed-offline") > 0);
     lab.at_rest();
     lab.kill();
     lab.tenant("doomed-offline/new");
@@ -72,9 +72,7 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let tried = |at: &str| lab.steps().iter().filter(|step| *step == at).count();
     // The namespace's deletion is stuck, because the controller cannot remove the Tenant's finalizer. Without
     // `matchConditions`, the API server sends even that update to the unreachable webhook.
-    eventually("RemoveTenantFinalizer is refused again and again", || {
-        (tried("RemoveTenantFinalizer") > 2).then_some(())
-    });
+    wait_until("RemoveTenantFinalizer is refused again and again", || tried("RemoveTenantFinalizer") > 2);
     let shop = lab.get(TENANT, "doomed-no-webhook/shop");
     assert_eq!(shop["metadata"]["finalizers"], json!([names::TENANT_FINALIZER]));
     away.asks(Narrowing::Shipped);
@@ -107,7 +105,7 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.another_namespace("doomed-first");
     lab.tenant("doomed-first/bound");
     lab.until_bound("doomed-first/bound");
-    eventually("the binding is told", || (events_sent(&lab, "doomed-first") > 0).then_some(()));
+    wait_until("the binding is told", || events_sent(&lab, "doomed-first") > 0);
     lab.at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
     keep_tenants(&lab);
@@ -120,7 +118,7 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.rig.release("postgresqltenants");
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
     // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
-    eventually("it is asked whether the namespace goes", || (lab.rig.hits(asked) > 0).then_some(()));
+    wait_until("it is asked whether the namespace goes", || lab.rig.hits(asked) > 0);
     let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
     assert!(

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid};
+use harness::wait_until;
 use serde_json::json;
 
 #[test]
@@ -19,7 +19,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
         .unwrap();
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    eventually("the Database is gone", || lab.all(DATABASE).is_empty().then_some(()));
+    wait_until("the Database is gone", || lab.all(DATABASE).is_empty());
     lab.check();
     second.stop();
 }

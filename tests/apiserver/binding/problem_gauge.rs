@@ -1,8 +1,8 @@
 //! A series of `covenant_problem` ends with its object. Otherwise its alert would fire for good.
 
-use harness::eventually_or;
 use harness::lab::fake::FakeBackend;
 use harness::lab::{Lab, TENANT, controllers};
+use harness::wait_until_or;
 use prometheus_client::registry::Registry;
 use serde_json::json;
 
@@ -19,9 +19,9 @@ fn until_problems_of(registry: &Registry, tenants: &[&str]) {
         names.sort();
         names
     };
-    eventually_or(
+    wait_until_or(
         &format!("problems of {tenants:?}"),
-        || (found() == tenants).then_some(()),
+        || found() == tenants,
         || format!(", but of {:?}", found()),
     );
 }

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::fault::{Fault, Gate, point};
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
@@ -180,7 +180,7 @@ fn a_database_that_is_no_longer_verified_is_not_bound() {
     let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
     lab.rig.on(1, change, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    eventually("the binding was sent", || lab.steps().contains(&"BindDatabase".to_owned()).then_some(()));
+    wait_until("the binding was sent", || lab.steps().contains(&"BindDatabase".to_owned()));
     lab.until_reason(TENANT, "shop", "NotAvailable");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.check();
@@ -245,7 +245,7 @@ fn two_new_databases_want_one_name_on_the_server() {
     let reasons = until_reasons(&lab, &["first", "second"], &["BindingComplete", "Conflict"]);
     let loser = if reasons[0] == "Conflict" { "first" } else { "second" };
     assert_unbound(&lab.get(TENANT, loser));
-    eventually("what was made for the loser is gone", || (lab.all(DATABASE).len() == 1).then_some(()));
+    wait_until("what was made for the loser is gone", || lab.all(DATABASE).len() == 1);
     lab.check();
 }
 
@@ -268,7 +268,7 @@ fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = with_orders("deleted-unrecorded");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     lab.delete(DATABASE, "orders");
     lab.start();
     lab.until_gone(DATABASE, "orders");

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Waits 10 seconds for the first quick retries to end, then returns the controllers' writes of the next 20 seconds.
@@ -93,5 +93,5 @@ fn corrected_database_reports_its_leftover_lease() {
     lab.delete_lease(&lease);
     lab.until_reason(DATABASE, "goods", "Available");
     lab.check();
-    eventually("both have their claims", || (lab.claims().len() == 4).then_some(()));
+    wait_until("both have their claims", || lab.claims().len() == 4);
 }

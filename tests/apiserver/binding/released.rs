@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Binds the Database `orders` to a Tenant and deletes that Tenant, so that the Database is Released. Also returns the
@@ -133,7 +133,7 @@ fn restored_databases_become_released() {
         lab.patch(kind, name, &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(kind, name);
     }
-    eventually("the claims are gone", || lab.claims().is_empty().then_some(()));
+    wait_until("the claims are gone", || lab.claims().is_empty());
     for (name, spec) in &kept {
         lab.create(DATABASE, name, spec);
     }
@@ -217,8 +217,8 @@ fn a_replace_without_the_binding_reopens_too() {
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);
-    eventually("an Event says so", || {
-        lab.events_in("default").iter().any(|event| event["reason"] == "Reopened").then_some(())
+    wait_until("an Event says so", || {
+        lab.events_in("default").iter().any(|event| event["reason"] == "Reopened")
     });
     lab.check();
 }
@@ -236,7 +236,7 @@ fn the_tenant_is_restored_before_the_database() {
         lab.patch(kind, name, &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(kind, name);
     }
-    eventually("the claims are gone", || lab.claims().is_empty().then_some(()));
+    wait_until("the claims are gone", || lab.claims().is_empty());
     lab.tenant("shop");
     lab.start();
     lab.until_bound("shop");

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::lab::{DATABASE, Lab, TENANT, message, uid, with_orders};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 const HOLD: &str = "example.com/hold";
@@ -142,9 +142,9 @@ fn many_released_databases_are_not_polled() {
         lab.until_bound(&name(number));
         lab.delete(TENANT, &name(number));
     }
-    eventually("all are Released", || {
+    wait_until("all are Released", || {
         let databases = lab.all(DATABASE);
-        databases.iter().all(|database| database["status"]["phase"] == "Released").then_some(())
+        databases.iter().all(|database| database["status"]["phase"] == "Released")
     });
     lab.check();
     lab.at_rest();

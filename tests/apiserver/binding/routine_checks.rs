@@ -8,10 +8,10 @@ use async_trait::async_trait;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
-use harness::eventually;
 use harness::lab::controllers::{self, Observer};
 use harness::lab::fake::{FakeBackend, FakeServers};
 use harness::lab::{DATABASE, Lab};
+use harness::{eventually, wait_until};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -98,19 +98,17 @@ fn routine_checks_do_not_pile_up_on_a_slow_server() {
 
     // Nobody gets a turn while a check waits. So after this stall, each turn is given after the start of the next stall.
     server.stall();
-    eventually("a stall during which only one check runs", || {
+    wait_until("a stall during which only one check runs", || {
         let Stall { delay, checks } = server.stall();
         // A busy machine may start a check so late that the next one has been given its turn. Only that excuses a stall.
         assert!(
             checks == 1 || delay >= TURN,
             "{checks} checks run, although the first began after {delay:?}"
         );
-        (checks == 1).then_some(())
+        checks == 1
     });
 
     server.checked.lock().clear();
     server.answers.send_replace(usize::MAX);
-    eventually("each database gets its turn", || {
-        (server.checked.lock().len() == DATABASES.len()).then_some(())
-    });
+    wait_until("each database gets its turn", || server.checked.lock().len() == DATABASES.len());
 }

@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use harness::eventually;
 use harness::lab::{Lab, TENANT, ready};
+use harness::wait_until;
 
 /// How many clients create Tenants concurrently.
 const USERS: usize = 16;
@@ -43,13 +43,13 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
         }
     });
     let made = begun.elapsed();
-    eventually("all are bound", || {
+    wait_until("all are bound", || {
         let bound = lab
             .all(TENANT)
             .iter()
             .filter(|tenant| ready(tenant).is_some_and(|(_, why)| why == "BindingComplete"))
             .count();
-        (bound == count).then_some(())
+        bound == count
     });
     println!("{count} Tenants: made in {made:.1?}, bound {:.1?} after the first was made", begun.elapsed());
     lab.check();

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use covenant::api::names;
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::wait_until;
 use kube::api::{DeleteParams, PropagationPolicy};
 use serde_json::{Value, json};
 
@@ -17,7 +17,7 @@ fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.rig.on(1, lab.kill_at(after), move |write| point(write) == at);
     lab.tenant("shop");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -50,8 +50,8 @@ fn deleted_after_binding_has_begun() {
 #[ignore = "slow"]
 fn deleted_after_a_new_database_is_bound() {
     let lab = deleted_after("bound-new", "BindDatabase", true);
-    eventually("the Database that was never used is gone", || lab.all(DATABASE).is_empty().then_some(()));
-    eventually("its claims go with it", || lab.claims().is_empty().then_some(()));
+    wait_until("the Database that was never used is gone", || lab.all(DATABASE).is_empty());
+    wait_until("its claims go with it", || lab.claims().is_empty());
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn deleted_after_an_existing_database_is_bound() {
     let lab = with_orders("bound-existing");
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     let shop = lab.claimant("shop", "orders");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -145,7 +145,7 @@ fn assert_release_survives_kill(id: &str, at: &'static str) {
     lab.quiet();
     lab.rig.on(1, lab.kill_at(true), move |write| point(write) == at);
     lab.delete(TENANT, "shop");
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");

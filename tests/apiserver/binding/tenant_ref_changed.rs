@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use harness::eventually;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
@@ -100,7 +100,7 @@ fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
     });
     let held_up = lab.rig.on(1, taken_off, |write| point(write) == "CompleteBinding");
     lab.claimant("shop", "orders");
-    eventually("CompleteBinding was held up", || (lab.rig.hits(held_up) > 0).then_some(()));
+    wait_until("CompleteBinding was held up", || lab.rig.hits(held_up) > 0);
     let shop = lab.until(TENANT, "shop", "told", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| !matches!(reason.as_str(), "Binding" | "BindingComplete"))
     });
@@ -166,7 +166,7 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
     lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
-    eventually("it is killed", || (!lab.is_running()).then_some(()));
+    wait_until("it is killed", || !lab.is_running());
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
     lab.start();
     lab.until_gone(TENANT, "shop");

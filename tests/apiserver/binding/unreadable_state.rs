@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::eventually;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Ways for a read to fail that do not tell the controller whether the object exists.
@@ -22,7 +22,7 @@ fn read_errors() -> [Fault; 5] {
 #[track_caller]
 fn while_reads_fail(
     lab: &Lab,
-    matches: impl Fn(&Write) -> bool + Copy + Send + 'static,
+    matches: impl Fn(&Request) -> bool + Copy + Send + 'static,
     act: impl Fn(usize),
 ) {
     let steps = lab.steps();
@@ -32,11 +32,11 @@ fn while_reads_fail(
     let current = Arc::new(AtomicUsize::new(0));
     for (number, fault) in faults.into_iter().enumerate() {
         let turn = current.clone();
-        let fails = move |read: &Write| turn.load(Ordering::SeqCst) == number && matches(read);
+        let fails = move |read: &Request| turn.load(Ordering::SeqCst) == number && matches(read);
         let rule = lab.rig.on_reads(usize::MAX, fault, fails);
         current.store(number, Ordering::SeqCst);
         act(number);
-        eventually("it is read in vain", || (lab.rig.hits(rule) > 0).then_some(()));
+        wait_until("it is read in vain", || lab.rig.hits(rule) > 0);
         // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
         assert_eq!(lab.steps(), steps, "nothing follows from a read that failed");
@@ -57,7 +57,7 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.check();
-    let shops = |read: &Write| read.resource() == ["postgresqltenants", "shop"];
+    let shops = |read: &Request| read.resource() == ["postgresqltenants", "shop"];
     // Delete the Tenant while the controller is down. The controller must not move the Database to the phase Released until
     // a read confirms that the Tenant is gone.
     lab.kill();
@@ -75,7 +75,7 @@ fn a_database_that_cannot_be_read_is_not_lost() {
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.quiet();
-    let its_database = |read: &Write| read.resource() == ["postgresqldatabases", "orders"];
+    let its_database = |read: &Request| read.resource() == ["postgresqldatabases", "orders"];
     // Delete the Database while the controller is down. The controller must not report DatabaseLost until a read confirms
     // that the Database is gone.
     lab.kill();
@@ -93,7 +93,7 @@ fn a_list_that_fails_is_not_empty() {
     lab.claimant("shop", "orders");
     lab.until_both_bound("shop");
     lab.quiet();
-    let carried = |read: &Write| read.target.contains("fieldSelector=spec.tenantRef.uid");
+    let carried = |read: &Request| read.target.contains("fieldSelector=spec.tenantRef.uid");
     while_reads_fail(&lab, carried, |number| {
         if number == 0 {
             lab.delete(TENANT, "shop");
@@ -103,7 +103,7 @@ fn a_list_that_fails_is_not_empty() {
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.quiet();
-    let refers = |read: &Write| read.target.contains("fieldSelector=spec.instanceRef.name");
+    let refers = |read: &Request| read.target.contains("fieldSelector=spec.instanceRef.name");
     while_reads_fail(&lab, refers, |number| {
         if number == 0 {
             lab.delete(INSTANCE, "main");
@@ -122,8 +122,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     lab.until_both_bound("shop");
     lab.quiet();
     let holders: Vec<Value> = lab.claims();
-    let claims =
-        |read: &Write| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
+    let claims = |read: &Request| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "store"}});
     while_reads_fail(&lab, claims, |number| {
@@ -242,7 +241,7 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let is_ours = |step: &&String| !step.starts_with("claim-") && !step.starts_with("instance-");
     let ours = || lab.steps().iter().filter(is_ours).count();
-    eventually("both statuses are written", || (ours() >= 7).then_some(()));
+    wait_until("both statuses are written", || ours() >= 7);
     lab.quiet();
     assert_eq!(
         ours(),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
+use harness::wait_until;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -167,6 +167,6 @@ fn rollback_preserves_state_of_a_newer_version() {
     });
     lab.patch(DATABASE, database, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(DATABASE, database);
-    eventually("its claims go with it", || (lab.claims().len() == 8).then_some(()));
+    wait_until("its claims go with it", || lab.claims().len() == 8);
     lab.check();
 }

@@ -6,7 +6,7 @@ use harness::certificates::tls::{authority, good};
 use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, SYSTEM};
 use harness::health::metric;
 use harness::installation::shipped;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 
 #[test]
 fn fresh_install_gets_a_certificate_and_fails_closed() {
@@ -26,9 +26,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     setup.until_strict();
     let printed = setup.create_faulty().failure();
     assert!(printed.contains("spec.requiredKeys[0].envName"), "{printed}");
-    eventually("the bundle counts as right", || {
-        (metric(port, "covenant_ca_bundle_in_sync") > 0.5).then_some(())
-    });
+    wait_until("the bundle counts as right", || metric(port, "covenant_ca_bundle_in_sync") > 0.5);
     let bundle = setup.value(AUTHORITY, "ca.crt");
     assert_eq!(bundle, setup.value(AUTHORITY, "tls.crt"));
     for (found, _) in setup.entries() {
@@ -50,8 +48,8 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     // A restarted controller must reuse the existing CA, certificate and configuration without writing to them.
     setup.kill("controller");
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    eventually("the canary has come back again", || {
-        setup.log("controller").contains("certificates: SendCanary done").then_some(())
+    wait_until("the canary has come back again", || {
+        setup.log("controller").contains("certificates: SendCanary done")
     });
     std::thread::sleep(Duration::from_secs(1));
     let restarted = setup.writes();
@@ -73,11 +71,11 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
         "Secret \\\"covenant-webhook-ca\\\" does not exist",
         "apply manifests/rbac/certificates",
     ] {
-        eventually(words, || setup.log("controller").contains(words).then_some(()));
+        wait_until(words, || setup.log("controller").contains(words));
     }
     assert!(metric(port, "covenant_ca_bundle_in_sync") < 0.5);
     setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
-    eventually("there is a certificate", || (!setup.value(LEAF, "tls.crt").is_empty()).then_some(()));
+    wait_until("there is a certificate", || !setup.value(LEAF, "tls.crt").is_empty());
     setup.start_webhook(&[]);
     setup.until_ready();
     setup.apply_configuration();

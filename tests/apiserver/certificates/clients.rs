@@ -3,7 +3,7 @@
 use covenant::pki::{Authority, LeafRequest, Pair};
 use harness::certificates::CertificateSetup;
 use harness::certificates::tls::{authority, connect, good};
-use harness::eventually;
+use harness::{eventually, wait_until};
 use jiff::SignedDuration;
 
 fn client(authority: &Authority, minutes: i64) -> Pair {
@@ -35,16 +35,14 @@ fn client_ca_is_enforced_except_on_the_health_port() {
     comes_in(Some(&right)).unwrap();
     for (count, client) in [(1.0, None), (2.0, Some(&wrong)), (3.0, Some(&client(&clients, -10)))] {
         comes_in(client).unwrap_err();
-        eventually("it is counted", || (refused() > count - 0.5).then_some(()));
+        wait_until("it is counted", || refused() > count - 0.5);
         assert!((refused() - count).abs() < 0.1);
     }
     assert_eq!(setup.health("/readyz").unwrap().0, 200);
 
     // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();
-    eventually("the fault is told", || {
-        setup.log("webhook").contains("keeping the client CAs in use").then_some(())
-    });
+    wait_until("the fault is told", || setup.log("webhook").contains("keeping the client CAs in use"));
     comes_in(Some(&right)).unwrap();
     std::fs::write(&file, others.cert_pem()).unwrap();
     eventually("the new authority counts", || comes_in(Some(&wrong)).ok());

@@ -8,13 +8,13 @@ use std::time::Duration;
 use covenant::authority::Lifetimes;
 use harness::certificates::steady::Steady;
 use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, Place, authority};
-use harness::eventually;
-use harness::fault::{Fault, Gate, Rig, Write};
+use harness::fault::{Fault, Gate, Request, Rig};
 use harness::running::Running;
+use harness::{eventually, wait_until};
 use jiff::SignedDuration;
 
 /// Whether a write changes a Secret or the webhook configuration. This excludes the request that only probes the webhook.
-fn is_persisted(write: &Write) -> bool {
+fn is_persisted(write: &Request) -> bool {
     matches!(write.resource().as_slice(), ["secrets" | "validatingwebhookconfigurations", _])
 }
 
@@ -49,11 +49,11 @@ impl Drop for End {
 
 /// Restarts the controller each time it is killed, until `done` returns true.
 fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
-    eventually(what, || {
+    wait_until(what, || {
         // Hold the lock until the new controller is stored in `place`. The proxy may kill the controller at its very first
         // write, and needs to find it in `place` to do so.
         place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
-        done().then_some(())
+        done()
     });
 }
 
@@ -93,7 +93,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
         setup.value(AUTHORITY, "ca-next.crt").is_empty() && setup.value(AUTHORITY, "ca-next.key").is_empty()
     );
     eventually("the webhook serves it", || setup.shown(&second).ok());
-    eventually("enough requests are answered", || (steady.asked() > 50).then_some(()));
+    wait_until("enough requests are answered", || steady.asked() > 50);
     steady.check(&setup);
 }
 

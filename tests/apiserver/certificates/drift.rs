@@ -7,7 +7,7 @@ use std::time::Duration;
 use harness::certificates::CertificateSetup;
 use harness::certificates::drift::{EDITS, edit, edits, entries, hundred, put_right, writes};
 use harness::health::metric;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=false"];
@@ -48,8 +48,8 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!(writes(&setup), before + EDITS, "one write for each edit");
     for (patch, name) in &edits() {
-        eventually(&format!("{name} is told of {patch}"), || {
-            drift_events(&setup).iter().any(|note| note.contains(name)).then_some(())
+        wait_until(&format!("{name} is told of {patch}"), || {
+            drift_events(&setup).iter().any(|note| note.contains(name))
         });
     }
     let repaired = |field: &str| {
@@ -106,8 +106,6 @@ fn user_owned_fields_are_left_alone() {
     assert_eq!(writes(&setup), before, "nothing of it is the controller's");
     // The controller must still revert an edit to a field that it owns, without resetting the user's URL.
     edit(&setup, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
-    eventually("the time limit is put back", || {
-        (setup.configuration()["webhooks"][0]["timeoutSeconds"] == 5).then_some(())
-    });
+    wait_until("the time limit is put back", || setup.configuration()["webhooks"][0]["timeoutSeconds"] == 5);
     assert_eq!(setup.configuration()["webhooks"][0]["clientConfig"]["url"], url("validate"));
 }

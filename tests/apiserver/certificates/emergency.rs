@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use harness::certificates::CertificateSetup;
 use harness::installation::shipped;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 /// Extracts the commands of the emergency procedure from docs/operations.md.
@@ -55,9 +55,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     setup.until_strict();
     setup.kill("webhook");
     // The API server enforces the new `failurePolicy` a moment after it has stored it.
-    eventually("writes are blocked", || {
-        setup.create_faulty().stderr.contains("failed calling webhook").then_some(())
-    });
+    wait_until("writes are blocked", || setup.create_faulty().stderr.contains("failed calling webhook"));
     let apply = |name: &str| setup.plane.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
     let stderr = apply("emergency").failure();
     assert!(stderr.contains("failed calling webhook"), "{stderr}");
@@ -65,7 +63,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     for command in commands() {
         run(setup, &command);
     }
-    eventually("a new contract passes", || apply("emergency").is_success().then_some(()));
+    wait_until("a new contract passes", || apply("emergency").is_success());
     setup
         .plane
         .kubectl(&[
@@ -81,16 +79,14 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     // The running controller must not recreate the deleted webhook configuration.
     std::thread::sleep(Duration::from_secs(6));
     setup.plane.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
-    eventually("the controller says so", || {
+    wait_until("the controller says so", || {
         let log = setup.log("controller");
-        log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist").then_some(())
+        log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist")
     });
 
     // Re-applying the configuration must not block writes while the webhook is still down.
     setup.plane.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
-    eventually("the bundle is back", || {
-        setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()).then_some(())
-    });
+    wait_until("the bundle is back", || setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()));
     apply("emergency").success();
     assert!(!setup.is_strict(), "nobody has answered yet");
     setup.start_webhook(&[]);

@@ -3,7 +3,7 @@
 use harness::certificates::tls::{authority, der, good};
 use harness::certificates::{CertificateSetup, LEAF, SYSTEM};
 use harness::installation::shipped;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::json;
 
 #[test]
@@ -75,7 +75,7 @@ fn deleting_the_secret_keeps_the_current_key_pair() {
     setup.until_ready();
     setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let failed = "covenant_certificate_reloads_total{result=\"failed\"}";
-    eventually("its loss is noticed", || (setup.metric(failed) > 0.5).then_some(()));
+    wait_until("its loss is noticed", || setup.metric(failed) > 0.5);
     assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
     assert_eq!(setup.health("/readyz").unwrap().0, 200);
     setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();

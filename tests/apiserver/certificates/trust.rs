@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use harness::certificates::CertificateSetup;
 use harness::certificates::tls::{authority, good};
 use harness::installation::shipped;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 /// Sets the `caBundle` of each of the three webhooks in the configuration.
@@ -30,16 +30,16 @@ fn bundles(setup: &CertificateSetup, bundles: [&str; 3]) {
 /// not depend on that state.
 #[track_caller]
 fn until(setup: &CertificateSetup, state: &str) {
-    eventually(state, || {
+    wait_until(state, || {
         let metric = format!("covenant_certificate_trust{{state=\"{state}\"}}");
-        (setup.metric(&metric) > 0.5).then_some(())
+        setup.metric(&metric) > 0.5
     });
     assert_eq!(setup.health("/readyz").unwrap().0, 200);
 }
 
 #[track_caller]
 fn until_logged(setup: &CertificateSetup, text: &str) {
-    eventually(text, || setup.log("webhook").contains(text).then_some(()));
+    wait_until(text, || setup.log("webhook").contains(text));
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
         "validatingwebhookconfigurations.admissionregistration.k8s.io/covenant",
         who,
     ];
-    eventually("the right is gone", || (!setup.plane.kubectl(&question).is_success()).then_some(()));
+    wait_until("the right is gone", || !setup.plane.kubectl(&question).is_success());
     setup.start_webhook(&[]);
     setup.until_ready();
     until(&setup, "unknown");

@@ -4,7 +4,7 @@
 use harness::contracts::{apply, contract, secret};
 use harness::operator::definition;
 use harness::program::{Run, covenant};
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
 fn deployment(key: &str) -> String {
@@ -96,7 +96,7 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     let namespace = &application();
     cluster().apply(&definition([true, true]));
     let path = format!("/apis/external-secrets.io/v1/namespaces/{namespace}/externalsecrets");
-    eventually("the kind is served", || (cluster().get_path(&path).code == 200).then_some(()));
+    wait_until("the kind is served", || cluster().get_path(&path).code == 200);
     // `kubectl apply` finds the kind through discovery, which lists it later.
     cluster().wait_for_definitions();
     let external = |keys: &[&str], source: &str| {

@@ -5,7 +5,7 @@ use harness::audit::audit;
 use harness::contracts::{apply, get, until};
 use harness::controller::Controller;
 use harness::program::covenant;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
 fn contract(namespace: &str) -> Value {
@@ -89,8 +89,8 @@ fn status_and_check_agree_with_the_controller() {
     let ready = covenant(admin, &target, "");
     assert_eq!(ready.code, 0, "{}", ready.out);
     assert!(ready.out.starts_with(&format!("SecretContract {namespace}/web is Ready\n")), "{}", ready.out);
-    eventually("the Event of the change is told", || {
-        covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ").then_some(())
+    wait_until("the Event of the change is told", || {
+        covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ")
     });
     for run in [before, unseen, output, all, preview, ready] {
         assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));
@@ -191,7 +191,7 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     let user = format!("system:serviceaccount:{namespace}:reader");
     let request = json!({"namespace": namespace, "verb": "get", "group": "secrets.codepop.tech",
         "resource": "secretcontracts"});
-    eventually("the role applies", || cluster().allows(&user, &request).then_some(()));
+    wait_until("the role applies", || cluster().allows(&user, &request));
     apply(&secret(namespace, json!({"token": "CANARY-7c1"})).to_string());
     apply(&contract(namespace).to_string());
     let nobody = &cluster().kubeconfig_for_service_account(namespace, "nobody").unwrap();

@@ -3,7 +3,7 @@
 
 use harness::fault::Rig;
 use harness::health::metric;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::{cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
@@ -108,7 +108,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
         cluster.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &["--dry-run=server"])
     });
     cluster.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
-    eventually("it is removed", || remove().is_success().then_some(()));
+    wait_until("it is removed", || remove().is_success());
     let recorded_only =
         "may only be restored to the value recorded in status.tenantRef; the database is released from there";
     let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
@@ -122,10 +122,8 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     assert!(printed.contains("cannot be removed before the release"), "{printed}");
     cluster.set_status(&second, &has_it);
     cluster.set_status(&first, &json!({"phase": "Pending", "databaseRef": null}));
-    eventually("it is removed", || remove().is_success().then_some(()));
-    eventually("it is put back", || {
-        cluster.patch(&legacy, &bind(&second, &second_uid), &[]).is_success().then_some(())
-    });
+    wait_until("it is removed", || remove().is_success());
+    wait_until("it is put back", || cluster.patch(&legacy, &bind(&second, &second_uid), &[]).is_success());
 }
 
 #[test]
@@ -206,7 +204,7 @@ fn webhook_waits_for_an_uncached_tenant() {
         let before = received();
         let bound = std::thread::scope(|scope| {
             let bound = scope.spawn(|| cluster.patch(&legacy, &bind(&asks, &uid), &[]));
-            eventually("the review arrives", || (received() > before).then_some(()));
+            wait_until("the review arrives", || received() > before);
             // A webhook that does not wait has refused by then.
             std::thread::sleep(std::time::Duration::from_millis(200));
             rig.release("postgresqltenants");

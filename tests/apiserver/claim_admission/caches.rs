@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use covenant::controlplane::{KUBE_APISERVER, Signal};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::json;
 
 use super::{GROUP, cluster, database, dynamic, instance, refused};
@@ -76,7 +76,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     cluster.create(&database("after", "main", "after", "after")).success();
     refused("a name taken after", || cluster.rehearse(&dynamic(&shop, "after", "main")));
     cluster.plane.kubectl(&["delete", "postgresqldatabase", "before"]).success();
-    eventually("a name that is free again passes", || {
-        cluster.rehearse(&dynamic(&shop, "before", "main")).is_success().then_some(())
+    wait_until("a name that is free again passes", || {
+        cluster.rehearse(&dynamic(&shop, "before", "main")).is_success()
     });
 }

@@ -3,7 +3,7 @@
 
 use covenant::controlplane::Signal;
 use harness::environment::Command;
-use harness::{Cluster, Finished as _, eventually};
+use harness::{Cluster, Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::{WebhookCluster, cluster, database, dynamic, existing, instance, refused};
@@ -90,19 +90,19 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
 
     // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
     cluster.plane.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
-    eventually("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none().then_some(()));
+    wait_until("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none());
     let phase = eventually("the Database is released", || {
         let database = cluster.get(&["postgresqldatabase", &name])?;
         let phase = database["status"]["phase"].as_str()?.to_owned();
         (phase == "Released").then_some(phase)
     });
     assert_eq!(phase, "Released");
-    eventually("a released Database may be deleted", || {
-        cluster.delete(&["postgresqldatabase", &name]).is_success().then_some(())
+    wait_until("a released Database may be deleted", || {
+        cluster.delete(&["postgresqldatabase", &name]).is_success()
     });
-    eventually("it is gone", || cluster.get(&["postgresqldatabase", &name]).is_none().then_some(()));
-    eventually("an Instance that nothing refers to may be deleted", || {
-        cluster.delete(&["postgresqlinstance", "main"]).is_success().then_some(())
+    wait_until("it is gone", || cluster.get(&["postgresqldatabase", &name]).is_none());
+    wait_until("an Instance that nothing refers to may be deleted", || {
+        cluster.delete(&["postgresqlinstance", "main"]).is_success()
     });
     drop(controller);
 

@@ -1,6 +1,6 @@
 //! Tests that the webhook rejects Tenants and Databases that reuse a database, role or Secret name, with the exact messages.
 
-use harness::{Finished as _, eventually, eventually_or};
+use harness::{Finished as _, eventually, wait_until_or};
 use serde_json::{Value, json};
 
 use super::{WebhookCluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
@@ -30,11 +30,11 @@ fn all_are_refused(cluster: &WebhookCluster, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
         // Each kind has its own watch, so an early refusal may have only some of the lines.
         let expected = invalid(object, lines);
-        eventually_or(
+        wait_until_or(
             &expected,
             || {
                 let output = cluster.rehearse(object);
-                (!output.is_success() && output.stderr == expected).then_some(())
+                !output.is_success() && output.stderr == expected
             },
             || format!(": {:?}", cluster.rehearse(object)),
         );

@@ -9,7 +9,7 @@ use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
 use harness::lab::fake::FakeServers;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::Value;
 
 use super::protocol::{Verified, Verifying, ready};
@@ -53,8 +53,8 @@ fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenan
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
     cluster.plane.kubectl(&binding).success();
-    eventually("the role is in force", || {
-        cluster.plane.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success().then_some(())
+    wait_until("the role is in force", || {
+        cluster.plane.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success()
     });
     cluster.plane.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
 }
@@ -83,10 +83,10 @@ fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
     let (_controller, tenant, kept) = backup(&cluster, &namespace);
     cluster.create(&kept).success();
     cluster.until(&["pgdb", KEPT], "is Released", |kept| ready(kept).0 == "Released");
-    eventually("the webhook warns", || {
+    wait_until("the webhook warns", || {
         let output = cluster.rehearse(&tenant);
         assert!(output.is_success(), "{output:?}");
-        output.stderr.contains("of a former tenant of this name").then_some(())
+        output.stderr.contains("of a former tenant of this name")
     });
     cluster.create(&tenant).success();
     hand_back(&cluster, &namespace);

@@ -8,7 +8,7 @@ use covenant::controller::database::provision::ServerInfo;
 use harness::fault::Rig;
 use harness::health::metric;
 use harness::lab::fake::{FakeBackend, FakeServers};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
@@ -123,15 +123,13 @@ fn a_terminating_tenant_still_keeps_its_database() {
     drop(controller);
     cluster.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
-    eventually("the webhook knows of the release", || {
-        (reopen(&cluster, &name).failure() == text).then_some(())
-    });
+    wait_until("the webhook knows of the release", || reopen(&cluster, &name).failure() == text);
     let off = r#"{"metadata": {"finalizers": null}}"#;
     cluster
         .plane
         .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
         .success();
-    eventually("it is opened once the Tenant is gone", || reopen(&cluster, &name).is_success().then_some(()));
+    wait_until("it is opened once the Tenant is gone", || reopen(&cluster, &name).is_success());
     let _controller = cluster.start_controller();
     let opened = cluster.until(&of_database, "is opened", |database| database["status"]["release"].is_null());
     assert!(!opened["status"]["lastRelease"].is_null());
@@ -158,7 +156,7 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     assert_eq!(reopen(&cluster, &name).failure(), not_reopened(&name, text));
     let _controller = cluster.start_controller();
     cluster.until(&of_database, "is Released", |database| database["status"]["phase"] == "Released");
-    eventually("it is opened then", || reopen(&cluster, &name).is_success().then_some(()));
+    wait_until("it is opened then", || reopen(&cluster, &name).is_success());
     let opened = cluster.until(&of_database, "is opened", |database| database["status"]["release"].is_null());
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use harness::audit::audit;
 use harness::contracts::MANIFESTS;
 use harness::controller::Controller;
-use harness::{Cluster, ClusterGuard, Finished as _, eventually};
+use harness::{Cluster, ClusterGuard, Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 fn shipped(plural: &str) -> Value {
@@ -84,11 +84,9 @@ fn crds_of_another_version_stop_reconciliation() {
             until_check_fails(&controller, check, lacks);
         }
     }
-    eventually("contracts are none of this", || {
-        (controller.http("/readyz/secretcontracts").0 == 200).then_some(())
-    });
+    wait_until("contracts are none of this", || controller.http("/readyz/secretcontracts").0 == 200);
     // Another thread writes the log, so it can lag behind the checks.
-    eventually("it is in the log", || controller.log().contains("it lacks status.release").then_some(()));
+    wait_until("it is in the log", || controller.log().contains("it lacks status.release"));
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
@@ -108,13 +106,11 @@ fn crds_of_another_version_stop_reconciliation() {
     assert!(written.is_empty(), "{written:?}");
 
     define(plane, &databases);
-    eventually("the right definitions are found without a restart", || {
-        (controller.http("/readyz").0 == 200).then_some(())
-    });
-    eventually("the Tenant is bound", || {
+    wait_until("the right definitions are found without a restart", || controller.http("/readyz").0 == 200);
+    wait_until("the Tenant is bound", || {
         let found = plane.kubectl(&["get", "postgresqltenant", "shop", "-o", "json"]).success();
         let found: Value = serde_json::from_str(&found).unwrap();
-        (found["status"]["phase"] == "Bound").then_some(())
+        found["status"]["phase"] == "Bound"
     });
     assert_eq!(controller.stop(), Some(0));
 }

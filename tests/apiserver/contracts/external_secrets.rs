@@ -11,7 +11,7 @@ use covenant::process::clock;
 use harness::contracts::{before_a_deadline, condition};
 use harness::controller::Controller;
 use harness::operator::definition;
-use harness::{Cluster, Finished as _, cluster, eventually, eventually_or, namespace};
+use harness::{Cluster, Finished as _, cluster, eventually, eventually_or, namespace, wait_until};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -55,7 +55,7 @@ impl Site {
         self.plane.apply(&definition(served));
         let wanted = served.map(|is_served| if is_served { 200 } else { 404 });
         let codes = || [V1, V1BETA1].map(|version| self.plane.get_path(&self.collection(version)).code);
-        eventually("the versions are served", || (codes() == wanted).then_some(()));
+        wait_until("the versions are served", || codes() == wanted);
     }
 
     /// Creates a contract that refers to a Secret and an ExternalSecret. All three are named `name`.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use harness::contracts::until;
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
-use harness::{cluster, eventually, namespace};
+use harness::{cluster, namespace, wait_until};
 use serde_json::json;
 
 #[test]
@@ -26,7 +26,7 @@ fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
         rig.on(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| write.target.contains(&slow));
     let _controller = Controller::start_with(cluster(), &rig.kubeconfig, &other, &["--leader-elect=false"]);
     // Eight workers that wait for their timeouts would not get this far before the test gives up.
-    eventually("all writes hang at once", || (rig.hits(hanging) >= 40).then_some(()));
+    wait_until("all writes hang at once", || rig.hits(hanging) >= 40);
     create(&other, "web");
     until(&["sctr", &other, "web"], "Ready", "False", "SecretNotFound");
 }

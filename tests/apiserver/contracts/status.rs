@@ -7,7 +7,7 @@ use harness::contracts::{
     apply, before_a_deadline, condition, contract, get, secret, simple, status_writes, until,
 };
 use harness::controller::Controller;
-use harness::{ClusterGuard, Finished as _, cluster, eventually, namespace};
+use harness::{ClusterGuard, Finished as _, cluster, eventually, namespace, wait_until};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -46,8 +46,8 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
     cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
     until(&object, "SecretExists", "False", "SecretNotFound");
     cluster().kubectl(&["delete", "secretcontract", "web", "-n", namespace]).success();
-    eventually("the contract is no longer counted", || {
-        (controller.metric("covenant_contracts{ready=\"False\"}") == 0.0).then_some(())
+    wait_until("the contract is no longer counted", || {
+        controller.metric("covenant_contracts{ready=\"False\"}") == 0.0
     });
     assert_eq!(controller.stop(), Some(0));
 }
@@ -77,7 +77,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
     // previous round's Secret was immutable. `expected` is the total number of these Events.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
-        eventually("the replaced Secret is told of", || (reported() >= expected).then_some(()));
+        wait_until("the replaced Secret is told of", || reported() >= expected);
         cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
         until(&object, "SecretExists", "False", "SecretNotFound");
     }
@@ -113,7 +113,7 @@ fn second_reconcile_and_restart_write_nothing() {
     let controller = Controller::alone(namespace);
     // Wait for ten reconciles, one per contract. The count can be higher, because two different watches enqueue each
     // contract at startup.
-    eventually("every contract was looked at again", || (controller.passes() >= 10.0).then_some(()));
+    wait_until("every contract was looked at again", || controller.passes() >= 10.0);
     // Make changes that do not affect any contract's result. They must not cause status writes.
     let passes = controller.passes();
     cluster().kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team=a"]).success();
@@ -173,8 +173,8 @@ fn invalid_contract_is_reported_and_does_not_block_others() {
     apply(&secret(namespace, "web", &json!({"PASSWORD": "longer than before"})));
     let good = ["secretcontract", namespace.as_str(), "good"];
     let changed = get(&["secret", namespace, "web"])["metadata"]["resourceVersion"].clone();
-    eventually("the other contract follows", || {
-        (get(&good)["status"]["observedSecret"]["resourceVersion"] == changed).then_some(())
+    wait_until("the other contract follows", || {
+        get(&good)["status"]["observedSecret"]["resourceVersion"] == changed
     });
     assert_eq!(get(&object)["metadata"]["resourceVersion"], version);
     apply(&contract(namespace, "faulty", &simple("web")));
@@ -252,7 +252,7 @@ fn controller_waits_for_a_missing_crd() {
     let controller = Controller::start_with(plane, &kubeconfig, "early", &["--leader-elect=false"]);
     let reason = "secretcontracts failed: the API server does not serve secretcontracts; install the \
                   CustomResourceDefinitions of version ";
-    eventually("it says what is missing", || controller.http("/readyz").1.contains(reason).then_some(()));
+    wait_until("it says what is missing", || controller.http("/readyz").1.contains(reason));
     plane.apply_folder("crds");
     plane.wait_for_definitions();
     let run = |arguments: &[&str], input: Option<&str>| {

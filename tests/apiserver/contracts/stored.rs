@@ -3,7 +3,7 @@
 
 use harness::contracts::{condition, contract, secret, simple};
 use harness::controller::Controller;
-use harness::{Finished as _, cluster, eventually};
+use harness::{Finished as _, cluster, eventually, wait_until};
 use serde_json::{Value, json};
 
 /// The invalid contracts. Each has a name, a spec, and the expected Ready condition: status, reason and part of the message.
@@ -87,9 +87,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     // The API server uses the old schema until it has loaded the permissive one. It would store `deep` without its unknown
     // field.
     let probe = object(contract("default", "probe", &json!({"secretRef": {"name": "web"}, "unknown": 1})));
-    eventually("the loose definition is in force", || {
-        (plane.dry_run(&probe).body["spec"]["unknown"] == 1).then_some(())
-    });
+    wait_until("the loose definition is in force", || plane.dry_run(&probe).body["spec"]["unknown"] == 1);
     run(&["create", "--validate=false", "-f", "-"], Some(&all));
     let controller = Controller::start_with(plane, plane.kubeconfig(), "stored", &["--leader-elect=false"]);
     controller.ready();
@@ -112,9 +110,9 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let back = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema", "value": schema}]);
     run(&["patch", "crd", definition, "--type=json", "-p", &back.to_string()], None);
     let fixed = contract("default", "pattern", &simple("web"));
-    eventually("a contract is mended", || {
+    wait_until("a contract is mended", || {
         let output = plane.kubectl_with_input(&["replace", "-f", "-"], &fixed);
-        output.stderr.is_empty().then_some(())
+        output.stderr.is_empty()
     });
     expect("pattern", ["True", "ContractSatisfied", "satisfied"]);
     assert_eq!(controller.stop(), Some(0));

@@ -3,7 +3,7 @@
 use harness::audit::{AuditObject, audit};
 use harness::contracts::{apply, condition, contract, get, secret, until};
 use harness::controller::Controller;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
 /// Builds a workload that has the given container and runs no Pods.
@@ -149,18 +149,18 @@ fn workload_status_change_triggers_no_reconcile() {
     // Covenant ignoring later events with the same generation.
     apply(&workload(namespace, "Deployment", "web", &shadowed()).to_string());
     until(&of("web"), "WorkloadsConfigured", "False", "ReferenceMissing");
-    eventually("the Deployment has been looked at by its own controller", || {
-        (get(&["deployment", namespace, "web"])["status"]["observedGeneration"] == 2).then_some(())
+    wait_until("the Deployment has been looked at by its own controller", || {
+        get(&["deployment", namespace, "web"])["status"]["observedGeneration"] == 2
     });
     settle(&shadowed(), "False", "ReferenceMissing");
     // Wait until no reconcile of `web` is queued. The controller delays one by at most a second. A stalled controller is
     // quiet too, so it must also react to `mark` after that time.
-    eventually("no pass is left over", || {
+    wait_until("no pass is left over", || {
         let earlier = reads(namespace, "web");
         std::thread::sleep(std::time::Duration::from_secs(3));
         settle(&good(), "True", "WorkloadsReferenceSecret");
         settle(&shadowed(), "False", "ReferenceMissing");
-        (reads(namespace, "web") == earlier).then_some(())
+        reads(namespace, "web") == earlier
     });
     let before = (reads(namespace, "web"), get(&of("web"))["metadata"]["resourceVersion"].clone());
     assert!(before.0 > 0);
@@ -207,7 +207,7 @@ fn forbidden_workload_makes_the_status_unknown() {
     // Until the Role applies, the status would say AccessDenied about the Secret too.
     let user = format!("system:serviceaccount:covenant-system:{account}");
     let read = json!({"namespace": namespace, "verb": "get", "resource": "secrets"});
-    eventually("the role applies", || cluster().allows(&user, &read).then_some(()));
+    wait_until("the role applies", || cluster().allows(&user, &read));
     let arguments = ["--leader-elect=false", "--watch-namespace", namespace.as_str()];
     let controller = Controller::start_as(cluster(), account, namespace, &arguments);
 

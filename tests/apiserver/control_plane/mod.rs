@@ -9,7 +9,7 @@ use std::time::Duration;
 use covenant::controlplane::{Binaries, ControlPlane, ETCD, KUBE_APISERVER, Processes, Signal};
 use harness::audit::{AuditEvent, audit};
 use harness::cluster::make_room;
-use harness::{Finished as _, admin_client, binaries, cluster, eventually, namespace, script};
+use harness::{Finished as _, admin_client, binaries, cluster, namespace, script, wait_until};
 use kube::Api;
 use kube::config::Kubeconfig;
 use serde_json::{Value, json};
@@ -29,9 +29,9 @@ fn deleting_a_namespace_deletes_its_contents() {
     let namespace = namespace("deleted");
     cluster().kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
     cluster().kubectl(&["delete", "namespace", &namespace, "--wait=false"]).success();
-    eventually("the namespace is gone", || {
+    wait_until("the namespace is gone", || {
         let output = cluster().kubectl(&["get", "namespace", &namespace]);
-        output.stderr.contains("NotFound").then_some(())
+        output.stderr.contains("NotFound")
     });
 }
 
@@ -52,9 +52,9 @@ metadata:
     );
     cluster().kubectl_with_input(&["create", "-n", &namespace, "-f", "-"], &dependent).success();
     cluster().kubectl(&["delete", "configmap", "owner", "-n", &namespace]).success();
-    eventually("the dependent object is gone", || {
+    wait_until("the dependent object is gone", || {
         let output = cluster().kubectl(&["get", "configmap", "dependent", "-n", &namespace]);
-        output.stderr.contains("NotFound").then_some(())
+        output.stderr.contains("NotFound")
     });
 }
 
@@ -70,9 +70,9 @@ rules:
 - {apiGroups: [aggregation.test], resources: [things], verbs: [get]}
 ";
     cluster().kubectl_with_input(&["create", "-f", "-"], role).success();
-    eventually("the role view has the rule", || {
+    wait_until("the role view has the rule", || {
         let view = cluster().kubectl(&["get", "clusterrole", "view", "-o", "json"]).success();
-        view.contains("aggregation.test").then_some(())
+        view.contains("aggregation.test")
     });
 }
 
@@ -96,9 +96,7 @@ fn service_account_has_only_its_own_permissions() {
     let user = format!("system:serviceaccount:{namespace}:reader");
     assert_eq!(reader(&["auth", "whoami", "-o", "jsonpath={.status.userInfo.username}"]).success(), user);
     // The authorizer learns of a new binding from a watch.
-    eventually("the binding is in force", || {
-        reader(&["get", "configmaps", "-n", &namespace]).is_success().then_some(())
-    });
+    wait_until("the binding is in force", || reader(&["get", "configmaps", "-n", &namespace]).is_success());
     for forbidden in [["get", "secrets", "-n", &namespace], ["get", "configmaps", "-n", "default"]] {
         assert!(reader(&forbidden).failure().contains("(Forbidden)"));
     }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use covenant::controlplane::ControlPlane;
 use harness::cluster::make_room;
 use harness::environment::Command;
-use harness::{binaries, eventually};
+use harness::{binaries, eventually, wait_until};
 
 /// The test starts a copy of itself with this variable set to the path of a file. That copy runs [`hold`].
 const HOLDER: &str = "COVENANT_TEST_HOLDER";
@@ -51,14 +51,12 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
         commands
             .any(|variables| String::from_utf8_lossy(&variables).contains(&format!("KUBECONFIG={folder}/")))
     };
-    eventually("the watch runs", || watch().then_some(()));
+    wait_until("the watch runs", || watch());
     assert_eq!(processes_in(Path::new(&folder)).len(), 3, "etcd, kube-apiserver, kube-controller-manager");
     holder.kill().unwrap();
     holder.wait().unwrap();
-    eventually("the processes are gone", || {
-        (processes_in(Path::new(&folder)).is_empty() && !watch()).then_some(())
-    });
-    eventually("the folder is gone", || (!Path::new(&folder).exists()).then_some(()));
+    wait_until("the processes are gone", || processes_in(Path::new(&folder)).is_empty() && !watch());
+    wait_until("the folder is gone", || !Path::new(&folder).exists());
     std::thread::sleep(Duration::from_millis(100));
     assert!(!Path::new(&folder).exists(), "a process has made it again");
 }

@@ -4,7 +4,7 @@
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database, on_each};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 /// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
@@ -33,7 +33,7 @@ fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
     assert!(!is_marked_as_revoked(&world));
 
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "0s"}}})).unwrap();
-    eventually("the Secret has revoked-at", || is_marked_as_revoked(&world).then_some(()));
+    wait_until("the Secret has revoked-at", || is_marked_as_revoked(&world));
     assert!(!world.logs_in(&old) && world.secret("shop") == new);
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use covenant::controller::database::credentials::{CredentialStore, StoreError};
 use covenant::controller::database::delivery::{DeliveryError, check_guard, deliver};
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::user::User;
 use harness::world::fixtures::credential;
 use harness::{Finished as _, advice, cluster, eventually};
@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::{Delivered, Team};
 
-fn creates(write: &Write) -> bool {
+fn creates(write: &Request) -> bool {
     write.method == "POST" && write.resource() == ["secrets"]
 }
 

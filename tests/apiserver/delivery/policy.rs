@@ -5,7 +5,7 @@ use covenant::controller::database::delivery::{DeliveryError, check_guard};
 use harness::fault::Fault;
 use harness::user::User;
 use harness::world::fixtures::credential;
-use harness::{Finished as _, cluster, eventually};
+use harness::{Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 use super::{SECRET, Team};
@@ -116,9 +116,9 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
         [object("ValidatingAdmissionPolicy", policy), object("ValidatingAdmissionPolicyBinding", binding)];
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
     cluster().kubectl_with_input(&["create", "-f", "-"], &list).success();
-    eventually("the other policy is in force", || {
+    wait_until("the other policy is in force", || {
         let output = user.kubectl(&["create", "namespace", "unowned", "--dry-run=server"], "");
-        output.stderr.contains("namespaces-need-owner").then_some(())
+        output.stderr.contains("namespaces-need-owner")
     });
     assert_eq!(team.runtime.block_on(check_guard(&client)), Ok(()));
     cluster().kubectl_with_input(&["delete", "-f", "-"], &list).success();

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::controller::database::credentials::{Credential, Owner, Password};
-use harness::fault::{Fault, Write as Request};
+use harness::fault::{Fault, Request};
 use harness::world::fixtures::credential;
 use tracing_subscriber::util::SubscriberInitExt as _;
 

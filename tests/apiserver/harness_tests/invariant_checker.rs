@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use covenant::api::names;
-use harness::fault::Write;
+use harness::fault::Request;
 use harness::lab::history::Version;
 use harness::lab::invariants::{Verified, broken, finalizers, is_deleting, outside, own, written_by_others};
 use harness::lab::{DATABASE, TENANT};
@@ -29,7 +29,7 @@ fn merge(object: &mut Value, changes: &Value) {
 struct Story {
     last: HashMap<String, Value>,
     versions: Vec<Version>,
-    requests: Vec<Write>,
+    requests: Vec<Request>,
     verified: HashSet<Verified>,
     forges: bool,
 }
@@ -53,7 +53,7 @@ impl Story {
             body["status"] = object["status"].clone();
             body["spec"] = object["spec"].clone();
             body["metadata"]["finalizers"] = object["metadata"]["finalizers"].clone();
-            self.requests.push(Write { method: "PUT".into(), target, body });
+            self.requests.push(Request { method: "PUT".into(), target, body });
         }
         let is_gone = is_deleting(&object) && finalizers(&object).is_empty();
         self.versions.push(Version { kind, object: object.clone(), is_gone });
@@ -188,7 +188,7 @@ fn checker_detects_each_violation() {
     unverified.breaks(&["verified and free"]);
     let mut outside = Story::begin();
     let target = "/api/v1/namespaces/team/secrets".to_owned();
-    outside.requests.push(Write { method: "POST".into(), target, body: json!({}) });
+    outside.requests.push(Request { method: "POST".into(), target, body: json!({}) });
     outside.breaks(&["own objects"]);
 }
 

@@ -1,7 +1,7 @@
 //! Tests that one test's changes to a cluster cannot reach the next test.
 
 use harness::audit::audit;
-use harness::{ClusterGuard, eventually};
+use harness::{ClusterGuard, wait_until};
 use serde_json::json;
 
 #[test]
@@ -16,7 +16,7 @@ fn a_reset_removes_new_objects_and_restores_changed_ones() {
             "spec": {"selector": {"matchLabels": labels},
                 "template": {"metadata": {"labels": labels}, "spec": {"containers": containers}}}}));
     }
-    eventually("both have a Pod", || (cluster.list("pods", "").len() == 2).then_some(()));
+    wait_until("both have a Pod", || cluster.list("pods", "").len() == 2);
 
     assert!(cluster.reset());
 

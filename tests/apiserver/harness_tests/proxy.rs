@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use covenant::cluster::client;
 use harness::environment::Command;
-use harness::fault::{Fault, Rig, Write, point};
+use harness::fault::{Fault, Request, Rig, point};
 use harness::user::User;
-use harness::{Finished as _, cluster, eventually};
+use harness::{Finished as _, cluster, wait_until};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, PostParams};
 use serde_json::json;
@@ -35,7 +35,7 @@ async fn each_write_fault_behaves_as_documented() {
         Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
     let create = async |name: &str| maps.create(&PostParams::default(), &map(name)).await;
     let stored = async |name: &str| maps.get_opt(name).await.unwrap().is_some();
-    let posts = |write: &Write| write.method == "POST" && write.resource() == ["configmaps"];
+    let posts = |write: &Request| write.method == "POST" && write.resource() == ["configmaps"];
 
     let calls = Arc::new(AtomicUsize::new(0));
     let counted = calls.clone();
@@ -73,7 +73,7 @@ async fn read_faults_fire_the_given_number_of_times() {
         Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
     maps.create(&PostParams::default(), &map("one")).await.unwrap();
     let writes = rig.writes().len();
-    let one = |read: &Write| read.resource() == ["configmaps", "one"];
+    let one = |read: &Request| read.resource() == ["configmaps", "one"];
     let rules = [rig.on_reads(1, Fault::Answer(403), one), rig.on_reads(1, Fault::FailBefore, one)];
     let Err(kube::Error::Api(status)) = maps.get("one").await else { panic!("it is read") };
     assert_eq!(status.code, 403);
@@ -106,14 +106,14 @@ fn watch_events_are_held_back_while_reads_stay_current() {
         .unwrap();
     let has = |name: &str| std::fs::read_to_string(Path::new(&seen)).unwrap().contains(name);
     cluster().kubectl(&["create", "configmap", "one", "-n", &space]).success();
-    eventually("an event comes", || has("configmap/one").then_some(()));
+    wait_until("an event comes", || has("configmap/one"));
     rig.hold("configmaps");
     cluster().kubectl(&["create", "configmap", "two", "-n", &space]).success();
     let read = kubectl_through(&["get", "configmap", "two", "-o", "name"]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&read.stdout), "configmap/two\n");
     assert!(!has("configmap/two"));
     rig.release("configmaps");
-    eventually("the event comes after all", || has("configmap/two").then_some(()));
+    wait_until("the event comes after all", || has("configmap/two"));
     watching.kill().unwrap();
     watching.wait().unwrap();
 }
@@ -150,7 +150,7 @@ fn every_write_of_the_protocol_has_its_name() {
         ("PUT", format!("{leases}/covenant-controller"), json!({}), "other"),
         ("POST", "/api/v1/namespaces/team/secrets".to_owned(), json!({}), "other"),
     ] {
-        let write = Write { method: method.into(), target, body };
+        let write = Request { method: method.into(), target, body };
         assert_eq!(point(&write), expected, "{write}");
     }
 }

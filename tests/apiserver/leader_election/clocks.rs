@@ -3,7 +3,7 @@
 
 use harness::contracts::{apply, get};
 use harness::controller::Controller;
-use harness::{cluster, eventually, namespace};
+use harness::{cluster, namespace, wait_until};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -32,7 +32,7 @@ fn lease_expiry_uses_the_local_clock() {
         })
         .collect();
     for (namespace, begun, controller) in waiting {
-        eventually("it leads", || (controller.metric("covenant_leader") > 0.0).then_some(()));
+        wait_until("it leads", || controller.metric("covenant_leader") > 0.0);
         let lease = get(&["lease", &namespace, "covenant-controller"]);
         let taken: Timestamp = lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
         let waited = taken.duration_since(begun).as_secs();

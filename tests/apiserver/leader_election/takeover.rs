@@ -2,7 +2,7 @@
 
 use harness::contracts::get;
 use harness::controller::Controller;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::Value;
 
 fn holder() -> Option<String> {
@@ -22,17 +22,15 @@ fn standby_replica_takes_over() {
     // Watch a namespace without contracts, so as not to disturb other tests.
     let arguments = ["--watch-namespace", "kube-public"];
     let first = Controller::start("first", &arguments);
-    eventually("the first leads", || leads(&first).then_some(()));
+    wait_until("the first leads", || leads(&first));
     let second = Controller::start("second", &arguments);
-    eventually("the second has seen the Lease", || {
-        second.log().contains("waiting for the Lease").then_some(())
-    });
+    wait_until("the second has seen the Lease", || second.log().contains("waiting for the Lease"));
     assert_eq!(second.http("/readyz"), (200, "ok".to_owned()), "whoever waits is ready");
     assert!(!leads(&second));
 
     // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.
     assert_eq!(first.stop(), Some(0));
-    eventually("the second leads", || leads(&second).then_some(()));
+    wait_until("the second leads", || leads(&second));
     let lease = get(&["lease", "covenant-system", "covenant-controller"]);
     assert_eq!(lease["spec"]["leaseTransitions"], Value::from(1));
     assert!(holder().is_some_and(|holder| holder.starts_with("controller-second")));
@@ -40,7 +38,7 @@ fn standby_replica_takes_over() {
     // After a crash, the standby replica takes over only when the Lease has expired.
     let third = Controller::start("third", &arguments);
     second.kill();
-    eventually("the third leads", || leads(&third).then_some(()));
+    wait_until("the third leads", || leads(&third));
 
     // If another process takes over the Lease, the current leader must exit.
     let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;

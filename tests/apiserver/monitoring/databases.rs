@@ -10,7 +10,7 @@ use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, INSTANCE, TENANT, controllers};
 use harness::running::Running;
 use harness::world::{World, majors, new_database, store};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use prometheus_client::registry::Registry;
 use serde_json::json;
 
@@ -43,7 +43,7 @@ impl Measured {
 
     #[track_caller]
     fn until_counted(&self, series: &str) {
-        eventually(series, || (self.value(series) > 0).then_some(()));
+        wait_until(series, || self.value(series) > 0);
     }
 }
 
@@ -112,7 +112,7 @@ fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
     world.ask(TENANT, "shop", "rotate", "1");
     measured.until_counted(series);
     world.delete_pod("api");
-    eventually("the series is gone", || (measured.value(series) == 0).then_some(()));
+    wait_until("the series is gone", || measured.value(series) == 0);
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn ca_expiry_and_pending_revocation_have_gauges() {
     world.lab.patch(TENANT, "shop", &revoke).unwrap();
     measured.until_counted(pending);
     world.server.restart().unwrap();
-    eventually("the revocation is complete", || (measured.value(pending) == 0).then_some(()));
+    wait_until("the revocation is complete", || measured.value(pending) == 0);
 }
 
 #[test]

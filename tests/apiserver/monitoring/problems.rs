@@ -11,7 +11,7 @@ use harness::lab::{INSTANCE, TENANT, controllers};
 use harness::running::Running;
 use harness::world::traced::TracedController;
 use harness::world::{World, majors, new_database, store};
-use harness::{PATIENCE, eventually, eventually_or};
+use harness::{PATIENCE, eventually, wait_until, wait_until_or};
 use serde_json::{Value, json};
 
 /// The level and reason of each line about the Instance that the default log level shows.
@@ -67,11 +67,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
             .patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": secret}}}))
             .unwrap();
         expected.push(line.to_owned());
-        eventually_or(
-            line,
-            || (lines(&controller) == expected).then_some(()),
-            || lines(&controller).join(", "),
-        );
+        wait_until_or(line, || lines(&controller) == expected, || lines(&controller).join(", "));
         let series = r#"covenant_problem{kind="PostgreSQLInstance",namespace="",name="main",condition="Ready",reason="#;
         let wanted = line.strip_prefix("WARN ").map(|reason| format!("{series}{reason:?}}} 1"));
         let output = controller.output();
@@ -79,7 +75,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
         assert_eq!(found, wanted.as_slice());
         assert!(!output.contains("canary") && !output.contains(&server.administrator_password));
     };
-    eventually("the controller answers", || controller.answers().then_some(()));
+    wait_until("the controller answers", || controller.answers());
     step("password", "WARN CredentialRefused");
     step("ca", "WARN ConnectionNotSecure");
     step("main", "INFO Ready");
@@ -89,13 +85,11 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
     step("main", "INFO Ready");
     server.stop().unwrap();
     step("spare", "WARN ServerUnreachable");
-    eventually("one Event for each line", || (events(world) == 6).then_some(()));
+    wait_until("one Event for each line", || events(world) == 6);
 
     drop(controller);
     let controller = TracedController::start(world);
-    eventually("the problem is taken over", || {
-        (controller.answers() && lines(&controller).len() == 1).then_some(())
-    });
+    wait_until("the problem is taken over", || controller.answers() && lines(&controller).len() == 1);
     world.lab.quiet();
     assert_eq!(events(world), 6, "the restart has repeated an Event");
     server.restart().unwrap();
@@ -118,7 +112,7 @@ fn routine_logins_are_paced_and_find_damage_while_events_hang() {
     let logins = || world.server.log().matches("connection authorized").count();
     let begun = Instant::now();
     let before = logins();
-    eventually("routine logins", || (logins() >= before + 12).then_some(()));
+    wait_until("routine logins", || logins() >= before + 12);
     // A busy machine only makes this longer.
     assert!(begun.elapsed() >= Duration::from_secs(4), "12 logins in {:?}", begun.elapsed());
 
@@ -126,7 +120,7 @@ fn routine_logins_are_paced_and_find_damage_while_events_hang() {
     world.sql("shop", "ALTER SCHEMA public OWNER TO pg_database_owner");
     world.sql_as(&shop, "DROP SCHEMA public CASCADE; CREATE SCHEMA public");
     let installed = "SELECT count(*) FROM pg_extension WHERE extname = 'citext'";
-    eventually("the extension is back", || (world.sql("shop", installed) == "1").then_some(()));
+    wait_until("the extension is back", || world.sql("shop", installed) == "1");
     world.sql("postgres", "ALTER ROLE orders PASSWORD NULL");
     world.lab.until_reason(TENANT, "orders", "CredentialRefused");
 }
@@ -147,7 +141,7 @@ fn a_flapping_server_causes_few_writes() {
         world.lab.until_reason(INSTANCE, "main", "Ready");
     }
     flap();
-    eventually("three failures and two recoveries", || (events(world) == 5).then_some(()));
+    wait_until("three failures and two recoveries", || events(world) == 5);
     world.lab.quiet();
     let before = world.lab.rig.writes();
     let begun = Instant::now();
@@ -157,5 +151,5 @@ fn a_flapping_server_causes_few_writes() {
     }
     assert_eq!(world.lab.rig.writes(), before);
     world.lab.until_reason(INSTANCE, "main", "Ready");
-    eventually("the recovery is reported once it has lasted", || (events(world) == 6).then_some(()));
+    wait_until("the recovery is reported once it has lasted", || events(world) == 6);
 }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use harness::eventually_or;
-use harness::fault::{self, Write};
+use harness::fault::{self, Request};
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::new_database;
 use harness::world::wire::Fault;
@@ -104,7 +104,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
         let writes =
             [("POST", external), ("PUT", external), ("POST", kept), ("DELETE", external), ("DELETE", kept)];
         let rules = writes.map(|(method, path)| {
-            let is_it = move |write: &Write| {
+            let is_it = move |write: &Request| {
                 write.method == method && write.target.contains(path) && !write.target.contains("dryRun")
             };
             rig.on(1, fault.clone(), is_it)

@@ -6,7 +6,7 @@ use harness::lab::{DATABASE, TENANT};
 use harness::world::new_database;
 use harness::world::team::rotating_database;
 use harness::world::wire::Fault;
-use harness::{eventually, operator};
+use harness::{operator, wait_until};
 
 use super::Platform;
 use super::proxy::Proxy;
@@ -29,7 +29,7 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     operator::break_store(&world.lab);
     drop(operator);
     world.ask(TENANT, "shop", "revoke", "1");
-    eventually("the leaked password is refused", || (!world.logs_in(&second)).then_some(()));
+    wait_until("the leaked password is refused", || !world.logs_in(&second));
     world.lab.until_reason(TENANT, "shop", "DeliveryPending");
 }
 
@@ -47,7 +47,7 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
     };
     proxy.fail_after(1, Fault::KillBefore(Arc::new(seal)));
     world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
-    eventually("the controller is killed", || (proxy.has_failed() && !world.is_running()).then_some(()));
+    wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());
     world.start();
     assert!(
         world.until_says(TENANT, "shop", "refuses the login").contains("sealed") && !world.logs_in(&first)

@@ -3,7 +3,7 @@
 use harness::installation::shipped;
 use harness::lab::{DATABASE, TENANT, message, ready, uid};
 use harness::world::new_database;
-use harness::{Finished as _, eventually, operator};
+use harness::{Finished as _, eventually, operator, wait_until};
 use serde_json::{Value, json};
 
 use super::{DELIVERED, Platform};
@@ -116,7 +116,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
 
     operator::install(lab, &platform.vault);
-    eventually("the rotation is done", || (world.secret("shop") != first).then_some(()));
+    wait_until("the rotation is done", || world.secret("shop") != first);
     assert!(world.logs_in(&world.secret("shop")));
 }
 
@@ -154,7 +154,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let (entry, source) = (json!({"key": "secret/data/covenant/of-another-team"}), json!({"storeRef": ours}));
     let data = json!([{"secretKey": "password", "remoteRef": entry}]);
     let allowed = external_secret("own", &json!({"secretStoreRef": theirs, "data": data}));
-    eventually("the team may use a store of its own", || create(&allowed).is_success().then_some(()));
+    wait_until("the team may use a store of its own", || create(&allowed).is_success());
     patch(json!({"metadata": {"annotations": {"force-sync": "1"}, "labels": {"team": "shop"}}})).success();
     // The operator's versions 0.20 to 1.1.0 send the interval back as Go prints it, and do not have the verb either.
     patch(json!({"spec": {"refreshInterval": "1h0m0s"}})).success();
@@ -201,7 +201,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     assert_eq!(restored["metadata"]["labels"]["team"], "shop");
 
     lab.plane().kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")]).success();
-    eventually("the policy is gone", || create(&plain).is_success().then_some(()));
+    wait_until("the policy is gone", || create(&plain).is_success());
     lab.create(TENANT, "late", &new_database());
     platform.until_says(TENANT, "late", "DeliveryFailed", "covenant-deliver is not in force");
     assert!(platform.object("externalsecret", "main-late-postgresql").is_null());
@@ -231,7 +231,7 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     vault.unseal();
     lab.until_reason(TENANT, "late", "Ready");
     lab.until_reason(TENANT, "shop", "Ready");
-    eventually("the rotation is done", || (world.secret("shop") != first).then_some(()));
+    wait_until("the rotation is done", || world.secret("shop") != first);
 
     vault.call("DELETE", &format!("secret/data/covenant/{}", platform.database_uid("shop")), &json!({}));
     world.restart_with(vault.flags(&[]));
@@ -307,7 +307,7 @@ fn an_import_is_read_from_any_mount_and_never_written() {
 
     set_password("later");
     world.restart_with(vault.flags(&[]));
-    eventually("the Secret follows", || (world.secret("shop")["password"] == "later").then_some(()));
+    wait_until("the Secret follows", || world.secret("shop")["password"] == "later");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, "old");
     assert_eq!(vault.get("teams/kv/metadata/shop/old")["current_version"], 2);
@@ -341,9 +341,7 @@ fn a_restored_external_secret_is_taken_back() {
     ];
     lab.plane().kubectl(&patch).success();
     world.start();
-    eventually("the Tenant owns it again", || {
-        (owner(&platform.object("externalsecret", DELIVERED)) == tenant).then_some(())
-    });
+    wait_until("the Tenant owns it again", || owner(&platform.object("externalsecret", DELIVERED)) == tenant);
     lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.secret("shop") == before, "the Secret has changed");
 }

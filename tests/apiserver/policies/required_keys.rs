@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use covenant::controlplane::Output;
 use harness::installation::shipped;
-use harness::{Cluster, Finished as _, admin_client, cluster, eventually};
+use harness::{Cluster, Finished as _, admin_client, cluster, wait_until};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -35,9 +35,9 @@ fn start() -> &'static Cluster {
 
 fn install_policy(plane: &Cluster) {
     plane.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")]).success();
-    eventually("the policy is in force", || {
+    wait_until("the policy is in force", || {
         let output = apply(plane, &secret("web", &json!({})), &["--dry-run=server"]);
-        output.stderr.contains("covenant-required-keys").then_some(())
+        output.stderr.contains("covenant-required-keys")
     });
 }
 

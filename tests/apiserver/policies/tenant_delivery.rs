@@ -2,7 +2,7 @@
 //! needs `get` and `patch` on the Tenant's Secret.
 
 use harness::user::User;
-use harness::{cluster, eventually};
+use harness::{cluster, wait_until};
 use serde_json::{Value, json};
 
 #[test]
@@ -17,10 +17,8 @@ fn labels_need_get_and_patch_on_the_delivered_secret() {
     let is_refused = |name: &str, field: &str| {
         create(name, json!({field: {"copy": "yes"}})).stderr.contains("needs the permissions get and patch")
     };
-    eventually("keys need no permission", || {
-        create("shop", json!({"keys": {"a": "b"}})).is_success().then_some(())
-    });
-    eventually("labels are refused", || is_refused("shop", "labels").then_some(()));
+    wait_until("keys need no permission", || create("shop", json!({"keys": {"a": "b"}})).is_success());
+    wait_until("labels are refused", || is_refused("shop", "labels"));
     assert!(is_refused("shop", "annotations"));
 
     let secret = "--resource-name=main-shop-postgresql";
@@ -43,8 +41,6 @@ fn labels_need_get_and_patch_on_the_delivered_secret() {
         "--role=labeller",
         "--user=labeller",
     ]);
-    eventually("labels are accepted", || {
-        create("shop", json!({"labels": {"copy": "yes"}})).is_success().then_some(())
-    });
+    wait_until("labels are accepted", || create("shop", json!({"labels": {"copy": "yes"}})).is_success());
     assert!(is_refused("other", "labels"));
 }

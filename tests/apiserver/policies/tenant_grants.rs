@@ -1,7 +1,7 @@
 //! Tests the admission policy `covenant-tenant-grants`. To add or widen a grant, a user needs `get` on the Tenant's Secret.
 
 use harness::user::User;
-use harness::{Finished as _, cluster, eventually};
+use harness::{Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 const NAMESPACE: &str = "policy-grants";
@@ -25,9 +25,9 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
         "metadata": {"name": "orders", "namespace": NAMESPACE},
         "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": [reader, writer]}})
     .to_string();
-    eventually("a new Tenant with grants is refused", || {
+    wait_until("a new Tenant with grants is refused", || {
         let answer = editor.kubectl(&["create", "--dry-run=server", "-f-"], &tenant);
-        answer.stderr.contains(&format!("{REFUSAL} the Secret \"main-orders-postgresql\"")).then_some(())
+        answer.stderr.contains(&format!("{REFUSAL} the Secret \"main-orders-postgresql\""))
     });
     owner.kubectl(&["create", "-f-"], &tenant).success();
 

@@ -3,7 +3,7 @@
 //! plane.
 
 use harness::installation::shipped;
-use harness::{Finished as _, cluster, eventually};
+use harness::{Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 #[test]
@@ -20,7 +20,7 @@ fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     plane.kubectl(&["apply", "-k", &shipped("use-policy")]).success();
 
     let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
-    eventually("the policy is in force", || refusal("shop", &on("main")).contains(denied).then_some(()));
+    wait_until("the policy is in force", || refusal("shop", &on("main")).contains(denied));
     let import = json!({"databaseRef": {"name": "legacy"}});
     assert!(refusal("shop", &import).contains(r#"may not use postgresqldatabases "legacy""#));
     plane.kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"]).success();
@@ -31,6 +31,6 @@ fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     plane.kubectl_with_input(&["apply", "-f", "-"], &role.to_string()).success();
     let group = "--group=system:serviceaccounts:default";
     plane.kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group]).success();
-    eventually("the grant is in force", || apply("shop", &on("main"), &[]).is_success().then_some(()));
+    wait_until("the grant is in force", || apply("shop", &on("main"), &[]).is_success());
     assert!(refusal("shop", &on("other")).contains(r#"may not use postgresqlinstances "other""#));
 }

@@ -15,7 +15,7 @@ use harness::audit::audit;
 use harness::controller::Controller;
 use harness::installation::shipped;
 use harness::world::{instance_spec, majors, server};
-use harness::{Cluster, ClusterGuard, Finished as _, eventually};
+use harness::{Cluster, ClusterGuard, Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use store::Row;
@@ -215,8 +215,8 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
         is_checked && now["status"]["phase"] == stored["status"]["phase"] && ready(now) == expected
     };
     let port = json!(STANDARD.encode(main.port.to_string()));
-    eventually("every delivered Secret has the new port", || {
-        (cluster.secrets().values().filter(|data| data["port"] == port).count() == 8).then_some(())
+    wait_until("every delivered Secret has the new port", || {
+        cluster.secrets().values().filter(|data| data["port"] == port).count() == 8
     });
     let objects = eventually("every object has the phase and the reason that it had", || {
         Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))

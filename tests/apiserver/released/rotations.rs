@@ -17,7 +17,7 @@ use harness::installation::shipped;
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::team::rotation;
 use harness::world::{majors, server};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::{StoredRelease, store};
@@ -44,9 +44,9 @@ impl StoredRelease {
 
     #[track_caller]
     fn until_tenant(&self, tenant: &str, what: &str, holds: impl Fn(&Value) -> bool) {
-        eventually(&format!("{tenant}: {what}"), || {
+        wait_until(&format!("{tenant}: {what}"), || {
             let found = self.plane().kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]).success();
-            holds(&serde_json::from_str(&found).unwrap()).then_some(())
+            holds(&serde_json::from_str(&found).unwrap())
         });
     }
 }
@@ -61,8 +61,8 @@ fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
     let delivered = secrets.values().filter(|data| data["port"].is_string()).count();
     assert!(delivered >= TENANTS.len());
     let port = json!(STANDARD.encode(main.port.to_string()));
-    eventually("every delivered Secret has the new port", || {
-        (cluster.secrets().values().filter(|data| data["port"] == port).count() == delivered).then_some(())
+    wait_until("every delivered Secret has the new port", || {
+        cluster.secrets().values().filter(|data| data["port"] == port).count() == delivered
     });
     let is_done = |(stored, now): &(Value, Value)| {
         let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";

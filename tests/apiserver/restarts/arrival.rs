@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, LONG_AGO};
@@ -28,10 +28,10 @@ fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
     app.until("Unknown", "NoRecord");
     app.set("password", "second");
     let mut salt = 0;
-    eventually("the restart", || {
+    wait_until("the restart", || {
         salt += 1;
         app.write(&json!({"stringData": {"HASH": salt.to_string()}}));
-        (app.generation() != 1).then_some(())
+        app.generation() != 1
     });
 }
 
@@ -64,7 +64,7 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     let app = Application::new(false);
     app.kubectl("scale deployment/web --replicas=0").success();
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
+    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
     app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);

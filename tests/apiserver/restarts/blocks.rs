@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::controller::Controller;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -38,9 +38,9 @@ impl Application {
     /// Starts a controller, and waits until every contract has a record.
     pub(super) fn control(&self, flags: &[&str]) -> Controller {
         let controller = Controller::start(&self.namespace, flags);
-        eventually("all Secrets are recorded", || {
+        wait_until("all Secrets are recorded", || {
             let contracts = self.cluster.list("sctr", &self.namespace);
-            contracts.iter().all(|contract| contract["status"]["content"].is_object()).then_some(())
+            contracts.iter().all(|contract| contract["status"]["content"].is_object())
         });
         controller
     }
@@ -197,10 +197,10 @@ fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
     // The Pod counts as started a second after the change of its restart, so repeat the write until it is later.
     let mut round = 0;
     let restarted_for = app.write(&json!({}))["content"]["changedTime"].take();
-    eventually("a later second", || {
+    wait_until("a later second", || {
         round += 1;
         let status = app.write(&json!({"metadata": {"annotations": {"round": round.to_string()}}}));
-        (status["lastCheckedTime"].as_str() > restarted_for.as_str()).then_some(())
+        status["lastCheckedTime"].as_str() > restarted_for.as_str()
     });
     app.set("pin", "other");
     app.until_message("SecretContract \"forgotten\" blocks the restart");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
 use harness::program::covenant;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -26,9 +26,7 @@ impl Application {
         app.allow_restarts();
         let deployment =
             app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"replicas": 0}}));
-        eventually("the old Pod is gone", || {
-            app.cluster.list("pods", &app.namespace).is_empty().then_some(())
-        });
+        wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
         let labels = json!({"app": "web", "rollouts-pod-template-hash": "5d"});
         // The garbage collector leaves an object alone if it does not know the owner's kind.
         let owners = owners("argoproj.io/v1alpha1", "Rollout", name);

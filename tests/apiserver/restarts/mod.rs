@@ -17,7 +17,7 @@ use harness::contracts::{MANIFESTS, apply, get, until};
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
 use harness::program::{Run, covenant};
-use harness::{Cluster, Finished as _, cluster, eventually, namespace};
+use harness::{Cluster, Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
 const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
@@ -82,7 +82,7 @@ impl Application {
         }
         self.kubectl("create rolebinding restarts --clusterrole=covenant-controller-restarts --serviceaccount=covenant-system:covenant-controller").success();
         let may = ["auth", "can-i", "patch", "deployments", ACCOUNT, "-n", &self.namespace];
-        eventually("the role is in force", || cluster().kubectl(&may).is_success().then_some(()));
+        wait_until("the role is in force", || cluster().kubectl(&may).is_success());
     }
 
     fn flags(&self) -> [&str; 5] {
@@ -185,7 +185,7 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
         json!({"spec": {"replicas": 0, "template": template}})
     ))
     .success();
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
+    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
     app.kubectl("scale deployment/web --replicas=1").success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until("True", "AllPodsCurrent");
@@ -265,7 +265,7 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
 fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
     let app = Application::new(true);
     app.kubectl("scale deployment/web --replicas=0").success();
-    eventually("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty().then_some(()));
+    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
     let report = || {
         let run = app.status(&["--wait=2m"]);
         assert_eq!(run.code, 0, "{}", run.err);
@@ -317,8 +317,8 @@ fn controller_may_patch_only_the_restart_annotation() {
         template(json!({"metadata": {"annotations": {"a": "b"}}})),
         template(json!({"spec": {"containers": [{"name": "web", "image": "other"}]}})),
     ] {
-        eventually(&format!("{other} is refused"), || {
-            patch(&other).stderr.contains("may change only the annotation").then_some(())
+        wait_until(&format!("{other} is refused"), || {
+            patch(&other).stderr.contains("may change only the annotation")
         });
     }
     patch(&template(json!({"metadata": {"annotations": {"secrets.codepop.tech/secret-changed-at": "now"}}})))
@@ -351,7 +351,7 @@ fn one_change_causes_one_restart_despite_crashes() {
         app.set("password", &name);
         let second = std::thread::scope(|scope| {
             scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
-            eventually(marker, || (rig.hits(death) == 1 && rig.is_answered()).then_some(()));
+            wait_until(marker, || rig.hits(death) == 1 && rig.is_answered());
             first.kill();
             Controller::start_with(cluster(), &rig.kubeconfig, &format!("{name}-again"), &app.flags())
         });

@@ -4,7 +4,7 @@ use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
 use harness::controller::Controller;
 use harness::fault::{Fault, Rig};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -44,10 +44,10 @@ impl Application {
         let template = self.cluster.get("deployment", &self.namespace, "web")["spec"]["template"].take();
         let restarted_for =
             |object: &Value| object["metadata"]["annotations"][SECRET_CHANGED_ANNOTATION].clone();
-        eventually("only the newest Pod is pending", || {
+        wait_until("only the newest Pod is pending", || {
             let pods = self.cluster.list("pods", &self.namespace);
             let pending = pods.iter().filter(|pod| pod["status"]["phase"] == "Pending");
-            pending.map(restarted_for).eq([restarted_for(&template)]).then_some(())
+            pending.map(restarted_for).eq([restarted_for(&template)])
         });
         self.fake_kubelet(LONG_AGO);
     }
@@ -82,7 +82,7 @@ fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
     app.until_generation(4);
     app.assert_ledger_is_held();
     app.start_newest_pod();
-    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+    wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
     assert_eq!(app.ledger_generation(), 1);
 
     app.fake_kubelet(FUTURE);
-    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+    wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }
 
 #[test]
@@ -202,5 +202,5 @@ fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
 
     app.kubectl("rollout restart deployment/web").success();
     app.fake_kubelet(FUTURE);
-    eventually("the StatefulSet restarts", || (app.ledger_generation() == 2).then_some(()));
+    wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }

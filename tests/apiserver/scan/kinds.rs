@@ -8,7 +8,7 @@ use futures::StreamExt as _;
 use harness::audit::audit;
 use harness::environment::Command;
 use harness::program::covenant;
-use harness::{Cluster, Finished as _, admin_client, binary, cluster, eventually, eventually_or};
+use harness::{Cluster, Finished as _, admin_client, binary, cluster, eventually_or, wait_until};
 use serde_json::{Value, json};
 
 pub(super) fn definition(group: &str, kind: &str, scope: &str, spec: Value) -> Value {
@@ -67,12 +67,9 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
     ];
     create(plane, "default", &definitions);
     plane.wait_for_definitions();
-    eventually("the schemas are published", || {
+    wait_until("the schemas are published", || {
         let schemas = plane.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"]).stdout;
-        ["App", "Store", "Quota"]
-            .iter()
-            .all(|kind| schemas.contains(&format!("com.example.v1.{kind}")))
-            .then_some(())
+        ["App", "Store", "Quota"].iter().all(|kind| schemas.contains(&format!("com.example.v1.{kind}")))
     });
     for namespace in ["shop", "operator"] {
         plane.kubectl(&["create", "namespace", namespace]).success();

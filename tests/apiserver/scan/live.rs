@@ -2,7 +2,7 @@
 //! operator and no kubelet runs, so the tests write the statuses themselves.
 
 use harness::program::covenant;
-use harness::{Cluster, Finished as _, cluster, eventually};
+use harness::{Cluster, Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 use super::kinds::{create, definition, findings, free_form, object};
@@ -31,9 +31,9 @@ fn secrets_that_exist_are_not_always_fine() {
 
 fn start(plane: &Cluster, namespace: &str, objects: &[Value]) {
     plane.kubectl(&["create", "namespace", namespace]).success();
-    eventually("the namespace has its ServiceAccount", || {
+    wait_until("the namespace has its ServiceAccount", || {
         let output = plane.kubectl(&["-n", namespace, "get", "serviceaccount", "default"]);
-        output.stdout.contains("default").then_some(())
+        output.stdout.contains("default")
     });
     create(plane, namespace, objects);
 }

@@ -8,7 +8,7 @@ use harness::contracts::until;
 use harness::controller::Controller;
 use harness::operator::definition;
 use harness::program::covenant;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
 const LABEL: &str = "secrets.codepop.tech/guard-syncs";
@@ -161,7 +161,7 @@ fn a_contract_that_guards_nothing_says_so() {
         until(&["sctr", &team.namespace, name], "SecretExists", "True", "SecretFound");
         cluster().patch("sctr", &team.namespace, name, &patch);
         team.until_note(name, &format!("has no effect, because {cause}"), true);
-        eventually(name, || team.sync(name, &emptied()).is_none().then_some(()));
+        wait_until(name, || team.sync(name, &emptied()).is_none());
     }
 }
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use harness::probe::{Probe, Reply};
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, namespace, wait_until};
 use hyper::Version;
 use serde_json::{Value, json};
 
@@ -52,9 +52,9 @@ impl TestWebhook {
         cluster().create(&configuration);
         let webhook = Self { probe, namespace };
         // The API server picks up a new configuration asynchronously.
-        eventually("the webhook is asked", || {
+        wait_until("the webhook is asked", || {
             webhook.create("first-of-all");
-            (!webhook.probe.calls().is_empty()).then_some(())
+            !webhook.probe.calls().is_empty()
         });
         webhook
     }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use covenant::api::Kind;
 use futures::future::join_all;
-use harness::eventually;
 use harness::reviews::{Template, four_kib, review};
+use harness::wait_until;
 use serde_json::{Value, json};
 
 use super::load::good;
@@ -63,9 +63,7 @@ fn pod_review(size: usize) -> Template {
 
 fn start(rig: &Rig) -> Webhook {
     let (webhook, _) = Webhook::start(rig, &[]);
-    eventually("the contracts are listed", || {
-        (webhook.get("/readyz/secretcontracts").0 == 200).then_some(())
-    });
+    wait_until("the contracts are listed", || webhook.get("/readyz/secretcontracts").0 == 200);
     webhook
 }
 

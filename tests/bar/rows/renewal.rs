@@ -11,7 +11,7 @@ use covenant::controlplane::Signal;
 use harness::certificates::steady::Steady;
 use harness::certificates::{CertificateSetup, LEAF, SYSTEM, authority, tls};
 use harness::environment::Command;
-use harness::eventually;
+use harness::{eventually, wait_until};
 use jiff::SignedDuration;
 
 use crate::rig::Rig;
@@ -130,8 +130,8 @@ fn check(_: &Rig) -> Outcome {
         });
         let since = since.unwrap_or_else(Instant::now);
         let bundle = setup.value(LEAF, "ca.crt");
-        eventually("the webhook shows the new leaf", || {
-            setup.shown(&bundle).is_ok_and(|shown| shown == tls::der(&next)).then_some(())
+        wait_until("the webhook shows the new leaf", || {
+            setup.shown(&bundle).is_ok_and(|shown| shown == tls::der(&next))
         });
         used.push(since.elapsed());
         let client = setup.wait(tls::connect_behind(setup.port, &bundle, BEHIND));

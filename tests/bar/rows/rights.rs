@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use covenant::api::Kind;
 use harness::audit::audit;
-use harness::eventually;
 use harness::installation::shipped;
+use harness::wait_until;
 use serde_json::{Value, json};
 
 use super::security::{SYSTEM, broken_contract, with_controller};
@@ -122,9 +122,9 @@ fn rights(_: &Rig) -> Outcome {
         let all = crate::cluster::collection(Kind::SecretContract, &namespace);
         with_controller(cluster, |_| {
             cluster.wait(cluster.rest.post(&all, &contract)).success("a contract");
-            eventually("the contract is judged", || {
+            wait_until("the contract is judged", || {
                 let found = cluster.wait(cluster.rest.get(&format!("{all}/web"))).body;
-                found.to_string().contains("SecretNotFound").then_some(())
+                found.to_string().contains("SecretNotFound")
             });
         });
         let accounts = ["covenant-webhook", "covenant-controller"]

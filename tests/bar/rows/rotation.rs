@@ -5,7 +5,7 @@ use std::time::Instant;
 use covenant::authority::Lifetimes;
 use harness::certificates::steady::Steady;
 use harness::certificates::{AUTHORITY, CertificateSetup, LEAF};
-use harness::eventually;
+use harness::{eventually, wait_until};
 use jiff::SignedDuration;
 use serde_json::json;
 
@@ -55,7 +55,7 @@ fn rotations(_: &Rig) -> Outcome {
         });
         both += usize::from(setup.entries()[0].0.contains(&former));
         eventually("the webhook shows a leaf of it", || setup.shown(&next).ok());
-        eventually("there were enough requests", || (asked(&callers) >= before + AT_LEAST).then_some(()));
+        wait_until("there were enough requests", || asked(&callers) >= before + AT_LEAST);
     }
     let length = begun.elapsed();
     let (mut asked, mut wrong) = (0, Vec::new());

@@ -8,9 +8,9 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::api::Kind;
 use covenant::controlplane::Signal;
 use harness::environment::Command;
-use harness::eventually;
 use harness::installation::shipped;
 use harness::reviews::{Template, review};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::load::good;
@@ -182,9 +182,9 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
         });
         // Delete the Secret to trigger one more Event that can be searched for leaks.
         cluster.wait(cluster.rest.delete(&format!("{secrets}/web"))).success("the Secret goes");
-        eventually("its loss is told", || {
+        wait_until("its loss is told", || {
             let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
-            found.to_string().contains("SecretNotFound").then_some(())
+            found.to_string().contains("SecretNotFound")
         });
         let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
         (judged["status"].to_string(), metrics)

@@ -8,7 +8,7 @@ use covenant::controlplane::Signal;
 
 use crate::environment::Command;
 use crate::health::{ask, free_port, metric};
-use crate::{Cluster, binary, cluster, eventually};
+use crate::{Cluster, binary, cluster, eventually, wait_until};
 
 /// A running `covenant-controller` process, managed by the test control plane's process supervisor.
 pub struct Controller {
@@ -59,7 +59,7 @@ impl Controller {
     /// Waits until `/readyz` succeeds.
     #[track_caller]
     pub fn ready(&self) -> &Self {
-        eventually("the controller is ready", || (self.http("/readyz").0 == 200).then_some(()));
+        wait_until("the controller is ready", || self.http("/readyz").0 == 200);
         self
     }
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::environment::Command;
 use crate::health::{ask, free_port};
-use crate::{Cluster, ClusterGuard, binary, eventually_or, repository};
+use crate::{Cluster, ClusterGuard, binary, repository, wait_until_or};
 
 /// The DNS name that the API server expects in the webhook's certificate.
 pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
@@ -53,11 +53,7 @@ pub fn wait_for_webhook(cluster: &Cluster) {
     let invalid: Value = serde_saphyr::from_str(&text).unwrap();
     let answer = || cluster.dry_run(&invalid).body["message"].to_string();
     // Look for the webhook's message, because the request also fails if the API server cannot reach the webhook.
-    eventually_or(
-        "the webhook answers",
-        || answer().contains("spec.requiredKeys[0].envName").then_some(()),
-        answer,
-    );
+    wait_until_or("the webhook answers", || answer().contains("spec.requiredKeys[0].envName"), answer);
 }
 
 fn register(cluster: &Cluster, policy: &str, port: u16, authority: &str) {

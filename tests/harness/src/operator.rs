@@ -16,7 +16,7 @@ use crate::environment::Command;
 use crate::installation::shipped;
 use crate::lab::Lab;
 use crate::vault::Vault;
-use crate::{Cluster, Finished as _, admin_client, eventually};
+use crate::{Cluster, Finished as _, admin_client, wait_until};
 
 pub fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
@@ -53,7 +53,7 @@ pub fn install_stand_in(plane: &Cluster) {
     let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
     let apply = || plane.kubectl_with_input(&["apply", "-f", "-"], &store.to_string());
-    eventually("stores are served", || apply().is_success().then_some(()));
+    wait_until("stores are served", || apply().is_success());
 }
 
 /// Makes the ClusterSecretStore not Ready. Call `install` again to repair it.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{cluster, eventually};
+use crate::{cluster, wait_until};
 
 /// A user with only the permissions that a test grants.
 pub struct User {
@@ -48,9 +48,8 @@ impl User {
     pub fn wait_until_granted(&self, namespace: Option<&str>, rule: &Value) {
         let word = |field: &str| rule[field][0].as_str().unwrap_or_default().to_owned();
         let resource = format!("{}.{}", word("resources"), word("apiGroups"));
-        eventually(&format!("{} may use {resource}", self.name), || {
+        wait_until(&format!("{} may use {resource}", self.name), || {
             self.may(namespace, &word("verbs"), resource.trim_end_matches('.'), &word("resourceNames"))
-                .then_some(())
         });
     }
 

@@ -12,7 +12,7 @@ use crate::environment::Command;
 use crate::health::free_port;
 use crate::installation::shipped;
 use crate::world::evidence::Store;
-use crate::{Cluster, Finished as _, eventually, eventually_or};
+use crate::{Cluster, Finished as _, eventually, eventually_or, wait_until};
 
 pub const IN_MEMORY: &str = r#"storage "inmem" {}"#;
 
@@ -117,9 +117,7 @@ impl Vault {
         let jwt = kubectl("create token covenant-controller -n covenant-system --audience=openbao");
         std::fs::write(vault.file("token"), &jwt).unwrap();
         let login = json!({"role": "covenant-controller", "jwt": jwt.trim()});
-        eventually("logins work", || {
-            (vault.call("POST", "auth/kubernetes/login", &login).0 == 200).then_some(())
-        });
+        wait_until("logins work", || vault.call("POST", "auth/kubernetes/login", &login).0 == 200);
         vault
     }
 
@@ -177,7 +175,7 @@ impl Vault {
 
     #[track_caller]
     pub fn until(&self, path: &str, status: u16) {
-        eventually(path, || (self.call("GET", path, &json!({})).0 == status).then_some(()));
+        wait_until(path, || self.call("GET", path, &json!({})).0 == status);
     }
 
     /// Reads a Vault path and returns the `data` field of the response, or JSON null if the path does not exist.

@@ -8,6 +8,18 @@ pub const PATIENCE: Duration = Duration::from_mins(2);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(50);
 const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 
+/// Waits until `holds` returns true. Fails the test after [`PATIENCE`].
+#[track_caller]
+pub fn wait_until(what: &str, holds: impl FnMut() -> bool) {
+    wait_until_or(what, holds, String::new);
+}
+
+/// Like [`wait_until`], but on a timeout it calls `instead` to add the actual state to the failure message.
+#[track_caller]
+pub fn wait_until_or(what: &str, mut holds: impl FnMut() -> bool, instead: impl FnOnce() -> String) {
+    eventually_or(what, || holds().then_some(()), instead);
+}
+
 /// Calls `poll` until it returns `Some`, and returns that value. Fails the test after [`PATIENCE`].
 #[track_caller]
 pub fn eventually<T>(what: &str, poll: impl FnMut() -> Option<T>) -> T {

@@ -3,7 +3,7 @@
 
 use harness::certificates::CertificateSetup;
 use harness::certificates::tls::{SERVICE_NAME, authority, der, good, leaf};
-use harness::eventually;
+use harness::{eventually, wait_until};
 
 /// The certificate and key to put in the Secret; `None` omits the entry.
 type Material = (Option<String>, Option<String>);
@@ -49,7 +49,7 @@ fn invalid_key_pair_never_replaces_the_current_one() {
     for (what, (certificate, key)) in kinds {
         let before = failed();
         setup.put(certificate.as_deref(), key.as_deref());
-        eventually(&format!("{what}: counted"), || (failed() > before + 0.5).then_some(()));
+        wait_until(&format!("{what}: counted"), || failed() > before + 0.5);
         assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&current.cert_pem), "{what}");
         assert_eq!(setup.health("/readyz").unwrap().0, 200, "{what}");
         current = good(&ours);

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use covenant::authority::Lifetimes;
 use harness::certificates::steady::Steady;
 use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, authority};
-use harness::eventually;
 use harness::fault::Fault;
+use harness::{eventually, wait_until};
 use jiff::SignedDuration;
 use serde_json::json;
 
@@ -34,16 +34,16 @@ fn ca_and_leaf_rotate_without_failed_requests() {
     // Scheduled rotation: a second CA is added to `caBundle`, then starts signing, and finally the first CA is removed.
     let (mut bundles, mut leaves) = (BTreeSet::new(), BTreeSet::new());
     let first = setup.value(AUTHORITY, "tls.crt");
-    eventually("another authority signs, and the first is forgotten", || {
+    wait_until("another authority signs, and the first is forgotten", || {
         bundles.insert(setup.entries()[0].0.clone());
         leaves.insert(setup.value(LEAF, "tls.crt"));
         let (signing, trusted) = (setup.value(AUTHORITY, "tls.crt"), setup.value(AUTHORITY, "ca.crt"));
-        (signing != first && trusted == signing).then_some(())
+        signing != first && trusted == signing
     });
     let second = setup.value(AUTHORITY, "tls.crt");
     assert!(bundles.contains(&format!("{first}{second}")), "both stood in the bundle for a time");
     assert!(leaves.len() >= 3, "{}", leaves.len());
-    eventually("the bundle holds the second alone", || (setup.entries()[0].0 == second).then_some(()));
+    wait_until("the bundle holds the second alone", || setup.entries()[0].0 == second);
 
     // Delete the CA's key to force another rotation. The certificate that the webhook is serving must stay trusted.
     setup.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
@@ -128,9 +128,9 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
         ("gone", None, None),
     ] {
         setup.put(certificate.as_deref(), key.as_deref());
-        eventually(&format!("a leaf that was {what} is replaced"), || {
+        wait_until(&format!("a leaf that was {what} is replaced"), || {
             let found = setup.value(LEAF, "tls.crt");
-            (Some(&found) != certificate.as_ref() && !found.is_empty()).then_some(())
+            Some(&found) != certificate.as_ref() && !found.is_empty()
         });
         eventually(&format!("the webhook serves the new one after {what}"), || setup.shown(&bundle).ok());
     }

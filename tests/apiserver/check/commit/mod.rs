@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use harness::operator::definition;
 use harness::program::covenant;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
 const EXTERNAL: [&str; 2] = ["external-secrets.io/v1", "ExternalSecret"];
@@ -33,10 +33,9 @@ fn serve([api_version, kind]: [&str; 2], properties: &Value) {
     served["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"] = properties.clone();
     cluster().apply(&crd);
     cluster().wait_for_definitions();
-    eventually("the schema is published", || {
+    wait_until("the schema is published", || {
         let schemas = cluster().get_path(&format!("/openapi/v3/apis/{api_version}")).body.to_string();
-        (schemas.contains(kind) && properties.as_object().unwrap().keys().all(|name| schemas.contains(name)))
-            .then_some(())
+        schemas.contains(kind) && properties.as_object().unwrap().keys().all(|name| schemas.contains(name))
     });
 }
 
@@ -76,7 +75,7 @@ impl Team {
         let user = format!("system:serviceaccount:{}:reader", self.namespace);
         let read = json!({"namespace": self.namespace, "verb": "list", "group": "secrets.codepop.tech",
             "resource": "secretcontracts"});
-        eventually("the role applies", || cluster().allows(&user, &read).then_some(()));
+        wait_until("the role applies", || cluster().allows(&user, &read));
         cluster().kubeconfig_for_service_account(&self.namespace, "reader").unwrap()
     }
 

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::cluster::client;
 use harness::contracts::{apply, condition, contract, get, secret, simple, status_writes, until};
 use harness::controller::Controller;
-use harness::{Cluster, Finished as _, cluster, eventually, namespace};
+use harness::{Cluster, Finished as _, cluster, eventually, namespace, wait_until};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, PostParams};
 use serde_json::{Value, json};
@@ -72,7 +72,7 @@ fn restart_after_a_kill_changes_no_status() {
     let before = all_ready(namespace, 50);
     controller.kill();
     let controller = Controller::alone(namespace);
-    eventually("every contract was looked at again", || (controller.passes() >= 50.0).then_some(()));
+    wait_until("every contract was looked at again", || controller.passes() >= 50.0);
     assert_eq!(get(&["secretcontracts", namespace, ""])["items"].as_array().unwrap(), &before);
     assert_eq!(controller.stop(), Some(0));
 }

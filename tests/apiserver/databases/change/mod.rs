@@ -5,9 +5,9 @@ mod slips;
 mod surprises;
 
 use base64::Engine as _;
-use harness::eventually;
 use harness::installation::add_webhook;
 use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
+use harness::wait_until;
 use harness::world::people::{People, steps};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database};
@@ -113,7 +113,7 @@ impl<'a> Orders<'a> {
         assert_eq!(self.world.lab.get(TENANT, &self.name())["status"]["reclaimPolicy"], "Retain");
         assert!(cluster.find("secret", &self.people.shop, "orders-db").is_some());
         let old = || cluster.find("secret", &self.people.shop, "main-orders-postgresql");
-        eventually("the old Secret is gone", || old().is_none().then_some(()));
+        wait_until("the old Secret is gone", || old().is_none());
     }
 
     /// Follows the steps of a move up to the deletion of the old Tenant. Returns the name of the Database.
@@ -228,7 +228,7 @@ fn follow_each_task(policy: &str) {
         world.server.psql_as("reports", password, "orders", &format!("TABLE {table}")).code == Some(0)
     };
     let assert_shared = || {
-        eventually("the guest has its access", || guest_reads("items").then_some(()));
+        wait_until("the guest has its access", || guest_reads("items"));
         assert!(!guest_reads("cards"));
     };
 
@@ -243,7 +243,7 @@ fn follow_each_task(policy: &str) {
     assert_shared();
     orders.start_empty(policy);
     world.sql_as(&orders.login(), "CREATE TABLE cards ()");
-    eventually("no table is withheld any more", || guest_reads("cards").then_some(()));
+    wait_until("no table is withheld any more", || guest_reads("cards"));
 }
 
 #[test]

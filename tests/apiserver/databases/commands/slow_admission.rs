@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use harness::eventually;
 use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::probe::{Probe, Reply};
 use harness::world::{World, majors, new_database};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::user::{GROUP, User};
@@ -99,7 +99,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
         )
         .unwrap();
     }
-    eventually("both dry runs wait", || (webhook.calls().len() >= calls + 2).then_some(()));
+    wait_until("both dry runs wait", || webhook.calls().len() >= calls + 2);
     team.run("revoke pgt/before -n other --yes", 0, "");
     assert!(
         !rotating.iter().any(|database| has_timed_out(&lab.get(DATABASE, database))),

@@ -8,7 +8,7 @@ use std::process::{Child, ChildStderr, Stdio};
 use harness::environment::Command;
 use harness::program::{Run, run};
 use harness::world::World;
-use harness::{binary, eventually};
+use harness::{binary, wait_until};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
@@ -27,7 +27,7 @@ impl User {
             "subjects": [{"kind": "ServiceAccount", "name": role, "namespace": namespace}]}));
         let name = format!("system:serviceaccount:{namespace}:{role}");
         let read = json!({"group": GROUP, "resource": "postgresqltenants", "verb": "get"});
-        eventually("the role applies", || cluster.allows(&name, &read).then_some(()));
+        wait_until("the role applies", || cluster.allows(&name, &read));
         Self(cluster.kubeconfig_for_service_account(namespace, role).unwrap())
     }
 

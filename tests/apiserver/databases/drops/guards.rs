@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use harness::eventually;
 use harness::fault::Gate;
 use harness::lab::{DATABASE, Lab, TENANT};
+use harness::wait_until;
 use harness::world::fixtures::{import, world};
 use harness::world::new_database;
 use harness::world::wire::Fault;
@@ -50,7 +50,7 @@ fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
     let secret = world.tenant("shop", &new_database());
     wire.fail(CLOSE_LOGIN, Fault::KillBefore(killer(&Arc::downgrade(&world))));
     let database = world.drop_tenant("shop");
-    eventually("the drop has started", || (!world.is_running()).then_some(()));
+    wait_until("the drop has started", || !world.is_running());
     let gate = Gate::default();
     world.lab.rig.on_reads(usize::MAX, gate.fault(), is_credential);
     world.start();

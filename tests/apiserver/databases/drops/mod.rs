@@ -6,10 +6,10 @@ mod guards;
 use std::sync::Arc;
 
 use covenant::api::names::DATABASE_OID_ANNOTATION;
-use harness::eventually;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::statements::statements;
+use harness::wait_until;
 use harness::world::fixtures::{until_event, world};
 use harness::world::new_database;
 use harness::world::team::rotating_database;
@@ -96,11 +96,11 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
     let delete =
         move || drop(plane.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
     let records_identity =
-        |write: &Write| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
+        |write: &Request| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
     let rule = lab.rig.on(1, Fault::First(Arc::new(delete)), records_identity);
     world.ask(TENANT, "shop", "revoke", "1");
     world.start();
-    eventually("the credential is deleted", || (lab.rig.hits(rule) == 1).then_some(()));
+    wait_until("the credential is deleted", || lab.rig.hits(rule) == 1);
     lab.quiet();
     assert_eq!(world.sql("shop", "TABLE precious"), "7");
 }
@@ -113,7 +113,7 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     let (release, held) = std::sync::mpsc::channel();
     wire.hold("CREATE DATABASE", held);
     lab.create(TENANT, "shop", &new_database());
-    eventually("the statement is held", || wire.is_over().then_some(()));
+    wait_until("the statement is held", || wire.is_over());
     lab.until_reason(TENANT, "shop", "BindingComplete");
     // Act as a new leader that does not know about the delayed `CREATE DATABASE`. Delete the stored credential, the Tenant
     // and the Database object, but drop nothing in PostgreSQL.
@@ -125,5 +125,5 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
 
     release.send(()).unwrap();
     until_event(&world, &database, "Dropped database \"shop\"");
-    eventually("the role is dropped too", || (world.count("shop") == (0, 0)).then_some(()));
+    wait_until("the role is dropped too", || world.count("shop") == (0, 0));
 }

@@ -4,7 +4,7 @@ use covenant::controlplane::Processes;
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
 use harness::world::{World, majors, new_database, on_each};
-use harness::{eventually, health};
+use harness::{eventually, health, wait_until};
 use serde_json::json;
 
 use super::{READ, blocks, grant, may, owner, owner_and_reader, recheck, until_ended, until_state};
@@ -15,7 +15,7 @@ fn may_connect(world: &World, role: &str, database: &str) -> bool {
 
 #[track_caller]
 fn until_connects(world: &World, role: &str, database: &str) {
-    eventually("CONNECT is granted", || may_connect(world, role, database).then_some(()));
+    wait_until("CONNECT is granted", || may_connect(world, role, database));
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 
         world.sql("postgres", end);
         assert!(!world.logs_in(&watcher));
-        eventually("its session has ended", || (world.sessions() == "0").then_some(()));
+        wait_until("its session has ended", || world.sessions() == "0");
     });
 }
 

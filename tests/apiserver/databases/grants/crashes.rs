@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use harness::eventually;
 use harness::lab::DATABASE;
+use harness::wait_until;
 use harness::world::majors;
 use harness::world::wire::Fault;
 use harness::world::wired::{killer, wired_world_on};
@@ -55,9 +55,9 @@ fn a_grant_survives_a_crash_at_any_statement() {
                 });
                 interrupted(2, &|| {
                     let database = world.drop_tenant("orders");
-                    eventually("the Database is gone", || {
+                    wait_until("the Database is gone", || {
                         world.start_if_killed();
-                        world.lab.find(DATABASE, &database).is_none().then_some(())
+                        world.lab.find(DATABASE, &database).is_none()
                     });
                     assert_eq!(groups(&world), "");
                 });

@@ -2,7 +2,7 @@
 //! any database.
 
 use harness::world::{World, majors};
-use harness::{eventually, postgresql};
+use harness::{postgresql, wait_until};
 
 use super::{
     READER, grant, guest, owner, owner_and_reader, recheck, until_admitted, until_ended, until_entry,
@@ -61,7 +61,7 @@ fn any_other_transaction_in_the_way_is_named_and_left_alone() {
     world.kill();
     // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
     let own = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
-    eventually("the controller's sessions have ended", || (world.sql("postgres", own) == "0").then_some(()));
+    wait_until("the controller's sessions have ended", || world.sql("postgres", own) == "0");
     drop(lock);
     world.sql_as(&reader, &format!("BEGIN; {LOCK}; PREPARE TRANSACTION 'held'"));
     world.start();

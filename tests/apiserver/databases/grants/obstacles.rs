@@ -1,10 +1,10 @@
 //! What keeps a grant from beginning or from ending, and the advice that removes it.
 
-use harness::eventually;
 use harness::lab::{DATABASE, TENANT};
 use harness::world::restores::delete_with_secret;
 use harness::world::team::advice_to_restore_owner;
 use harness::world::{World, majors, new_database, on_each};
+use harness::{eventually, wait_until};
 
 use super::{
     READ, READER, WRITE, assert_out, grant, guest, may, owner_and_reader, recheck, until_admitted,
@@ -95,13 +95,12 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
         for _ in 0..2 {
             std::thread::sleep(world.inspect_interval);
             let inspections = logins(&world.server.administrator);
-            eventually("an inspection", || (logins(&world.server.administrator) > inspections).then_some(()));
+            wait_until("an inspection", || logins(&world.server.administrator) > inspections);
         }
         logins("orders") + logins("reports") - before
     };
     // A repair ends with test logins. While one is due, it could find the next damage in place of the inspection.
-    let until_at_rest =
-        || eventually("the test logins end", || (logins_during_inspections() == 0).then_some(()));
+    let until_at_rest = || wait_until("the test logins end", || logins_during_inspections() == 0);
     for damage in [
         r#"SET ROLE ADMIN; REVOKE "orders-readers" FROM reports"#,
         "REVOKE CONNECT ON DATABASE orders FROM reports",
@@ -109,7 +108,7 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
     ] {
         until_at_rest();
         world.sql("orders", &damage.replace("ADMIN", &world.server.administrator));
-        eventually(damage, || may(world, &reader, READ).then_some(()));
+        wait_until(damage, || may(world, &reader, READ));
     }
     until_at_rest();
     assert_eq!(logins_during_inspections(), 0);

@@ -2,7 +2,7 @@
 
 use harness::environment::Command;
 use harness::world::{World, on_each};
-use harness::{eventually, program};
+use harness::{program, wait_until};
 
 use super::{
     READ, READER, WRITE, grant, guest, may, owner, recheck, until_admitted, until_entry, until_state,
@@ -92,13 +92,13 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         );
         assert!(!may(world, &reader, READ));
         world.start();
-        eventually("prepared again", || may(world, &reader, READ).then_some(()));
+        wait_until("prepared again", || may(world, &reader, READ));
 
         world.kill();
         world.sql("postgres", "DROP DATABASE orders WITH (FORCE)");
         world.sql("postgres", "CREATE DATABASE orders OWNER orders");
         world.sql_as(&owner, "CREATE TABLE items ()");
         world.start();
-        eventually("admitted again", || may(world, &writer, WRITE).then_some(()));
+        wait_until("admitted again", || may(world, &writer, WRITE));
     });
 }

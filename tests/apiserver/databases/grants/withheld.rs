@@ -1,7 +1,7 @@
 //! Tables that the owner keeps from its guests. Covenant never grants them again.
 
 use harness::world::{World, on_each};
-use harness::{advice, eventually};
+use harness::{advice, wait_until};
 
 use super::{
     READ, READER, WRITE, grant, guest, may, owner, owner_and_reader, recheck, until_admitted, until_entry,
@@ -93,7 +93,7 @@ fn repairing_the_groups_shares_no_withheld_table() {
         world.sql_as(&owner, &format!("CREATE TABLE tokens (); REVOKE ALL ON tokens FROM {GROUPS}"));
         let until_prepared = || {
             let prepared = "SELECT count(*) FROM pg_shdescription WHERE description LIKE '% prepared'";
-            eventually("both are marked", || (world.sql("postgres", prepared) == "2").then_some(()));
+            wait_until("both are marked", || world.sql("postgres", prepared) == "2");
             until_message(world, "tokens");
             assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
         };

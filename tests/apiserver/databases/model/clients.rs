@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use futures::StreamExt as _;
 use harness::world::World;
-use harness::{admin_client, eventually};
+use harness::{admin_client, eventually, wait_until};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use kube::runtime::{WatchStreamExt as _, watcher};
@@ -151,8 +151,8 @@ impl Clients {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": BOOKMARK}, "stringData": {"time": now}});
         let (parameters, patch) = (PatchParams::apply("model").force(), Patch::Apply(secret));
         let written = self.runtime.block_on(self.secrets.patch(BOOKMARK, &parameters, &patch)).unwrap();
-        eventually("the watch of Secrets is current", || {
-            (self.watched.lock().unwrap().bookmark == written.metadata.resource_version).then_some(())
+        wait_until("the watch of Secrets is current", || {
+            self.watched.lock().unwrap().bookmark == written.metadata.resource_version
         });
     }
 

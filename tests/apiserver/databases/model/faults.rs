@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::world::World;
 use harness::world::backup::CREDENTIALS;
 use serde_json::Value;
@@ -26,7 +26,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    fn fails_in_store(&mut self, request: &Write) -> bool {
+    fn fails_in_store(&mut self, request: &Request) -> bool {
         if !request.target.contains(&format!("/namespaces/{CREDENTIALS}/")) {
             return false;
         }
@@ -39,7 +39,7 @@ impl Plan {
         fails
     }
 
-    fn refuses(&self, write: &Write) -> bool {
+    fn refuses(&self, write: &Request) -> bool {
         match write.resource().as_slice() {
             ["postgresqldatabases", _] => self.refuses_deletions && write.method == "DELETE",
             ["secrets", name] => self.refused_secrets.iter().any(|refused| refused == name),
@@ -50,7 +50,7 @@ impl Plan {
         }
     }
 
-    fn crashes(&mut self, write: &Write, is_applied: bool) -> bool {
+    fn crashes(&mut self, write: &Request, is_applied: bool) -> bool {
         let counts =
             |(_, applied): &&mut (u32, bool)| *applied == is_applied && !write.target.contains("/events");
         let Some((left, _)) = self.crash.as_mut().filter(counts) else { return false };
@@ -58,7 +58,7 @@ impl Plan {
         self.crash.take_if(|(left, _)| *left == 0).is_some()
     }
 
-    fn record(&mut self, write: &Write) {
+    fn record(&mut self, write: &Request) {
         self.writes += 1;
         if write.resource() == ["events"] {
             self.events.push(write.body.clone());
@@ -75,9 +75,9 @@ pub struct Faults {
 impl Faults {
     pub fn install(world: &Arc<World>) -> Self {
         let (plan, rig) = (Arc::<Mutex<Plan>>::default(), &world.lab.rig);
-        let rule = |matches: fn(&mut Plan, &Write) -> bool| {
+        let rule = |matches: fn(&mut Plan, &Request) -> bool| {
             let plan = plan.clone();
-            move |request: &Write| matches(&mut plan.lock().unwrap(), request)
+            move |request: &Request| matches(&mut plan.lock().unwrap(), request)
         };
         // Only the first rule sees every write.
         let refusal = rule(|plan, write| {

@@ -1,6 +1,6 @@
 //! Loses objects and restores them from a backup, as Velero does.
 
-use harness::eventually;
+use harness::wait_until;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use serde_json::Value;
 
@@ -33,7 +33,7 @@ impl Run<'_> {
     pub fn lose(&self, scope: Scope) -> Vec<Value> {
         let lab = &self.world.lab;
         self.world.kill();
-        eventually("no write is on its way", || lab.rig.is_answered().then_some(()));
+        wait_until("no write is on its way", || lab.rig.is_answered());
         let mut objects = back_up(self.world);
         objects
             .retain(|object| scope != Scope::Namespace || object["metadata"]["namespace"] == lab.namespace);

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use harness::eventually_or;
-use harness::fault::{self, Write};
+use harness::fault::{self, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
 use harness::world::wire::Fault;
 use harness::world::wired::{killer, wired_world_on};
@@ -119,7 +119,7 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
             ("killed after", fault::Fault::KillAfter(killer(&Arc::downgrade(&world)))),
             ("reply lost", fault::Fault::LoseReply),
         ] {
-            let is_it = move |write: &Write| write.method == method && names(write, path);
+            let is_it = move |write: &Request| write.method == method && names(write, path);
             let rule = world.lab.rig.on(1, fault, is_it);
             run_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
             assert_eq!(world.lab.rig.hits(rule), 1, "{method} {path} was never sent");
@@ -128,7 +128,7 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
 }
 
 /// Whether the request writes a Secret whose path or name contains `part`.
-fn names(write: &Write, part: &str) -> bool {
+fn names(write: &Request, part: &str) -> bool {
     let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
     write.target.contains("/secrets")
         && !write.target.contains("dryRun")

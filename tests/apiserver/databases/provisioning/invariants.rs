@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
 use harness::postgresql::Frozen;
 use harness::world::fixtures::import;
 use harness::world::{World, majors, new_database, on_each, server};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 const GROUP: &str = "database.ayatori.ddupan.top";
@@ -156,10 +156,10 @@ fn deleting_never_hangs_for_ever() {
         // so try the object's name instead of the PostgreSQL database's name.
         world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
         world.lab.until_gone(DATABASE, &dropped);
-        eventually("an Event names what stays", || {
+        wait_until("an Event names what stays", || {
             let events = world.lab.events_in("default");
             let mut notes = events.iter().filter_map(|event| event["note"].as_str());
-            notes.any(|note| note.contains("\"dropped\"")).then_some(())
+            notes.any(|note| note.contains("\"dropped\""))
         });
         drop(frozen);
         assert_eq!((world.count("kept"), world.count("dropped")), ((1, 1), (1, 1)));
@@ -359,10 +359,10 @@ fn an_import_is_dropped_by_its_own_role() {
         world.lab.delete(TENANT, "shop");
         world.lab.until_gone(DATABASE, "old");
         assert_eq!(world.count("old"), (0, 1), "the role stays");
-        eventually("an Event names the role", || {
+        wait_until("an Event names the role", || {
             let events = world.lab.events_in("default");
             let mut notes = events.iter().filter_map(|event| event["note"].as_str());
-            notes.any(|note| note.contains("role \"old\"")).then_some(())
+            notes.any(|note| note.contains("role \"old\""))
         });
         world.lab.plane().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
     });
@@ -381,5 +381,5 @@ fn an_import_follows_the_secret_that_it_names() {
         .plane()
         .kubectl(&["patch", "secret", "old", "-n", "covenant-credentials", "-p", &patch])
         .success();
-    eventually("its Tenant has the new password", || world.logs_in(&world.secret("shop")).then_some(()));
+    wait_until("its Tenant has the new password", || world.logs_in(&world.secret("shop")));
 }

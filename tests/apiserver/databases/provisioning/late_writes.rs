@@ -4,21 +4,21 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use harness::eventually;
-use harness::fault::Write;
+use harness::fault::Request;
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::rest::MERGE;
 use harness::world::{World, majors, new_database};
+use harness::{eventually, wait_until};
 use serde_json::json;
 
 const SECRET: &str = "main-shop-postgresql";
 
-fn kind(write: &Write) -> String {
+fn kind(write: &Request) -> String {
     format!("{} {}", write.method, write.resource()[0])
 }
 
 /// Replaces the controller, and returns all writes so far.
-fn change_leader(world: &World) -> Vec<Write> {
+fn change_leader(world: &World) -> Vec<Request> {
     world.lab.quiet();
     let mut writes = world.lab.rig.requests();
     writes.retain(|write| !write.target.contains("dryRun") && write.resource()[0] != "events");
@@ -27,7 +27,7 @@ fn change_leader(world: &World) -> Vec<Write> {
 }
 
 /// Sends `writes` as the controller after 30 s, and returns the kinds of those that were stored.
-fn land_late(world: &World, writes: &[Write]) -> BTreeSet<String> {
+fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
     std::thread::sleep(Duration::from_secs(30));
     let lab = &world.lab;
     let client = lab.wait(covenant::cluster::client::connect(Some(&lab.rig.kubeconfig), "former")).unwrap();
@@ -90,8 +90,8 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
         stored.contains("POST secrets") && stored.iter().all(|kind| kind.starts_with("POST")),
         "{stored:?}"
     );
-    eventually("the late Secret is collected", || {
-        lab.plane().find("secret", &lab.namespace, SECRET).is_none().then_some(())
+    wait_until("the late Secret is collected", || {
+        lab.plane().find("secret", &lab.namespace, SECRET).is_none()
     });
     lab.until_reason(TENANT, "successor", "Ready");
     assert!(world.logs_in(&successor) && !world.logs_in(&first));

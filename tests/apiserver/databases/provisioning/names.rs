@@ -1,7 +1,7 @@
 //! Names on the server that Covenant has not chosen.
 
-use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, TENANT};
+use harness::wait_until;
 use harness::world::{World, majors, new_database, on_each};
 use serde_json::json;
 
@@ -62,12 +62,12 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
             lab.patch(INSTANCE, "main", &spec).unwrap();
             world.restart_with(Vec::new());
             world.ask(TENANT, "shop", "revoke", database);
-            eventually("a new password", || (world.secret("shop") != leaked).then_some(()));
+            wait_until("a new password", || world.secret("shop") != leaked);
             assert!(!world.logs_in(&leaked));
             lab.until_reason(INSTANCE, "main", "Ready");
             leaked = world.secret("shop");
         }
         lab.patch(TENANT, "shop", &json!({"spec": {"grants": []}})).unwrap();
-        eventually("the access ends", || (!world.logs_in(&reader)).then_some(()));
+        wait_until("the access ends", || !world.logs_in(&reader));
     }
 }

@@ -5,7 +5,7 @@ use covenant::controlplane::postgresql::PostgreSql;
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::world::{World, new_database, server};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::json;
 
 /// Upgrades the data of `old` into `new`, and starts `new`.
@@ -50,7 +50,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     world.kill();
     world.start();
     let has_option = "SELECT pg_has_role('administrator', 'earlier', 'USAGE WITH ADMIN OPTION')";
-    eventually("the option is granted", || (world.sql("postgres", has_option) == "t").then_some(()));
+    wait_until("the option is granted", || world.sql("postgres", has_option) == "t");
 
     pg_upgrade(&world.server, &new);
     let admin = json!({"username": new.administrator, "password": world.server.administrator_password, "ca.crt": new.authority});
@@ -76,5 +76,5 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
         world.lab.plane().kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace]).success();
     }
     let left = "SELECT count(*) FROM pg_roles WHERE shobj_description(oid, 'pg_authid') LIKE 'covenant:%'";
-    eventually("both are dropped", || (query(left) == "0").then_some(()));
+    wait_until("both are dropped", || query(left) == "0");
 }

@@ -6,13 +6,13 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use covenant::api::names;
-use harness::fault::{Cut, Fault, Write};
+use harness::fault::{Cut, Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::postgresql::Frozen;
 use harness::world::traced::TracedController;
 use harness::world::wire::Wire;
 use harness::world::{World, instance_spec, majors, new_database, on_each, plain_server, server};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 /// The number of Tenants to create on the healthy server.
@@ -84,17 +84,17 @@ fn many_tenants_beside_a_dead_and_a_slow_server() {
 #[ignore = "slow"]
 fn a_slow_api_server_causes_no_further_checks() {
     let world = World::new("slow-api", *majors().last().unwrap());
-    let (rig, reads_of) = (&world.lab.rig, |path| move |read: &Write| read.target.contains(path));
+    let (rig, reads_of) = (&world.lab.rig, |path| move |read: &Request| read.target.contains(path));
     // This is longer than the pause before the second check of a database that is not verified.
     rig.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
     // Each check begins by reading the stored credential.
     let checks =
         rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
     // Stop after the first check has been reported.
-    let is_report = |write: &Write| write.body.pointer("/status/attempt").is_some();
+    let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
     let report = rig.on(1, rig.cut_at(Cut::Everything), is_report);
     world.lab.create(TENANT, "shop", &new_database());
-    eventually("the first check is reported", || (rig.hits(report) > 0).then_some(()));
+    wait_until("the first check is reported", || rig.hits(report) > 0);
     assert_eq!(rig.hits(checks), 1);
     rig.clear();
     rig.heal();

@@ -4,7 +4,7 @@
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::{World, majors, new_database, on_each};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 fn provision(more: Value) -> Value {
@@ -18,8 +18,8 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
     on_each("settings", |world| {
         let defaults = json!({"spec": {"defaults": {"reclaimPolicy": "Delete", "connectionLimit": 7}}});
         world.lab.patch(INSTANCE, "main", &defaults).unwrap();
-        eventually("the defaults are seen", || {
-            (world.lab.get(INSTANCE, "main")["status"]["observedGeneration"] == 2).then_some(())
+        wait_until("the defaults are seen", || {
+            world.lab.get(INSTANCE, "main")["status"]["observedGeneration"] == 2
         });
         world.tenant("chat", &provision(json!({"locale": "C", "encoding": "LATIN1"})));
         let locale =
@@ -31,10 +31,10 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
         for (wanted, expected) in [(json!(9), "9"), (Value::Null, "-1")] {
             let edit = json!({"spec": {"connectionLimit": wanted}});
             world.lab.patch(DATABASE, &world.database_of("chat"), &edit).unwrap();
-            eventually("the limit follows", || (limit() == expected).then_some(()));
+            wait_until("the limit follows", || limit() == expected);
         }
         world.lab.plane().kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace]).success();
-        eventually("the database is dropped", || (world.count("chat") == (0, 0)).then_some(()));
+        wait_until("the database is dropped", || world.count("chat") == (0, 0));
 
         world.lab.create(TENANT, "klingon", &provision(json!({"locale": "tlh_QO.UTF-8"})));
         let tenant = world.lab.until_reason(TENANT, "klingon", "ProvisioningFailed");
@@ -80,9 +80,7 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
         // it again.
         world.sql("portal", "REVOKE CREATE ON SCHEMA public FROM portal");
         world.rotate("portal", "1");
-        eventually("a note", || {
-            message(&world.lab.get(TENANT, "portal")).contains("cannot create tables").then_some(())
-        });
+        wait_until("a note", || message(&world.lab.get(TENANT, "portal")).contains("cannot create tables"));
         assert_eq!(world.sql("portal", "SELECT has_schema_privilege('portal', 'public', 'CREATE')"), "f");
     });
 }
@@ -118,7 +116,7 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
     assert!(metadata().contains(r#""example.com/reload":"yes""#) && metadata().contains("{{ text }}"));
     secret_command(&["label", "by-hand=yes"]);
     world.lab.patch(TENANT, "flows", &json!({"spec": {"delivery": null}})).unwrap();
-    eventually("the key is removed", || world.secret("flows")["DATABASE_URL"].is_null().then_some(()));
+    wait_until("the key is removed", || world.secret("flows")["DATABASE_URL"].is_null());
     assert!(!metadata().contains("example.com") && metadata().contains("by-hand"), "{}", metadata());
 }
 

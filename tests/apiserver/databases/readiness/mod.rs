@@ -9,7 +9,7 @@ use std::sync::Arc;
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
 use harness::Finished as _;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::statements::statements;
 use harness::world::fixtures::import;
@@ -35,7 +35,7 @@ fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
     let world = world("edited");
     let (lab, plane, namespace) = (&world.lab, world.lab.plane(), world.lab.namespace.clone());
     let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
-    let delivers = |write: &Write, value: &str| write.body["metadata"]["labels"]["edit"] == value;
+    let delivers = |write: &Request, value: &str| write.body["metadata"]["labels"]["edit"] == value;
     let edit_again = move || drop(plane.patch(TENANT, &namespace, "shop", &edit("second")));
     lab.rig.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
     lab.patch(TENANT, "shop", &edit("first")).unwrap();
@@ -66,7 +66,7 @@ fn logins_are_verified_when_the_server_has_restarted() {
 #[ignore = "slow"]
 fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     let world = world("unstored");
-    let is_second = |write: &Write| {
+    let is_second = |write: &Request| {
         write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
     };
     world.lab.rig.on(usize::MAX, Fault::Answer(503), is_second);
@@ -82,7 +82,7 @@ fn no_password_is_replaced_while_delivery_is_refused() {
     let world = world("unguarded");
     let (first, database) = (world.secret("shop"), world.database_of("shop"));
     world.kill();
-    let is_guard = |write: &Write| write.target.starts_with("/api/v1/namespaces?");
+    let is_guard = |write: &Request| write.target.starts_with("/api/v1/namespaces?");
     world.lab.rig.on(usize::MAX, Fault::Answer(403), is_guard);
     world.ask(DATABASE, &database, "rotate", "1");
     world.start();

@@ -5,9 +5,9 @@ mod states;
 
 use std::time::Duration;
 
-use harness::eventually;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::wait_until;
 use harness::world::fixtures::world;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
@@ -41,7 +41,7 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
         world.start();
         assert_eq!(world.wait_for_shop("2m").code, 0, "{kind} {annotation}");
         assert!(world.logs_in(&world.secret("shop")) && world.secret("shop") != leaked);
-        eventually("the old login is closed", || (!world.logs_in(&leaked)).then_some(()));
+        wait_until("the old login is closed", || !world.logs_in(&leaked));
         world.lab.until(kind, name, "cleared", |object| object["status"]["pendingRequests"].is_null());
     }
 }
@@ -52,10 +52,10 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     let world = world("fleeting");
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.lab.quiet();
-    let is_record = |write: &Write| write.target.contains("/postgresqldatabases/");
+    let is_record = |write: &Request| write.target.contains("/postgresqldatabases/");
     let rule = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_record);
     world.ask(DATABASE, &database, "revoke", "leak");
-    eventually("the record fails", || (world.lab.rig.hits(rule) > 0).then_some(()));
+    wait_until("the record fails", || world.lab.rig.hits(rule) > 0);
     world.take_back(DATABASE, &database, "revoke");
     world.lab.rig.clear();
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
@@ -71,11 +71,11 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     world.ask(TENANT, "shop", "revoke", "leak");
     // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
     // reads the Database: by then it has already read the Tenant.
-    let is_read = |read: &Write| read.target.contains("/postgresqldatabases/");
+    let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let output = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| world.wait_for_shop("2m"));
-        eventually("the command has seen the request", || (world.lab.rig.hits(rule) == 1).then_some(()));
+        wait_until("the command has seen the request", || world.lab.rig.hits(rule) == 1);
         world.take_back(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });

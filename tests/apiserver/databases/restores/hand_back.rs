@@ -12,7 +12,7 @@ use harness::running::Running;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use harness::world::fixtures::{as_tenant, tenant_with_row, world};
 use harness::world::{World, new_database, store};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
@@ -287,12 +287,8 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
             PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend)).start(tasks, stop);
     });
-    eventually("the CRDs are gone", || {
-        lab.plane()
-            .kubectl(&["get", "--ignore-not-found", &databases, &tenants])
-            .success()
-            .is_empty()
-            .then_some(())
+    wait_until("the CRDs are gone", || {
+        lab.plane().kubectl(&["get", "--ignore-not-found", &databases, &tenants]).success().is_empty()
     });
     assert!(world.logs_in(&secret));
 }
@@ -331,7 +327,7 @@ fn former_uid_cannot_take_over_an_existing_database() {
     assert!(!first.contains("former-uid"), "{first}");
     lab.plane().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
     lab.quiet();
-    eventually("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists").then_some(()));
+    wait_until("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists"));
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
     assert!(marker.contains(&owner), "{marker}");
 }

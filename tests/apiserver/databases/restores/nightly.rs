@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use harness::eventually;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT};
+use harness::wait_until;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore};
 use harness::world::fixtures::world;
 use harness::world::{World, new_database};
@@ -42,7 +42,7 @@ fn a_restore_needs_no_list_for_each_database() {
         lose(&world, &back_up(&world));
         world.start();
         let is_list =
-            |read: &Write| matches!(read.resource()[..], ["postgresqldatabases" | "postgresqltenants"]);
+            |read: &Request| matches!(read.resource()[..], ["postgresqldatabases" | "postgresqltenants"]);
         let lists = lab.rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), is_list);
         restore(&world, &backup);
         for database in lab.all(DATABASE) {
@@ -74,8 +74,8 @@ fn a_restart_reads_a_limited_number_of_credentials_at_once() {
     }));
     let reads = lab.rig.on_reads(2 * tenants.len(), slow, |read| read.target.contains(CREDENTIALS));
     world.start();
-    eventually("each Database and Tenant has read its credential", || {
-        (lab.rig.hits(reads) == 2 * tenants.len()).then_some(())
+    wait_until("each Database and Tenant has read its credential", || {
+        lab.rig.hits(reads) == 2 * tenants.len()
     });
     world.rotate(&tenants[0], "1");
     let most = most.load(Ordering::SeqCst);

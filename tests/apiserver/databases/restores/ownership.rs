@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
-use harness::eventually;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use harness::wait_until;
 use harness::world::backup::{CREDENTIALS, back_up};
 use harness::world::fixtures::{tenant_with_row, until_event, world};
 use harness::world::restores::{catalog, delete_with_secret, hand_back, replace_cluster};
@@ -23,7 +23,7 @@ fn owner_has_login(world: &World) -> bool {
 fn switch_to_twin(world: &World, request: &str) -> Value {
     world.ask(TENANT, "shop", "rotate", request);
     let secret = world.until_rotated("shop", request);
-    eventually("the retired owner has LOGIN", || owner_has_login(world).then_some(()));
+    wait_until("the retired owner has LOGIN", || owner_has_login(world));
     secret
 }
 

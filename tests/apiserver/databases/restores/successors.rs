@@ -7,7 +7,7 @@ use harness::world::new_database;
 use harness::world::restores::{
     catalog, claim, delete_with_secret, hand_back, reopen, replace_cluster, until_refused,
 };
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::json;
 
 const COMMENT: &str = "SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'shop'";
@@ -39,7 +39,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     // A binding without a record gets one, as after an upgrade.
     world.sql_as(&former, describe);
     world.restart_with(Vec::new());
-    eventually("the record", || (world.sql("postgres", COMMENT) == described("next")).then_some(()));
+    wait_until("the record", || world.sql("postgres", COMMENT) == described("next"));
 
     // The recorded Tenant needs only a hand-back.
     let newer = back_up(&world);

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use harness::eventually_or;
-use harness::fault::{self, Write};
+use harness::fault::{self, Request};
 use harness::lab::{DATABASE, TENANT};
 use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
 use harness::world::wired::{killer, wired_world_on};
 use harness::world::{World, majors};
+use harness::{eventually_or, wait_until_or};
 use serde_json::Value;
 
 /// The SQL statements at which to inject a fault, each with the number of matches to skip first.
@@ -103,7 +103,7 @@ fn rotation_survives_a_crash_at_any_write() {
             ("lost", fault::Fault::LoseReply),
         ] {
             let seen = AtomicUsize::new(0);
-            let is_it = move |write: &Write| {
+            let is_it = move |write: &Request| {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
             };
             let rule = world.lab.rig.on(1, fault, is_it);
@@ -134,11 +134,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     let (resume, paused) = std::sync::mpsc::channel();
     wire.hold("NOLOGIN PASSWORD NULL", paused);
     world.ask(TENANT, "shop", "rotate", "1");
-    eventually_or(
-        "the first leader is about to close the owner",
-        || wire.is_over().then_some(()),
-        String::new,
-    );
+    wait_until_or("the first leader is about to close the owner", || wire.is_over(), String::new);
     let _second = world.second();
     world.until_rotated("shop", "1");
     world.ask(TENANT, "shop", "rotate", "2");
@@ -147,7 +143,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
     let is_over = || wire.is_over() || world.server.log().contains("idle-in-transaction timeout");
-    eventually_or("its transaction is rolled back", || is_over().then_some(()), String::new);
+    wait_until_or("its transaction is rolled back", || is_over(), String::new);
     assert!(owner["username"] == "shop" && world.logs_in(&owner));
 }
 

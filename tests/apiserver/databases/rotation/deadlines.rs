@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use harness::eventually;
 use harness::lab::{DATABASE, TENANT};
 use harness::probe::{Probe, Reply};
 use harness::world::team::{rotating_database, rotation};
 use harness::world::{World, new_database, on_each};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 /// Begins an overlap that a Pod keeps open. Returns the old login.
@@ -23,7 +23,7 @@ fn overlapping(world: &World) -> Value {
 
 fn end_overlap(world: &World) {
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "1s"}}})).unwrap();
-    eventually("the old login is closed", || (world.open_logins() == "_shop").then_some(()));
+    wait_until("the old login is closed", || world.open_logins() == "_shop");
 }
 
 /// Holds each update of a Secret in `namespace` in validating admission, until the webhook is dropped or 30 seconds are over.
@@ -133,11 +133,11 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         for (name, _) in &leaked {
             world.ask(TENANT, name, "revoke", "1");
         }
-        eventually("all writes are held", || (held(&webhook).len() == leaked.len()).then_some(()));
+        wait_until("all writes are held", || held(&webhook).len() == leaked.len());
         assert!(!world.server.log().contains("NOLOGIN"), "one revocation has waited for another");
         drop(webhook);
         for (name, secret) in &leaked {
-            eventually("a new password", || (world.secret(name) != *secret).then_some(()));
+            wait_until("a new password", || world.secret(name) != *secret);
             assert!(!world.logs_in(secret) && world.logs_in(&world.secret(name)));
         }
     });

@@ -1,8 +1,8 @@
 //! A login is closed, opened or replaced only for reasons that still hold.
 
-use harness::eventually;
 use harness::fault::{Fault, Gate};
 use harness::lab::{DATABASE, TENANT, uid};
+use harness::wait_until;
 use harness::world::backup::CREDENTIALS;
 use harness::world::fixtures::world;
 use harness::world::team::{rotating_database, rotation};
@@ -86,7 +86,7 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
 
     set_overlap(&world, "1s");
 
-    eventually("the old login is closed", || world.open_logins().is_empty().then_some(()));
+    wait_until("the old login is closed", || world.open_logins().is_empty());
     assert!(!world.logs_in(&old));
     assert!(world.lab.rig.hits(refusals) > 0);
 }

@@ -5,12 +5,12 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use harness::environment::Command;
-use harness::fault::{Fault, Gate, Write};
+use harness::fault::{Fault, Gate, Request};
 use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::program::run;
 use harness::world::fixtures::import;
 use harness::world::{World, majors, new_database};
-use harness::{Finished as _, binary, eventually};
+use harness::{Finished as _, binary, eventually, wait_until};
 use serde_json::{Value, json};
 
 #[test]
@@ -21,20 +21,20 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
     world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
     let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
     // The server may still count the controller's login test, and would then refuse psql.
-    eventually("the role has no session", || (sessions() == "0").then_some(()));
+    wait_until("the role has no session", || sessions() == "0");
     // Use up the role's only connection. psql stays connected until its stdin is closed.
     let mut application = Command::new(world.server.programs().join("psql"))
         .arg(before["uri"].as_str().unwrap().replace("verify-full", "require"))
         .stdin(Stdio::piped())
         .spawn()
         .unwrap();
-    eventually("the role is at its limit", || (sessions() == "1").then_some(()));
+    wait_until("the role is at its limit", || sessions() == "1");
     world.rotate("shop", "1");
     world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     assert_eq!(sessions(), "1");
     drop(application.stdin.take());
     application.wait().unwrap();
-    eventually("the delivered Secret logs in", || world.logs_in(&world.secret("shop")).then_some(()));
+    wait_until("the delivered Secret logs in", || world.logs_in(&world.secret("shop")));
     assert!(!world.logs_in(&before));
 }
 
@@ -129,13 +129,13 @@ fn waiting_ends_when_the_object_is_deleted() {
     lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
     lab.quiet();
-    let is_poll = |read: &Write| read.target.contains("/postgresqltenants/shop");
+    let is_poll = |read: &Request| read.target.contains("/postgresqltenants/shop");
     let rule = lab.rig.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
     let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
     let mut status = Command::new(binary("covenant"));
     status.args(arguments).env("KUBECONFIG", &lab.rig.kubeconfig);
     let waiting = std::thread::spawn(move || run(&mut status, ""));
-    eventually("the command has seen the Tenant", || (lab.rig.hits(rule) == 2).then_some(()));
+    wait_until("the command has seen the Tenant", || lab.rig.hits(rule) == 2);
     lab.delete(TENANT, "shop");
     let output = waiting.join().unwrap();
     assert!(output.code == 1 && output.err.contains("shop was deleted during the wait"), "{}", output.err);
@@ -150,13 +150,13 @@ fn rotation_during_a_delivery_is_delivered_too() {
     lab.quiet();
     // Make a rotation happen while the controller is syncing the Tenant's Secret with the old password. To keep that sync
     // running, hold its read of the Secret.
-    let is_compared = |read: &Write| read.target.contains("/secrets/main-shop-postgresql");
+    let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
     let gate = Gate::default();
     let rule = lab.rig.on_reads(1, gate.fault(), is_compared);
     lab.plane()
         .kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace])
         .success();
-    eventually("a delivery is under way", || (lab.rig.hits(rule) == 1).then_some(()));
+    wait_until("a delivery is under way", || lab.rig.hits(rule) == 1);
     let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
     lab.patch(DATABASE, &database, &edit).unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
@@ -204,7 +204,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
-    let is_delivery = |write: &Write| {
+    let is_delivery = |write: &Request| {
         write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
     };
     lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);

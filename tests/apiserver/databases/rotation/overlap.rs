@@ -3,12 +3,12 @@
 
 use covenant::process::clock;
 use harness::environment::Command;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::program::run;
 use harness::world::team::{rotating_database, rotation};
 use harness::world::{World, majors, new_database, on_each};
-use harness::{binary, eventually};
+use harness::{binary, wait_until};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 
@@ -80,11 +80,11 @@ fn the_overlap_keeps_its_limits_and_begins_with_the_delivery() {
     let second = world.until_rotated("shop", "1");
     assert!(!world.logs_in(&first) && world.sessions() == "1");
 
-    lab.rig.on(usize::MAX, Fault::Answer(503), |write: &Write| {
+    lab.rig.on(usize::MAX, Fault::Answer(503), |write: &Request| {
         write.target.ends_with("-postgresql") || write.target.contains("-postgresql?")
     });
     world.ask(TENANT, "shop", "rotate", "2");
-    eventually("both logins are open", || (world.open_logins() == "_shop shop").then_some(()));
+    wait_until("both logins are open", || world.open_logins() == "_shop shop");
     world.until_rotation("shop", "DeliveryPending", "not in the Secret");
     assert!(world.secret("shop") == second && world.logs_in(&second), "not even maxOverlap closes it");
     lab.rig.clear();

@@ -11,7 +11,7 @@ use harness::environment::Command;
 use harness::lab::TENANT;
 use harness::world::team::rotating_database;
 use harness::world::{World, majors};
-use harness::{eventually, eventually_or};
+use harness::{eventually, eventually_or, wait_until};
 use serde_json::{Value, json};
 
 const PGBOUNCER: &str = "/usr/sbin/pgbouncer";
@@ -26,7 +26,7 @@ fn owner(world: &World) -> String {
 fn rotate(world: &World, request: &str) -> Value {
     world.ask(TENANT, "shop", "rotate", request);
     let secret = world.until_rotated("shop", request);
-    eventually("the owner has LOGIN", || owner(world).starts_with('t').then_some(()));
+    wait_until("the owner has LOGIN", || owner(world).starts_with('t'));
     secret
 }
 

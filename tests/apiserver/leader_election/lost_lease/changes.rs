@@ -16,7 +16,7 @@ use harness::world::team::rotating_database;
 use harness::world::wire::Wire;
 use harness::world::wired::wired_world;
 use harness::world::{World, new_database, store};
-use harness::{eventually, eventually_or};
+use harness::{eventually_or, wait_until};
 use serde_json::{Value, json};
 
 use super::{changes_in, log_changes, until_disconnected};
@@ -63,7 +63,7 @@ impl Succession {
         let fence = Fence::open();
         let leader = self.start_leader(fence.clone());
         request();
-        eventually(&format!("{text:?} is held"), || self.wire.is_over().then_some(()));
+        wait_until(&format!("{text:?} is held"), || self.wire.is_over());
         fence.close();
         let before = self.world.sql("postgres", kept);
         release.send(()).unwrap();
@@ -73,7 +73,7 @@ impl Succession {
     }
 
     fn stop_successor(&self) {
-        eventually("no earlier refusal is reported", || (!self.reports_refusal()).then_some(()));
+        wait_until("no earlier refusal is reported", || !self.reports_refusal());
         self.world.lab.quiet();
         self.world.kill();
         until_disconnected(&self.world);
@@ -178,7 +178,7 @@ fn a_former_leader_neither_begins_nor_ends_a_grant() {
     let secret = world.until_usable("reports");
 
     succession.lose_lease_before(|| set_grants(&json!([])));
-    eventually("the grant has ended", || (!world.logs_in(&secret)).then_some(()));
+    wait_until("the grant has ended", || !world.logs_in(&secret));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
 
     succession.lose_lease_at("GRANT CONNECT", ACCESS, || set_grants(&reader));

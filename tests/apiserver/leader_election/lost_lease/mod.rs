@@ -20,7 +20,7 @@ use harness::lab::{DATABASE, TENANT, controllers};
 use harness::world::wire::Wire;
 use harness::world::wired::wired_world;
 use harness::world::{World, new_database, store};
-use harness::{PATIENCE, eventually};
+use harness::{PATIENCE, eventually, wait_until};
 use serde_json::json;
 
 const HELD: &str = "CREATE DATABASE \"shop\"";
@@ -68,7 +68,7 @@ impl Race {
     fn release_statement(&self) {
         assert_eq!(self.world.count("shop"), (0, 1), "only the role exists yet");
         self.release.send(()).unwrap();
-        eventually("the statement has run", || (self.world.count("shop") == (1, 1)).then_some(()));
+        wait_until("the statement has run", || self.world.count("shop") == (1, 1));
     }
 
     /// The changes that the server has logged after the held statement.
@@ -94,7 +94,7 @@ impl Race {
 fn log_changes(world: &World) {
     world.sql("postgres", "ALTER SYSTEM SET log_statement = 'mod'");
     world.sql("postgres", "SELECT pg_reload_conf()");
-    eventually("changes are logged", || (world.sql("postgres", "SHOW log_statement") == "mod").then_some(()));
+    wait_until("changes are logged", || world.sql("postgres", "SHOW log_statement") == "mod");
 }
 
 fn changes_in(log: &str) -> Vec<String> {
@@ -105,7 +105,7 @@ fn changes_in(log: &str) -> Vec<String> {
 /// Waits until no controller has a session, so that nothing that it has sent can still run.
 fn until_disconnected(world: &World) {
     let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'covenant'";
-    eventually("its sessions have ended", || (world.sql("postgres", sessions) == "0").then_some(()));
+    wait_until("its sessions have ended", || world.sql("postgres", sessions) == "0");
 }
 
 fn has_exited(controller: &Controller) -> bool {
@@ -143,9 +143,9 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     let leader = race.start_leader();
     let processes = leader.plane.processes();
     processes.signal(&leader.name, Signal::TERM);
-    eventually("it no longer leads", || {
+    wait_until("it no longer leads", || {
         let lease = lab.plane().get("lease", "covenant-system", ELECTION_LEASE);
-        (lease["spec"]["holderIdentity"] == "" || has_exited(&leader)).then_some(())
+        lease["spec"]["holderIdentity"] == "" || has_exited(&leader)
     });
     race.take_lease();
     race.release_statement();
@@ -167,13 +167,13 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
         let backend = PostgresBackend::new(client.clone(), "covenant-system", fence.clone(), store);
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
     });
-    eventually("the statement is held", || race.wire.is_over().then_some(()));
+    wait_until("the statement is held", || race.wire.is_over());
     fence.close();
     race.release_statement();
 
-    eventually("the next change is refused", || {
+    wait_until("the next change is refused", || {
         assert_eq!(race.later_changes(), [""; 0], "the reconcile went on");
-        lab.all(DATABASE)[0]["status"].to_string().contains("no longer the leader").then_some(())
+        lab.all(DATABASE)[0]["status"].to_string().contains("no longer the leader")
     });
     running.kill();
     race.assert_successor_finishes();

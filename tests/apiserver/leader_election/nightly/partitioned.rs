@@ -13,7 +13,7 @@ use harness::audit::{AuditEvent, audit};
 use harness::controller::Controller;
 use harness::fault::{Cut, Fault, Rig, point};
 use harness::lab::history::History;
-use harness::{Cluster, Finished as _, PATIENCE, admin_client, eventually, eventually_or};
+use harness::{Cluster, Finished as _, PATIENCE, admin_client, eventually, eventually_or, wait_until};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -54,9 +54,7 @@ impl Replica {
 
     /// Waits until this replica logs that another replica holds the Lease.
     fn until_waiting(&self) {
-        eventually("the other one waits", || {
-            self.controller.log().contains("waiting for the Lease").then_some(())
-        });
+        wait_until("the other one waits", || self.controller.log().contains("waiting for the Lease"));
     }
 
     fn cut(&self, way: Way) {
@@ -66,7 +64,7 @@ impl Replica {
             Way::AnswersAreLost => self.rig.cut(Cut::Answers),
             Way::RenewalsFail => {
                 let renewal =
-                    |write: &harness::fault::Write| write.target.contains("/leases/covenant-controller");
+                    |write: &harness::fault::Request| write.target.contains("/leases/covenant-controller");
                 self.rig.on(usize::MAX, Fault::Answer(500), renewal);
             }
         }
@@ -209,7 +207,7 @@ fn named(prefix: &str, count: usize) -> Vec<String> {
 fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     let (plane, _runtime, history) = prepared();
     let mut leader = Replica::start(plane, ACCOUNTS[0], "cut");
-    eventually("the first leads", || leader.leads().then_some(()));
+    wait_until("the first leads", || leader.leads());
     let (mut tenants, mut released) = (0, 0);
     let mut to_go: Vec<String> = Vec::new();
     for round in 0..rounds(3) {
@@ -226,7 +224,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         if !to_go.is_empty() {
             delete_tenants(plane, &to_go);
         }
-        eventually("the other leads", || next.leads().then_some(()));
+        wait_until("the other leads", || next.leads());
         let taken = taken_by(&next);
         // The old leader must exit by itself, without learning that another replica holds the Lease. So end the partition
         // only after the exit.
@@ -265,7 +263,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let (plane, _runtime, history) = prepared();
     let leader = Replica::start(plane, ACCOUNTS[0], "kept");
-    eventually("the first leads", || leader.leads().then_some(()));
+    wait_until("the first leads", || leader.leads());
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
     leader.rig.on(1, leader.rig.cut_at(Cut::Kept), move |write| {
@@ -273,8 +271,8 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     });
     let names = named("kept", 20);
     create_tenants(plane, &names);
-    eventually("the way is cut", || leader.rig.is_cut().then_some(()));
-    eventually("what was let through is done", || leader.rig.is_answered().then_some(()));
+    wait_until("the way is cut", || leader.rig.is_cut());
+    wait_until("what was let through is done", || leader.rig.is_answered());
     // Delete the Tenants that are still waiting for their Database to be created. For at least one of them, the old leader
     // has sent the create request, and the proxy is holding it back.
     let made = items(plane, &["postgresqldatabases"]);
@@ -290,7 +288,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     delete_tenants(plane, &begun);
     // Start the new leader only now, so that these Tenants are already being deleted when it first sees them.
     let next = Replica::start(plane, ACCOUNTS[1], "kept-next");
-    eventually("the other leads", || next.leads().then_some(()));
+    wait_until("the other leads", || next.leads());
     let taken = taken_by(&next);
     leader.until_exited();
     let tenants = names.len() - begun.len();

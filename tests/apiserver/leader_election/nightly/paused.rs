@@ -9,7 +9,7 @@
 use covenant::controlplane::Signal;
 use harness::audit::{AuditEvent, audit};
 use harness::controller::Controller;
-use harness::{Cluster, Finished as _, PATIENCE, cluster, eventually, eventually_or};
+use harness::{Cluster, Finished as _, PATIENCE, cluster, eventually_or, wait_until};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -88,9 +88,9 @@ fn delete_all_tenants(plane: &Cluster) {
     let databases = plane.kubectl(&["get", "postgresqldatabases", "-o", "json"]).success();
     plane.kubectl_with_input(&patch, &databases).success();
     plane.kubectl(&["delete", "postgresqltenants", "--all", "--wait=false"]).success();
-    eventually("nothing is left", || {
+    wait_until("nothing is left", || {
         let left = ["get", "postgresqltenants,postgresqldatabases", "-A", "-o", "name"];
-        plane.kubectl(&left).success().trim().is_empty().then_some(())
+        plane.kubectl(&left).success().trim().is_empty()
     });
 }
 
@@ -111,13 +111,13 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
     let plane = plane_without_controller();
 
     let mut leader = Controller::start_as(plane, ACCOUNTS[0], "round", &[]);
-    eventually("the first leads", || (leader.metric("covenant_leader") > 0.0).then_some(()));
+    wait_until("the first leads", || leader.metric("covenant_leader") > 0.0);
     for round in 0..rounds(2) {
         let (old, new) = (ACCOUNTS[round % 2], ACCOUNTS[(round + 1) % 2]);
         let next = Controller::start_as(plane, new, "round", &[]);
         plane.kubectl_with_input(&["create", "-f", "-"], &tenants(round)).success();
         plane.processes().signal(&leader.name, Signal::STOP);
-        eventually("the other leads", || (next.metric("covenant_leader") > 0.0).then_some(()));
+        wait_until("the other leads", || next.metric("covenant_leader") > 0.0);
         let taken: Timestamp = lease(plane)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
         plane.processes().signal(&leader.name, Signal::CONT);
         let status = plane.processes().wait(&leader.name, PATIENCE).expect("it ends");

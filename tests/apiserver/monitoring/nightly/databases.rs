@@ -10,7 +10,7 @@ use harness::contracts::condition;
 use harness::controller::Controller;
 use harness::environment::Command;
 use harness::installation::Installation;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::prometheus::Prometheus;
@@ -38,11 +38,11 @@ fn the_repeated_test_request_leaves_no_trace() {
     let until_another_canary = || {
         let sent = || audit(&covenant.plane).into_iter().filter(is_canary).count();
         let before = sent();
-        eventually("a test request", || (sent() > before).then_some(()));
+        wait_until("a test request", || sent() > before);
     };
     quieten(covenant.health_port);
     quieten(controller.port);
-    eventually("the first test request", || controller.log().contains("SendCanary done").then_some(()));
+    wait_until("the first test request", || controller.log().contains("SendCanary done"));
     until_another_canary();
     let traces = || {
         let writes = audit(&covenant.plane).into_iter().filter(AuditEvent::is_write_attempt);
@@ -65,7 +65,7 @@ fn normal_work_fires_nothing() {
     let start =
         |name| Controller::start_as(cluster, "covenant-controller", name, &["--certificates=external"]);
     let leader = start("leader");
-    eventually("a leader", || (leader.metric("covenant_leader") > 0.5).then_some(()));
+    wait_until("a leader", || leader.metric("covenant_leader") > 0.5);
     let standby = start("standby");
     let prometheus = Prometheus::start(&covenant, &[&leader, &standby]);
     let server = Server::register(&covenant);
@@ -81,7 +81,7 @@ fn normal_work_fires_nothing() {
     covenant.wait_until_asked();
     assert_eq!(leader.stop(), Some(0));
     server.drop_tenant("shop", &database);
-    eventually("the drop", || cluster.find("postgresqldatabase", "", &database).is_none().then_some(()));
+    wait_until("the drop", || cluster.find("postgresqldatabase", "", &database).is_none());
     prometheus.until_data("sum_over_time(covenant_leader[1m]) > 15 and covenant_leader == 1");
     assert_eq!(prometheus.lines("max_over_time(ALERTS{alertstate='firing'}[1h])", &["alertname"]), [""; 0]);
 }
@@ -236,7 +236,7 @@ impl Server<'_> {
         let count = format!(
             "SELECT count(*) FROM pg_stat_activity WHERE usename = '{user}' AND wait_event = 'PgSleep'"
         );
-        eventually("the session is open", || (self.sql(&count) == "1").then_some(()));
+        wait_until("the session is open", || self.sql(&count) == "1");
     }
 
     fn drop_tenant(&self, name: &str, database: &str) {

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 
 use harness::controller::Controller;
 use harness::installation::Installation;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 use serde_json::json;
 
 use super::prometheus::Prometheus;
@@ -45,13 +45,11 @@ fn a_leader_that_cannot_read_tenants_pages_but_a_limited_one_does_not() {
     let account = "system:serviceaccount:covenant-system:covenant-controller";
     covenant.plane.kubectl(&["delete", "clusterrolebinding", "covenant-controller-secrets"]).success();
     let secrets = json!({"namespace": "default", "resource": "secrets", "verb": "list"});
-    eventually("the binding is gone", || (!cluster.allows(account, &secrets)).then_some(()));
+    wait_until("the binding is gone", || !cluster.allows(account, &secrets));
     let flags = ["--leader-elect=false", "--certificates=external", "--watch-namespace=default"];
     let controller = Controller::start_as(cluster, "covenant-controller", "limited", &flags);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
-    eventually("Secrets are refused", || {
-        controller.http("/readyz").1.contains("cannot list secrets").then_some(())
-    });
+    wait_until("Secrets are refused", || controller.http("/readyz").1.contains("cannot list secrets"));
     prometheus.until_data("count_over_time(covenant_stalled[1m]) > 10 and covenant_stalled == 0");
     prometheus.until_firing(CRITICAL, &["alertname"], &[]);
 
@@ -68,8 +66,8 @@ fn a_leader_that_cannot_read_tenants_pages_but_a_limited_one_does_not() {
         let may = |verb| {
             cluster.allows(account, &json!({"group": group, "resource": "postgresqltenants", "verb": verb}))
         };
-        eventually("the role has changed", || {
-            ["list", "watch"].iter().all(|verb| may(*verb) == verbs.contains(verb)).then_some(())
+        wait_until("the role has changed", || {
+            ["list", "watch"].iter().all(|verb| may(*verb) == verbs.contains(verb))
         });
     };
     for verbs in [["get"], ["list"]] {

@@ -6,7 +6,7 @@ use harness::controller::Controller;
 use harness::environment::Command;
 use harness::health::{ask, free_port};
 use harness::installation::Installation;
-use harness::{eventually, eventually_or};
+use harness::{eventually, wait_until_or};
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -70,6 +70,6 @@ impl Prometheus {
     #[track_caller]
     pub fn until_firing(&self, filter: &str, labels: &[&str], expected: &[&str]) {
         let firing = || self.lines(&format!("ALERTS{{alertstate='firing',{filter}}}"), labels);
-        eventually_or("the alerts", || (firing() == expected).then_some(()), || format!("{:?}", firing()));
+        wait_until_or("the alerts", || firing() == expected, || format!("{:?}", firing()));
     }
 }

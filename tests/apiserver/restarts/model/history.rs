@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use covenant::process::clock;
 use futures::StreamExt as _;
-use harness::eventually;
+use harness::wait_until;
 use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use kube::client::Body;
@@ -80,7 +80,7 @@ impl History {
             let list = stage.cluster.get(resource, namespace, "");
             let objects = items(&list["items"]);
             complete_until = complete_until.min(revision(&list));
-            eventually(&format!("the watch of {resource} catches up"), || {
+            wait_until(&format!("the watch of {resource} catches up"), || {
                 self.receive(Duration::ZERO);
                 let is_listed = |uid: &str| objects.iter().any(|object| object["metadata"]["uid"] == uid);
                 let has_deletions = resource != "pods"
@@ -90,7 +90,7 @@ impl History {
                         .values()
                         .all(|pod| pod.revision > revision(&list) || is_listed(&pod.uid));
                 let has_writes = self.newest.get(resource).copied() >= objects.iter().map(revision).max();
-                (has_deletions && has_writes).then_some(())
+                has_deletions && has_writes
             });
         }
         self.events.sort_by_key(|event| event.revision);

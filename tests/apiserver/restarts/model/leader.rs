@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use covenant::controlplane::Signal;
 use harness::controller::Controller;
-use harness::eventually;
+use harness::wait_until;
 use serde_json::json;
 
 use super::Stage;
@@ -29,11 +29,8 @@ pub fn install(stage: &Stage, namespace: &str) {
         }
     }
     let lease = json!({"verb": "create", "group": "coordination.k8s.io", "resource": "leases", "namespace": namespace});
-    eventually("the role is in force", || {
-        stage
-            .cluster
-            .allows("system:serviceaccount:covenant-system:covenant-controller", &lease)
-            .then_some(())
+    wait_until("the role is in force", || {
+        stage.cluster.allows("system:serviceaccount:covenant-system:covenant-controller", &lease)
     });
 }
 

@@ -27,7 +27,7 @@ use crate::fault::Rig;
 use crate::health::{ask, free_port, metric};
 use crate::installation::{serve_locally, shipped};
 use crate::running::Running;
-use crate::{Cluster, ClusterGuard, Finished as _, admin_client, binary, eventually};
+use crate::{Cluster, ClusterGuard, Finished as _, admin_client, binary, eventually, wait_until};
 
 pub const SYSTEM: &str = "covenant-system";
 pub const AUTHORITY: &str = "covenant-webhook-ca";
@@ -130,7 +130,7 @@ impl CertificateSetup {
 
     #[track_caller]
     pub fn until_strict(&self) {
-        eventually("failurePolicy is Fail", || self.is_strict().then_some(()));
+        wait_until("failurePolicy is Fail", || self.is_strict());
     }
 
     // Helpers for the webhook and controller processes.

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::Cluster;
 use super::objects::text;
 use crate::installation::shipped;
-use crate::{Finished as _, eventually};
+use crate::{Finished as _, wait_until};
 
 /// The name of the admission policy that shows when the API server has loaded the others.
 pub(super) const CANARY: &str = "test-canary";
@@ -88,8 +88,8 @@ impl Cluster {
                 "matchResources": {"objectSelector": {"matchLabels": labels}}}}));
         let probe =
             json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": CANARY, "labels": labels}});
-        eventually("the admission policies are loaded", || {
-            text(&self.dry_run(&probe).body["message"]).contains(&round).then_some(())
+        wait_until("the admission policies are loaded", || {
+            text(&self.dry_run(&probe).body["message"]).contains(&round)
         });
     }
 

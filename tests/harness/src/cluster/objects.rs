@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::Cluster;
 use crate::rest::{APPLY, Answer};
-use crate::{eventually, eventually_or};
+use crate::{eventually, eventually_or, wait_until};
 
 /// A resource from API discovery, in its preferred version.
 #[derive(Clone)]
@@ -112,13 +112,13 @@ impl Cluster {
     #[track_caller]
     pub fn wait_for_definitions(&self) {
         let definitions = self.list("crd", "");
-        eventually("the CRDs are served", || {
+        wait_until("the CRDs are served", || {
             let served = self.discover();
             let is_served = |definition: &Value| {
                 let name = &definition["metadata"]["name"];
                 served.iter().any(|resource| *name == format!("{}.{}", resource.plural, resource.group))
             };
-            definitions.iter().all(is_served).then_some(())
+            definitions.iter().all(is_served)
         });
     }
 

@@ -10,7 +10,7 @@ use super::Cluster;
 use super::install::{Baseline, CANARY, revision};
 use super::objects::{collection_path, items, text};
 use crate::audit::audit;
-use crate::eventually;
+use crate::wait_until;
 
 const NAMESPACES: &str = "/api/v1/namespaces";
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -49,9 +49,7 @@ impl Cluster {
             if definitions.any(|path| self.get_path(path).code == 404) {
                 return None;
             }
-            eventually("deleted kinds are not served", || {
-                (self.discover().len() == baseline.resources).then_some(())
-            });
+            wait_until("deleted kinds are not served", || self.discover().len() == baseline.resources);
             let _ = std::fs::remove_dir_all(self.folder().join("kubectl-cache"));
         }
         for (path, object) in &mut baseline.installed {
@@ -146,7 +144,7 @@ impl Cluster {
     fn wait_until_no_webhook_refuses(&self) {
         let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": "probe"}, "spec": {"secretRef": {"name": "probe"}}});
-        eventually("the webhooks are unregistered", || (self.dry_run(&contract).code == 201).then_some(()));
+        wait_until("the webhooks are unregistered", || self.dry_run(&contract).code == 201);
     }
 }
 

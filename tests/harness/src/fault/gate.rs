@@ -7,7 +7,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use super::Fault;
-use crate::eventually_or;
+use crate::wait_until_or;
 
 /// Holds every request that gets its [`fault`](Self::fault), until it is opened or dropped.
 ///
@@ -55,9 +55,9 @@ impl Gate {
             let bodies = self.0.bodies.lock().unwrap();
             bodies.iter().filter_map(|body| Some(body.upgrade()?.pointer(pointer)?.to_string())).collect()
         };
-        eventually_or(
+        wait_until_or(
             &format!("{count} different requests are held"),
-            || (values().len() >= count).then_some(()),
+            || values().len() >= count,
             || format!(", but {}", values().len()),
         );
     }

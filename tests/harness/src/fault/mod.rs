@@ -19,7 +19,7 @@ use crate::Cluster;
 use proxy::Proxy;
 
 pub use gate::Gate;
-pub use points::{Write, point};
+pub use points::{Request, point};
 
 /// A failure that the proxy injects into one request.
 #[derive(Clone)]
@@ -85,7 +85,7 @@ fn is_election(target: &str) -> bool {
 struct Rule {
     /// Whether the rule applies to reads instead of writes.
     is_read: bool,
-    matches: Box<dyn Fn(&Write) -> bool + Send>,
+    matches: Box<dyn Fn(&Request) -> bool + Send>,
     fault: Fault,
     /// How many more matching requests get this fault.
     left: usize,
@@ -108,12 +108,12 @@ struct Plan {
     /// Counts the requests in flight: each forwarded request holds a clone of this `Arc` until the API server responds.
     unanswered: Arc<()>,
     /// Every write that the proxy received, including its body.
-    requests: Vec<Write>,
+    requests: Vec<Request>,
 }
 
 impl Plan {
     /// Records a write, and returns the fault to inject if a rule matches.
-    fn meet(&mut self, write: &Write) -> Option<Fault> {
+    fn meet(&mut self, write: &Request) -> Option<Fault> {
         self.writes.push((covenant::process::clock::now(), write.to_string()));
         self.requests.push(write.clone());
         self.decide(write, false)
@@ -121,7 +121,7 @@ impl Plan {
 
     /// Counts a get or list request, and returns the fault to inject if a rule matches. Ignores watches.
     fn meet_read(&mut self, target: &str) -> Option<Fault> {
-        let read = Write { method: "GET".to_owned(), target: target.to_owned(), body: Value::Null };
+        let read = Request { method: "GET".to_owned(), target: target.to_owned(), body: Value::Null };
         if read.is_watch() {
             return None;
         }
@@ -129,7 +129,7 @@ impl Plan {
         self.decide(&read, true)
     }
 
-    fn decide(&mut self, request: &Write, is_read: bool) -> Option<Fault> {
+    fn decide(&mut self, request: &Request, is_read: bool) -> Option<Fault> {
         let meets = |rule: &&mut Rule| rule.is_read == is_read && rule.left > 0 && (rule.matches)(request);
         let rule = self.rules.iter_mut().find(meets)?;
         rule.left -= 1;
@@ -167,7 +167,12 @@ impl Rig {
     /// ID, which you can pass to [`hits`](Self::hits).
     ///
     /// If several rules apply to a write, the proxy uses the rule that was added first.
-    pub fn on(&self, count: usize, fault: Fault, matches: impl Fn(&Write) -> bool + Send + 'static) -> usize {
+    pub fn on(
+        &self,
+        count: usize,
+        fault: Fault,
+        matches: impl Fn(&Request) -> bool + Send + 'static,
+    ) -> usize {
         self.rule(false, count, fault, Box::new(matches))
     }
 
@@ -176,7 +181,7 @@ impl Rig {
         &self,
         count: usize,
         fault: Fault,
-        matches: impl Fn(&Write) -> bool + Send + 'static,
+        matches: impl Fn(&Request) -> bool + Send + 'static,
     ) -> usize {
         self.rule(true, count, fault, Box::new(matches))
     }
@@ -186,7 +191,7 @@ impl Rig {
         is_read: bool,
         left: usize,
         fault: Fault,
-        matches: Box<dyn Fn(&Write) -> bool + Send>,
+        matches: Box<dyn Fn(&Request) -> bool + Send>,
     ) -> usize {
         let mut plan = self.plan.lock().expect("the plan");
         plan.rules.push(Rule { is_read, matches, fault, left, hits: 0 });
@@ -194,12 +199,12 @@ impl Rig {
     }
 
     /// Returns every write that the proxy has received, including its body.
-    pub fn requests(&self) -> Vec<Write> {
+    pub fn requests(&self) -> Vec<Request> {
         self.plan.lock().expect("the plan").requests.clone()
     }
 
     /// Returns the writes that the proxy received after `time`, each with its time and its body.
-    pub fn requests_after(&self, time: Timestamp) -> Vec<(Timestamp, Write)> {
+    pub fn requests_after(&self, time: Timestamp) -> Vec<(Timestamp, Request)> {
         let plan = self.plan.lock().expect("the plan");
         let times = plan.writes.iter().map(|(at, _)| *at);
         times.zip(plan.requests.iter().cloned()).filter(|(at, _)| *at > time).collect()

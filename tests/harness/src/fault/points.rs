@@ -4,9 +4,9 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// A request that the proxy received. Despite its name, this type also represents reads, for `Rig::on_reads`.
+/// A request that the proxy received.
 #[derive(Clone, Debug)]
-pub struct Write {
+pub struct Request {
     /// The HTTP method.
     pub method: String,
     /// The request's path and query string.
@@ -15,7 +15,7 @@ pub struct Write {
     pub body: Value,
 }
 
-impl Write {
+impl Request {
     /// Returns the path's segments after the API version and namespace, for example `["postgresqltenants", "orders",
     /// "status"]`.
     pub fn resource(&self) -> Vec<&str> {
@@ -44,7 +44,7 @@ impl Write {
     }
 }
 
-impl fmt::Display for Write {
+impl fmt::Display for Request {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {} {}", point(self), self.method, self.target)
     }
@@ -55,7 +55,7 @@ impl fmt::Display for Write {
 ///
 /// CamelCase names match the step names in the controller's metrics, except that `BindDatabase` also covers
 /// `CreateDatabase`. The steps `claim-database` and `claim-role` each create a Lease to reserve a name.
-pub fn point(write: &Write) -> &'static str {
+pub fn point(write: &Request) -> &'static str {
     let phase = write.body.pointer("/status/phase").and_then(Value::as_str);
     let bound = write.body.pointer("/spec/tenantRef").is_some_and(|reference| !reference.is_null());
     match (write.method.as_str(), write.resource().as_slice()) {

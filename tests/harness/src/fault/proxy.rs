@@ -12,7 +12,7 @@ use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
-use hyper::{Method, Request, Response};
+use hyper::{Method, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use kube::client::Body;
 use rustls::pki_types::pem::PemObject as _;
@@ -22,7 +22,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::{Cut, Fault, Plan, Write};
+use super::{Cut, Fault, Plan, Request};
 use crate::Cluster;
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
@@ -130,7 +130,7 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
 #[error("the test breaks this connection")]
 struct Broken;
 
-async fn answer(request: Request<Incoming>, mut shared: Shared) -> Result<Answer, Broken> {
+async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result<Answer, Broken> {
     let (parts, body) = request.into_parts();
     let mut body = body.collect().await.map_err(|_| Broken)?.to_bytes();
     let target = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
@@ -153,7 +153,7 @@ async fn answer(request: Request<Incoming>, mut shared: Shared) -> Result<Answer
         }
         Some(Fault::LoseReply | Fault::KillAfter(_)) | None => {}
     }
-    let mut onward = Request::new(Body::from(body.to_vec()));
+    let mut onward = hyper::Request::new(Body::from(body.to_vec()));
     *onward.method_mut() = parts.method;
     *onward.uri_mut() = target.parse().map_err(|_| Broken)?;
     *onward.headers_mut() = parts.headers;
@@ -193,12 +193,12 @@ impl Shared {
             return plan.meet_read(target);
         }
         let body = serde_json::from_slice(body).unwrap_or_default();
-        plan.meet(&Write { method: method.to_string(), target: target.to_owned(), body })
+        plan.meet(&Request { method: method.to_string(), target: target.to_owned(), body })
     }
 }
 
 /// Waits until the network partition ends and then forwards the request, even if its sender has given up.
-async fn late(onward: Request<Body>, target: String, mut shared: Shared) {
+async fn late(onward: hyper::Request<Body>, target: String, mut shared: Shared) {
     let _ = shared.cut.wait_for(|cut| !cut.takes_request(&target)).await;
     let method = onward.method().clone();
     let response = shared.upstream.send(onward).await;

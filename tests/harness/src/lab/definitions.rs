@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{GROUP, INSTANCE, Lab, TENANT};
 use crate::installation::shipped;
-use crate::{Finished as _, eventually};
+use crate::{Finished as _, wait_until};
 
 impl Lab {
     /// Runs `kubectl` as the cluster administrator, and returns whether the command failed.
@@ -15,14 +15,14 @@ impl Lab {
 
     /// Waits until `holds` returns true, unless the test has already failed.
     fn settle(&self, holds: impl Fn(&Self) -> bool) {
-        eventually("the change is undone", || (std::thread::panicking() || holds(self)).then_some(()));
+        wait_until("the change is undone", || std::thread::panicking() || holds(self));
     }
 
     /// Simulates a webhook outage: registers Covenant's webhooks with an unreachable URL, so that creations are rejected.
     pub fn admission_away(&self, narrowing: Narrowing) -> AdmissionAway<'_> {
         let away = AdmissionAway(self);
         away.asks(narrowing);
-        eventually("admission is asked", || (!self.is_admitted()).then_some(()));
+        wait_until("admission is asked", || !self.is_admitted());
         away
     }
 
@@ -41,7 +41,7 @@ impl Lab {
         assert!(schema.as_object_mut().unwrap().remove("x-kubernetes-validations").is_some(), "it has rules");
         let away = RulesAway(self);
         self.plane().kubectl_with_input(&["replace", "-f", "-"], &definition.to_string()).success();
-        eventually("the rules are gone", || self.accepts_invalid_tenant().then_some(()));
+        wait_until("the rules are gone", || self.accepts_invalid_tenant());
         away
     }
 

@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 use super::invariants::{self, Verified};
 use super::{DATABASE, GROUP, TENANT};
 use crate::PATIENCE;
-use crate::fault::Write;
+use crate::fault::Request;
 
 /// One stored version of an object, or its deletion.
 #[derive(Clone, Debug)]
@@ -154,7 +154,7 @@ impl History {
     /// `requests` lists the controllers' writes. Pass an empty list to skip the invariants that apply only to the
     /// controllers. `verified` lists the Databases that the fake server reported as verified, if known.
     #[track_caller]
-    pub fn check(&self, requests: &[Write], verified: Option<&HashSet<Verified>>) {
+    pub fn check(&self, requests: &[Request], verified: Option<&HashSet<Verified>>) {
         let forges = self.forges.load(Ordering::Relaxed);
         let versions = self.versions();
         let mut broken = invariants::broken(&versions, requests, verified, forges);

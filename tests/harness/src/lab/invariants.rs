@@ -25,7 +25,7 @@ use serde_json::Value;
 
 use super::history::Version;
 use super::{DATABASE, TENANT};
-use crate::fault::{Write, point};
+use crate::fault::{Request, point};
 
 /// Identifies one successful verification of a Database: the Database's UID, its generation, and the Instance's UID.
 pub type Verified = (String, i64, String);
@@ -39,7 +39,7 @@ pub type Verified = (String, i64, String);
 /// Set `forges` if the test itself has written a Tenant's `status.databaseRef`.
 pub fn broken(
     versions: &[Version],
-    requests: &[Write],
+    requests: &[Request],
     verified: Option<&HashSet<Verified>>,
     forges: bool,
 ) -> Vec<String> {
@@ -52,8 +52,8 @@ pub fn broken(
 
 /// Returns a violation for each write that the controllers should never make. Only two kinds of write are allowed: writing a
 /// Tenant, Database, Instance, Event or Covenant Lease, and deleting an ExternalSecret.
-pub fn outside(requests: &[Write]) -> Vec<String> {
-    let is_ours = |request: &&Write| match request.resource().as_slice() {
+pub fn outside(requests: &[Request]) -> Vec<String> {
+    let is_ours = |request: &&Request| match request.resource().as_slice() {
         ["postgresqltenants" | "postgresqldatabases" | "postgresqlinstances" | "events", ..] => true,
         ["leases", ..] => request.target.contains("/namespaces/covenant-system/"),
         _ => point(request) == "RemoveDelivery",
@@ -75,7 +75,7 @@ pub fn written_by_others(versions: &[Version]) -> Vec<String> {
 }
 
 /// Counts the object versions that were written by the controllers.
-pub fn own(versions: &[Version], requests: &[Write]) -> usize {
+pub fn own(versions: &[Version], requests: &[Request]) -> usize {
     let mut checker = Checker::new(requests);
     versions.iter().filter(|version| checker.version(version)).count()
 }
@@ -85,7 +85,7 @@ struct Checker<'a> {
     /// Whether the test forges `status.databaseRef`. If so, only the controllers' changes to that field are checked.
     forges: bool,
     /// The controllers' updates and deletions, keyed by the UID and resourceVersion in the request.
-    writes: HashMap<(&'a str, &'a str), Vec<&'a Write>>,
+    writes: HashMap<(&'a str, &'a str), Vec<&'a Request>>,
     /// The names of the Databases that the controllers have created.
     made: HashSet<&'a str>,
     /// The objects that exist at this point of the replay, by UID.
@@ -120,8 +120,8 @@ fn on_record(database: &Value) -> &str {
 }
 
 impl<'a> Checker<'a> {
-    fn new(requests: &'a [Write]) -> Self {
-        let mut writes: HashMap<_, Vec<&Write>> = HashMap::new();
+    fn new(requests: &'a [Request]) -> Self {
+        let mut writes: HashMap<_, Vec<&Request>> = HashMap::new();
         let mut made = HashSet::new();
         for request in requests.iter().filter(|request| !request.target.contains("dryRun")) {
             let metadata = match request.method.as_str() {

@@ -16,15 +16,15 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use history::History;
 use kube::Client;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
 use crate::fault::{Fault, Rig};
 use crate::running::Running;
-use crate::{Cluster, ClusterGuard, admin_client, eventually};
+use crate::{Cluster, ClusterGuard, admin_client, eventually, wait_until};
 use controllers::Observer;
+use history::History;
 
 pub use definitions::{AdmissionAway, Narrowing};
 pub use waiting::{message, ready, uid};
@@ -168,11 +168,11 @@ impl Lab {
         // Watching only the writes is not enough: on a busy machine, a reconcile can run for 700 ms without writing.
         let requests = || self.rig.writes().len() + self.rig.reads();
         let (mut seen, mut since) = (requests(), Instant::now());
-        eventually("nothing is written any more", || {
+        wait_until("nothing is written any more", || {
             if requests() != seen {
                 (seen, since) = (requests(), Instant::now());
             }
-            (since.elapsed() >= time && self.rig.is_answered()).then_some(())
+            since.elapsed() >= time && self.rig.is_answered()
         });
     }
 
@@ -187,7 +187,7 @@ impl Lab {
     pub fn check(&self) {
         self.quiet();
         let living = || [self.all(DATABASE), self.all(TENANT)].concat();
-        eventually("the history is complete", || self.history.ends_with(&living()).then_some(()));
+        wait_until("the history is complete", || self.history.ends_with(&living()));
         let requests = self.rig.requests();
         let outside = invariants::outside(&requests);
         assert!(outside.is_empty(), "{outside:#?}");

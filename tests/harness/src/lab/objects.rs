@@ -6,7 +6,7 @@ use kube::core::{ApiResource, GroupVersionKind};
 use serde_json::{Value, json};
 
 use super::{DATABASE, GROUP, INSTANCE, Lab, TENANT};
-use crate::eventually;
+use crate::wait_until;
 
 impl Lab {
     pub fn api(&self, group: &str, version: &str, kind: &str, namespace: Option<&str>) -> Api<DynamicObject> {
@@ -213,7 +213,7 @@ impl Lab {
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}});
         self.plane.apply(&binding);
         let patch = json!({"verb": "patch", "group": GROUP, "resource": "postgresqldatabases"});
-        eventually("the role is in force", || self.plane.allows(user, &patch).then_some(()));
+        wait_until("the role is in force", || self.plane.allows(user, &patch));
     }
 
     /// Grants the ClusterRole `role` to `user`, then applies a JSON patch to a Database or Instance as that user.

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{DATABASE, Lab, TENANT};
-use crate::eventually;
+use crate::{eventually, wait_until};
 
 impl Lab {
     /// Polls an object until `holds` returns true, and returns the object. On timeout, panics with its last status.
@@ -50,14 +50,14 @@ impl Lab {
     /// Waits until the object no longer exists.
     #[track_caller]
     pub fn until_gone(&self, kind: &str, name: &str) {
-        eventually(&format!("{kind} {name} is gone"), || self.find(kind, name).is_none().then_some(()));
+        wait_until(&format!("{kind} {name} is gone"), || self.find(kind, name).is_none());
     }
 
     #[track_caller]
     pub fn until_namespace_gone(&self, name: &str) {
         let api = self.api("", "v1", "Namespace", None);
-        eventually(&format!("namespace {name} is gone"), || {
-            self.wait(api.get_opt(name)).expect("a read").is_none().then_some(())
+        wait_until(&format!("namespace {name} is gone"), || {
+            self.wait(api.get_opt(name)).expect("a read").is_none()
         });
     }
 }

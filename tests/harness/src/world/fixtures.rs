@@ -8,7 +8,7 @@ use super::{World, majors};
 use crate::environment::Command;
 use crate::lab::{DATABASE, TENANT, uid};
 use crate::program::{Run, run};
-use crate::{Finished as _, binary, eventually};
+use crate::{Finished as _, binary, eventually, wait_until};
 
 pub fn world(id: &str) -> World {
     World::new(id, *majors().last().unwrap())
@@ -36,14 +36,13 @@ pub fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
 /// Waits until an Event about `database` contains `part` in its note. Ignores other Events, which may be left over from
 /// earlier tests.
 pub fn until_event(world: &World, database: &str, part: &str) {
-    eventually(part, || {
+    wait_until(part, || {
         let events = world.lab.events_in("default");
         events
             .iter()
             .filter(|event| event["regarding"]["name"] == database)
             .filter_map(|event| event["note"].as_str())
             .any(|note| note.contains(part))
-            .then_some(())
     });
 }
 

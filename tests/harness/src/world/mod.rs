@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 
 use crate::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
 use crate::running::Running;
-use crate::{Finished as _, eventually, postgresql};
+use crate::{Finished as _, postgresql, wait_until};
 
 pub use crate::postgresql::majors;
 
@@ -204,7 +204,7 @@ impl World {
         let before = self.secret(tenant)["password"].clone();
         let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
         self.lab.patch(DATABASE, &self.database_of(tenant), &edit).unwrap();
-        eventually("a new password", || (self.secret(tenant)["password"] != before).then_some(()));
+        wait_until("a new password", || self.secret(tenant)["password"] != before);
         self.lab.until_reason(TENANT, tenant, "Ready");
     }
 

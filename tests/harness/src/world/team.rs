@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{World, new_database};
 use crate::environment::Command;
 use crate::lab::{DATABASE, TENANT, message, ready};
-use crate::{Finished as _, eventually};
+use crate::{Finished as _, wait_until};
 
 /// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it
 /// is unused.
@@ -134,7 +134,7 @@ impl World {
         writeln!(child.stdin.as_mut().unwrap(), "{statements}; SET application_name = '{name}';").unwrap();
         let count = format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{name}'");
         let session = Session(child);
-        eventually("the session is open", || (self.sql("postgres", &count) == "1").then_some(()));
+        wait_until("the session is open", || self.sql("postgres", &count) == "1");
         session
     }
 

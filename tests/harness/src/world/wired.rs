@@ -7,9 +7,9 @@ use serde_json::json;
 
 use super::wire::{Fault, Wire};
 use super::{World, instance_spec, majors, plain_server};
-use crate::eventually;
-use crate::fault::Write;
+use crate::fault::Request;
 use crate::lab::{DATABASE, INSTANCE};
+use crate::wait_until;
 
 /// Creates a test environment whose controllers reach PostgreSQL through the fault-injecting proxy `Wire`.
 pub fn wired_world_on(id: &str, major: u32) -> (Arc<World>, Wire) {
@@ -60,7 +60,7 @@ pub fn hold<'a>(wire: &'a Wire, statement: &str, start: impl FnOnce()) -> Held<'
     let (release, released) = mpsc::channel();
     wire.hold(statement, released);
     start();
-    eventually(&format!("{statement:?} is held"), || wire.is_over().then_some(()));
+    wait_until(&format!("{statement:?} is held"), || wire.is_over());
     // On a slow machine, the controller gives the statement up. Its next attempt must not overtake the test.
     wire.stall(0);
     Held { wire, _release: release }
@@ -87,6 +87,6 @@ pub fn resume_without(world: &World, database: &str, held: Held<'_>, statement: 
 }
 
 /// Whether the request is about a stored credential.
-pub fn is_credential(request: &Write) -> bool {
+pub fn is_credential(request: &Request) -> bool {
     request.target.contains("/covenant-credentials/secrets")
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use covenant::process::clock;
 use harness::eventually;
-use harness::fault::{Fault, Rig, Write};
+use harness::fault::{Fault, Request, Rig};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::world::evidence::{assert_edit_waits, messages};
 use harness::world::new_database;
@@ -23,7 +23,7 @@ fn is_not_ready(tenant: &Value) -> bool {
     ready(tenant).is_some_and(|(status, _)| status == "False")
 }
 
-fn is_delivery(write: &Write) -> bool {
+fn is_delivery(write: &Request) -> bool {
     write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun")
 }
 

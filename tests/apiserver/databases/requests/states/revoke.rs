@@ -1,8 +1,8 @@
 //! Tests that `revoke` needs only a server that answers.
 
-use harness::eventually;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, Narrowing, TENANT, message};
+use harness::wait_until;
 use harness::world::fixtures::world;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
@@ -50,10 +50,10 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
     });
     revokes_after(&world, "refused", |_, _| {
         let is_deletion =
-            |write: &Write| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
+            |write: &Request| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
         let rule = lab.rig.on(usize::MAX, Fault::Answer(403), is_deletion);
         world.drop_tenant("refused");
-        eventually("the deletion is refused", || (lab.rig.hits(rule) > 0).then_some(()));
+        wait_until("the deletion is refused", || lab.rig.hits(rule) > 0);
     });
     revokes_after(&world, "returned", |database, _| {
         lab.delete(TENANT, "returned");

@@ -1,7 +1,7 @@
 //! Tests that `rotate` on a Database never trades a working password for one that the application cannot use.
 
 use harness::Finished as _;
-use harness::fault::{Fault, Write};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message};
 use harness::world::fixtures::world;
 use harness::world::team::Session;
@@ -36,7 +36,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     };
 
     let working = world.tenant("shop", &new_database());
-    lab.rig.on(usize::MAX, Fault::Answer(403), |write: &Write| write.target.contains(SECRET));
+    lab.rig.on(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
     rotate_waits_until(&world, "policy", &working, || lab.rig.clear());
 
     let working = world.secret("shop");

@@ -1,8 +1,8 @@
 //! Tests requests that change while the controller waits for a connection. The request counts as it is when its turn comes.
 
-use harness::eventually;
 use harness::lab::{DATABASE, TENANT};
 use harness::postgresql::Frozen;
+use harness::wait_until;
 use harness::world::fixtures::world;
 use harness::world::team::rotating_database;
 use harness::world::wired::wired_world;
@@ -51,7 +51,7 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
             |reason: &str| events_of(&world, database).iter().any(|event| event["reason"] == reason);
         if is_kept {
             kept += 1;
-            eventually("an Event says that the data stays", || has_event("DatabaseRetained").then_some(()));
+            wait_until("an Event says that the data stays", || has_event("DatabaseRetained"));
             assert!(!has_event("DatabaseDropped"), "{tenant}");
         }
     }
@@ -74,7 +74,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
         let (resume, paused) = std::sync::mpsc::channel();
         wire.hold("CREATE DATABASE", paused);
         lab.create(TENANT, neighbour, &new_database());
-        eventually("the statement is held", || wire.is_over().then_some(()));
+        wait_until("the statement is held", || wire.is_over());
         resume
     });
     limit_overlap(&world, "extended", "0s");

@@ -4,7 +4,7 @@ use covenant::controlplane::postgresql::PostgreSql;
 use harness::lab::{INSTANCE, TENANT, message, ready};
 use harness::world::wire::Wire;
 use harness::world::{World, majors, new_database, server};
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::readers::reader;
@@ -79,16 +79,16 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
     edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
 
     let refusal = r#"user "shop", database "orders", no encryption"#;
-    eventually("the login is refused", || world.server.log().contains(refusal).then_some(()));
+    wait_until("the login is refused", || world.server.log().contains(refusal));
     // An edit makes the controller write the Secret, which shows the endpoint that it believes in.
     world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
-    eventually("the new key", || world.secret("shop")["URL"].is_string().then_some(()));
+    wait_until("the new key", || world.secret("shop")["URL"].is_string());
     assert_eq!(world.secret("shop")["port"], first["port"]);
 
     admit(&world, &["host all shop"]);
     check_now(&world);
     let port = proxy.port.to_string();
-    eventually("the new endpoint is delivered", || (world.secret("shop")["port"] == port).then_some(()));
+    wait_until("the new endpoint is delivered", || world.secret("shop")["port"] == port);
 }
 
 /// Points the Instance at a stopped server, and returns that server.
