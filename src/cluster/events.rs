@@ -82,6 +82,12 @@ impl Events {
         }))
     }
 
+    /// How many Events have been neither sent nor given up.
+    #[cfg(feature = "controller")]
+    pub(crate) fn unsent(&self) -> usize {
+        MAX_WAITING.saturating_sub(self.0.waiting.available_permits())
+    }
+
     /// Records an Event about `object` in the background. `note` is truncated to 1 KiB.
     pub fn publish(
         &self,

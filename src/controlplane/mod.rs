@@ -27,4 +27,4 @@ pub use parts::{ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER};
 pub use ports::free_port;
 pub use processes::{Output, Processes};
 pub use rustix::process::Signal;
-pub use start::ControlPlane;
+pub use start::{ControlPlane, Tuning};

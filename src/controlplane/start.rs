@@ -1,6 +1,7 @@
 //! Starts a local Kubernetes control plane, and gives access to it through kubeconfigs and `kubectl`.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
@@ -17,6 +18,17 @@ const ATTEMPTS: u32 = 3;
 /// server.
 const POLL: Duration = Duration::from_millis(500);
 
+/// Settings by which tests trade likeness to a real cluster for CPU time. The default keeps Kubernetes' own.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Tuning {
+    /// Environment variables for the servers and `kubectl`.
+    pub environment: &'static [(&'static str, &'static str)],
+    /// Extra flags for kube-apiserver.
+    pub api_server: &'static [&'static str],
+    /// Extra flags for kube-controller-manager.
+    pub controller_manager: &'static [&'static str],
+}
+
 /// A running local control plane. Dropping it stops its processes and removes its data.
 pub struct ControlPlane {
     binaries: Binaries,
@@ -24,16 +36,22 @@ pub struct ControlPlane {
     authority: String,
     kubeconfig: PathBuf,
     processes: Processes,
+    tuning: Tuning,
 }
 
 impl ControlPlane {
     /// Starts etcd, kube-apiserver and kube-controller-manager, and waits until they are ready. `flags` are extra flags for
     /// kube-apiserver.
     pub fn start(binaries: &Binaries, flags: &[&str]) -> Result<Self, Error> {
-        retry(|| Self::try_start(binaries.clone(), flags))
+        Self::start_tuned(binaries, flags, Tuning::default())
     }
 
-    fn try_start(binaries: Binaries, flags: &[&str]) -> Result<Self, Error> {
+    /// Like [`Self::start`], with settings for tests.
+    pub fn start_tuned(binaries: &Binaries, flags: &[&str], tuning: Tuning) -> Result<Self, Error> {
+        retry(|| Self::try_start(binaries.clone(), flags, tuning))
+    }
+
+    fn try_start(binaries: Binaries, flags: &[&str], tuning: Tuning) -> Result<Self, Error> {
         let processes = Processes::new()?;
         let authority = LocalCa::new("covenant-control-plane")?;
         parts::write_files(processes.folder(), &authority)?;
@@ -45,6 +63,7 @@ impl ControlPlane {
             kubeconfig: processes.folder().join("admin.kubeconfig"),
             binaries,
             processes,
+            tuning,
         };
         let manager = "system:kube-controller-manager";
         plane.write_kubeconfig(
@@ -52,10 +71,18 @@ impl ControlPlane {
             &by_certificate(&authority.client("kubernetes-admin", "system:masters")?),
         )?;
         plane.write_kubeconfig(KUBE_CONTROLLER_MANAGER, &by_certificate(&authority.client(manager, "")?))?;
-        plane.processes.start(ETCD, parts::etcd(&plane.binaries, etcd))?;
-        plane.processes.start(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port, flags))?;
+        let start = |name: &str, mut command: Command, flags: &[&str]| {
+            command.args(flags).envs(tuning.environment.iter().copied());
+            plane.processes.start(name, command)
+        };
+        start(ETCD, parts::etcd(&plane.binaries, etcd), &[])?;
+        start(KUBE_APISERVER, parts::kube_apiserver(&plane.binaries, etcd, port, flags), tuning.api_server)?;
         plane.wait_until_ready()?;
-        plane.processes.start(KUBE_CONTROLLER_MANAGER, parts::kube_controller_manager(&plane.binaries))?;
+        start(
+            KUBE_CONTROLLER_MANAGER,
+            parts::kube_controller_manager(&plane.binaries),
+            tuning.controller_manager,
+        )?;
         // The controller manager is working once it has created the service account `default`.
         plane.wait_until(&[KUBE_CONTROLLER_MANAGER], &["get", "serviceaccount", "default"])?;
         Ok(plane)
@@ -88,7 +115,7 @@ impl ControlPlane {
         input: Option<&str>,
     ) -> Result<Output, Error> {
         let mut kubectl = parts::go_command(&self.binaries.kubectl);
-        kubectl.args(arguments).env("KUBECONFIG", kubeconfig);
+        kubectl.args(arguments).env("KUBECONFIG", kubeconfig).envs(self.tuning.environment.iter().copied());
         // Give each control plane a separate kubectl discovery cache. The cache is keyed by host and port, so a shared cache
         // could hold stale data from an earlier control plane on the same port.
         kubectl.env("KUBECACHEDIR", self.folder().join("kubectl-cache"));
@@ -98,13 +125,18 @@ impl ControlPlane {
     /// Writes a kubeconfig that authenticates as an existing service account, and returns its path. The token is valid for a
     /// week.
     pub fn kubeconfig_for_service_account(&self, namespace: &str, name: &str) -> Result<PathBuf, Error> {
-        // Write a new file on each call. Overwriting an earlier kubeconfig could break a process that is still reading it.
-        static NEXT: AtomicU32 = AtomicU32::new(0);
         let output =
             self.kubectl(&["create", "token", name, "--namespace", namespace, "--duration=168h"], None)?;
         let token = output.or_fail(&format!("requesting a token for service account {namespace}/{name}"))?;
-        let file = format!("{namespace}.{name}.{}", NEXT.fetch_add(1, Ordering::Relaxed));
-        self.write_kubeconfig(&file, &format!("token: {}", token.trim()))
+        self.kubeconfig_for_token(&format!("{namespace}.{name}"), token.trim())
+    }
+
+    /// Writes a kubeconfig that authenticates with `token`, and returns its path. The file's name begins with `user`.
+    pub fn kubeconfig_for_token(&self, user: &str, token: &str) -> Result<PathBuf, Error> {
+        // Write a new file on each call. Overwriting an earlier kubeconfig could break a process that is still reading it.
+        static NEXT: AtomicU32 = AtomicU32::new(0);
+        let file = format!("{user}.{}", NEXT.fetch_add(1, Ordering::Relaxed));
+        self.write_kubeconfig(&file, &format!("token: {token}"))
     }
 
     fn write_kubeconfig(&self, name: &str, credential: &str) -> Result<PathBuf, Error> {

@@ -235,31 +235,37 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
     assert!(untested.is_empty(), "no line of the table makes these rules refuse: {untested:#?}");
 }
 
-#[tokio::test]
-#[ignore = "slow"]
-async fn no_rule_blocks_updating_or_deleting_a_stored_object() {
-    let space = namespace("stored");
-    let rest = Rest::new().await;
-    let copies = Copies::install(&rest, "stored.test", true).await;
-    let cases = cases();
-    for (place, case) in cases.iter().enumerate() {
-        run_case(&rest, &copies, case, place, &space).await.success(case.what);
-    }
-    copies.tighten(&rest).await;
-    for (place, case) in cases.iter().enumerate() {
-        let what = |step: &str| format!("{step} of {} {}", case.kind, case.what);
-        let path = format!("{}/{}", copies.collection(case.kind, &space), case.object_name(place));
-        let label = json!({"metadata": {"labels": {"touched": "yes"}}});
-        rest.patch(&path, &label).await.success(&what("label"));
-        let status = json!({"status": {"observedGeneration": 7}});
-        let written = rest.patch(&format!("{path}/status"), &status).await.success(&what("status"));
-        assert_eq!(written["status"]["observedGeneration"], 7);
-        let deleted = rest.delete(&path).await.success(&what("deletion"));
-        assert!(deleted["metadata"]["deletionTimestamp"].is_string(), "{deleted}");
-        rest.patch(&format!("{path}/status"), &json!({"status": {"observedGeneration": 8}}))
-            .await
-            .success(&what("status during the deletion"));
-        rest.patch(&path, &json!({"metadata": {"finalizers": null}})).await.success(&what("last finalizer"));
-        assert_eq!(rest.get(&path).await.code, 404, "{}", what("end"));
+mod nightly {
+    use super::*;
+
+    #[tokio::test]
+    #[ignore = "slow"]
+    async fn no_rule_blocks_updating_or_deleting_a_stored_object() {
+        let space = namespace("stored");
+        let rest = Rest::new().await;
+        let copies = Copies::install(&rest, "stored.test", true).await;
+        let cases = cases();
+        for (place, case) in cases.iter().enumerate() {
+            run_case(&rest, &copies, case, place, &space).await.success(case.what);
+        }
+        copies.tighten(&rest).await;
+        for (place, case) in cases.iter().enumerate() {
+            let what = |step: &str| format!("{step} of {} {}", case.kind, case.what);
+            let path = format!("{}/{}", copies.collection(case.kind, &space), case.object_name(place));
+            let label = json!({"metadata": {"labels": {"touched": "yes"}}});
+            rest.patch(&path, &label).await.success(&what("label"));
+            let status = json!({"status": {"observedGeneration": 7}});
+            let written = rest.patch(&format!("{path}/status"), &status).await.success(&what("status"));
+            assert_eq!(written["status"]["observedGeneration"], 7);
+            let deleted = rest.delete(&path).await.success(&what("deletion"));
+            assert!(deleted["metadata"]["deletionTimestamp"].is_string(), "{deleted}");
+            rest.patch(&format!("{path}/status"), &json!({"status": {"observedGeneration": 8}}))
+                .await
+                .success(&what("status during the deletion"));
+            rest.patch(&path, &json!({"metadata": {"finalizers": null}}))
+                .await
+                .success(&what("last finalizer"));
+            assert_eq!(rest.get(&path).await.code, 404, "{}", what("end"));
+        }
     }
 }

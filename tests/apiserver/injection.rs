@@ -14,8 +14,7 @@ const ANNOTATION: &str = "secrets.codepop.tech/contracts";
 /// Installs and starts Covenant without the optional component `manifests/injection`.
 fn start() -> Installation {
     let covenant = Installation::new();
-    let kubeconfig =
-        covenant.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller").unwrap();
+    let kubeconfig = covenant.plane.kubeconfig_of("covenant-system", "covenant-controller");
     let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
     controller
         .arg("--kubeconfig")

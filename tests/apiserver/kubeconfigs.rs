@@ -33,8 +33,7 @@ impl Laptop {
     fn new(id: &str) -> Self {
         let folder = cluster().folder().join(id);
         fs::create_dir_all(&folder).unwrap();
-        let account =
-            cluster().kubeconfig_for_service_account("covenant-system", "covenant-webhook").unwrap();
+        let account = cluster().kubeconfig_of("covenant-system", "covenant-webhook");
         let plain: Value = serde_saphyr::from_slice(&fs::read(account).unwrap()).unwrap();
         let token = plain["users"][0]["user"]["token"].as_str().unwrap().to_owned();
         Self { folder, plain, token }

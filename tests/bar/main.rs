@@ -33,6 +33,7 @@ use row::{Class, Row, Verdict};
 const MARK: &str = "bar";
 
 fn main() -> ExitCode {
+    harness::cluster::keep_default_settings();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match arguments.as_slice() {

@@ -92,28 +92,32 @@ fn kubeconform(path: &Path) -> Vec<Value> {
     report["resources"].as_array().unwrap().iter().filter(is_ours).cloned().collect()
 }
 
-#[test]
-#[ignore = "slow"]
-fn kubeconform_accepts_the_samples_and_rejects_a_misspelled_field() {
-    assert!(std::fs::read_to_string(Path::new(ROOT).join("docs/check.md")).unwrap().contains(LOCATION));
-    let samples = Path::new(ROOT).join("manifests/samples/accepted");
-    let results = kubeconform(&samples);
-    assert!(results.iter().all(|result| result["status"] == "statusValid"), "{results:#?}");
-    assert!(Kind::ALL.iter().all(|kind| results.iter().any(|result| result["kind"] == kind.as_str())));
+mod nightly {
+    use super::*;
 
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("misspelled.yaml");
-    for (sample, field, typo) in [
-        ("contract.yaml", "minLength", "minLenght"),
-        ("instance.yaml", "host", "hots"),
-        ("database-provision.yaml", "loginRole", "loginrole"),
-        ("tenant-named.yaml", "loginRole", "role"),
-    ] {
-        let text = std::fs::read_to_string(samples.join(sample)).unwrap();
-        std::fs::write(&file, text.replace(&format!("{field}:"), &format!("{typo}:"))).unwrap();
-        let result = &kubeconform(&file)[0];
-        assert!(
-            result["status"] == "statusInvalid" && result.to_string().contains(&format!("'{typo}'")),
-            "{result}"
-        );
+    #[test]
+    #[ignore = "slow"]
+    fn kubeconform_accepts_the_samples_and_rejects_a_misspelled_field() {
+        assert!(std::fs::read_to_string(Path::new(ROOT).join("docs/check.md")).unwrap().contains(LOCATION));
+        let samples = Path::new(ROOT).join("manifests/samples/accepted");
+        let results = kubeconform(&samples);
+        assert!(results.iter().all(|result| result["status"] == "statusValid"), "{results:#?}");
+        assert!(Kind::ALL.iter().all(|kind| results.iter().any(|result| result["kind"] == kind.as_str())));
+
+        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("misspelled.yaml");
+        for (sample, field, typo) in [
+            ("contract.yaml", "minLength", "minLenght"),
+            ("instance.yaml", "host", "hots"),
+            ("database-provision.yaml", "loginRole", "loginrole"),
+            ("tenant-named.yaml", "loginRole", "role"),
+        ] {
+            let text = std::fs::read_to_string(samples.join(sample)).unwrap();
+            std::fs::write(&file, text.replace(&format!("{field}:"), &format!("{typo}:"))).unwrap();
+            let result = &kubeconform(&file)[0];
+            assert!(
+                result["status"] == "statusInvalid" && result.to_string().contains(&format!("'{typo}'")),
+                "{result}"
+            );
+        }
     }
 }

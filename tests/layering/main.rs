@@ -43,7 +43,7 @@ const DATABASE_LAYERS: &[&[&str]] = &[
     &["binding", "credentials", "postgres"],
     &["delivery"],
     &["backend"],
-    &["store"],
+    &["activity", "store"],
     &["controller"],
     &["api"],
     &["reconcile", "uninstall", "watches"],

@@ -10,6 +10,8 @@
 //! `tests/layering` lists.
 
 #[cfg(feature = "controller")]
+mod activity;
+#[cfg(feature = "controller")]
 mod api;
 #[cfg(feature = "controller")]
 pub mod backend;
@@ -40,6 +42,8 @@ mod uninstall;
 #[cfg(feature = "controller")]
 mod watches;
 
+#[cfg(feature = "controller")]
+pub use activity::Activity;
 pub use compat::provision;
 #[cfg(feature = "controller")]
 pub use controller::DatabaseController;

@@ -12,6 +12,7 @@ use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{Config, Event};
 use kube::{Api, ResourceExt as _};
 
+use super::activity::Activity;
 use super::binding::Object;
 use super::controller::Shared;
 use super::objects::{Metadata, Resource};
@@ -58,17 +59,22 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
                     // request.
                     shared.enqueue(key);
                 }
+                let text = |field| raw::text(object.get("metadata"), field);
+                shared
+                    .track(|activity| activity.saw(text("uid").unwrap_or_default(), text("resourceVersion")));
             }
             Event::InitDone => {
                 is_first_list = false;
                 for (uid, key) in std::mem::take(&mut unlisted) {
                     shared.remove(&key, &uid);
+                    shared.track(|activity| activity.saw(&uid, None));
                 }
                 shared.update(|store| store.listed(resource));
             }
             Event::Delete(object) => {
                 if let Some(metadata) = Metadata::of_object(resource, &object) {
                     shared.remove(&metadata.key(), &metadata.uid);
+                    shared.track(|activity| activity.saw(&metadata.uid, None));
                 }
             }
         }
@@ -90,7 +96,7 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();
     while let Some(event) = events.next().await {
-        match event {
+        match &event {
             Event::Apply(secret) | Event::Delete(secret) => {
                 let owners = secret.owner_references().iter();
                 let owners = owners.filter(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
@@ -105,5 +111,16 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
             Event::InitDone => shared.update(Store::invalidate_all_deliveries),
             Event::Init | Event::InitApply(_) => {}
         }
+        shared.track(|activity| track_secret(activity, &event));
+    }
+}
+
+fn track_secret(activity: &Activity, event: &Event<PartialObjectMeta<DynamicObject>>) {
+    match event {
+        Event::InitApply(secret) | Event::Apply(secret) => {
+            activity.saw(&secret.uid().unwrap_or_default(), secret.resource_version().as_deref());
+        }
+        Event::Delete(secret) => activity.saw(&secret.uid().unwrap_or_default(), None),
+        Event::Init | Event::InitDone => {}
     }
 }

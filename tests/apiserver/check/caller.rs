@@ -194,8 +194,8 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     wait_until("the role applies", || cluster().allows(&user, &request));
     apply(&secret(namespace, json!({"token": "CANARY-7c1"})).to_string());
     apply(&contract(namespace).to_string());
-    let nobody = &cluster().kubeconfig_for_service_account(namespace, "nobody").unwrap();
-    let reader = &cluster().kubeconfig_for_service_account(namespace, "reader").unwrap();
+    let nobody = &cluster().kubeconfig_of(namespace, "nobody");
+    let reader = &cluster().kubeconfig_of(namespace, "reader");
 
     let refused = covenant(nobody, &["status", "--namespace", namespace, "sctr/web"], "");
     assert_eq!((refused.code, refused.out.as_str(), refused.err.lines().count()), (2, "", 1));
@@ -388,7 +388,7 @@ fn a_refusal_names_the_namespace_flag_or_the_role_that_a_team_lacks() {
             namespace,
         ])
         .success();
-    let team = &cluster().kubeconfig_for_service_account(namespace, "team").unwrap();
+    let team = &cluster().kubeconfig_of(namespace, "team");
 
     let own = eventually("the role counts", || {
         Some(covenant(team, &["status", "-n", namespace], "")).filter(|run| run.code == 1)

@@ -25,7 +25,7 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     cluster.plane.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
     cluster.plane.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
-    let half = cluster.plane.kubeconfig_for_service_account("covenant-system", "half").unwrap();
+    let half = cluster.plane.kubeconfig_of("covenant-system", "half");
     cluster.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
         let ok = |check: &str| Some(cluster.webhook_health(&format!("/readyz/{check}"))?.0 == 200);

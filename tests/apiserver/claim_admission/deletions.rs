@@ -21,8 +21,7 @@ impl Drop for Controller {
 impl WebhookCluster {
     /// Starts the controller as it runs in production, with its own service account.
     pub(super) fn start_controller(&self) -> Controller {
-        let kubeconfig =
-            self.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller").unwrap();
+        let kubeconfig = self.plane.kubeconfig_of("covenant-system", "covenant-controller");
         let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
         controller.args([
             format!("--kubeconfig={}", kubeconfig.display()),

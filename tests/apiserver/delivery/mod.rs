@@ -92,7 +92,7 @@ impl Team {
     /// Creates a service account in the team's namespace, and returns a client for it.
     fn account(&self, name: &str) -> Client {
         cluster().kubectl(&["create", "serviceaccount", name, "--namespace", &self.namespace]).success();
-        let kubeconfig = cluster().kubeconfig_for_service_account(&self.namespace, name).unwrap();
+        let kubeconfig = cluster().kubeconfig_of(&self.namespace, name);
         self.runtime.block_on(client::connect(Some(&kubeconfig), "covenant-controller")).unwrap()
     }
 

@@ -87,8 +87,7 @@ impl GitOpsCluster {
     }
 
     fn start_program(&self, name: &str, program: &str, flags: &[String]) {
-        let kubeconfig =
-            self.plane.kubeconfig_for_service_account(SYSTEM, &format!("covenant-{name}")).unwrap();
+        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, &format!("covenant-{name}"));
         let mut command = Command::new(program);
         command.arg("--kubeconfig").arg(kubeconfig).arg("--metrics-listen=127.0.0.1:0").args(flags);
         self.plane.processes().start(name, command).unwrap();

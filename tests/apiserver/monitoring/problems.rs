@@ -125,31 +125,35 @@ fn routine_logins_are_paced_and_find_damage_while_events_hang() {
     world.lab.until_reason(TENANT, "orders", "CredentialRefused");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_flapping_server_causes_few_writes() {
-    let world = &World::new("flapping", *majors().last().unwrap());
-    let _running = test_logins_often(world);
-    world.tenant("shop", &new_database());
-    let flap = || {
-        world.server.stop().unwrap();
-        world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
-        world.server.restart().unwrap();
-    };
-    for _ in 0..2 {
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_flapping_server_causes_few_writes() {
+        let world = &World::new("flapping", *majors().last().unwrap());
+        let _running = test_logins_often(world);
+        world.tenant("shop", &new_database());
+        let flap = || {
+            world.server.stop().unwrap();
+            world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+            world.server.restart().unwrap();
+        };
+        for _ in 0..2 {
+            flap();
+            world.lab.until_reason(INSTANCE, "main", "Ready");
+        }
         flap();
+        wait_until("three failures and two recoveries", || events(world) == 5);
+        world.lab.quiet();
+        let before = world.lab.rig.writes();
+        let begun = Instant::now();
+        while begun.elapsed() < Duration::from_secs(20) {
+            flap();
+            std::thread::sleep(Duration::from_secs(3));
+        }
+        assert_eq!(world.lab.rig.writes(), before);
         world.lab.until_reason(INSTANCE, "main", "Ready");
+        wait_until("the recovery is reported once it has lasted", || events(world) == 6);
     }
-    flap();
-    wait_until("three failures and two recoveries", || events(world) == 5);
-    world.lab.quiet();
-    let before = world.lab.rig.writes();
-    let begun = Instant::now();
-    while begun.elapsed() < Duration::from_secs(20) {
-        flap();
-        std::thread::sleep(Duration::from_secs(3));
-    }
-    assert_eq!(world.lab.rig.writes(), before);
-    world.lab.until_reason(INSTANCE, "main", "Ready");
-    wait_until("the recovery is reported once it has lasted", || events(world) == 6);
 }

@@ -2,7 +2,7 @@
 //! needs `get` and `patch` on the Tenant's Secret.
 
 use harness::user::User;
-use harness::{cluster, wait_until};
+use harness::{Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 #[test]
@@ -22,25 +22,29 @@ fn labels_need_get_and_patch_on_the_delivered_secret() {
     assert!(is_refused("shop", "annotations"));
 
     let secret = "--resource-name=main-shop-postgresql";
-    cluster().kubectl(&[
-        "create",
-        "role",
-        "labeller",
-        "-n",
-        "default",
-        "--verb=get,patch",
-        "--resource=secrets",
-        secret,
-    ]);
-    cluster().kubectl(&[
-        "create",
-        "rolebinding",
-        "labeller",
-        "-n",
-        "default",
-        "--role=labeller",
-        "--user=labeller",
-    ]);
+    cluster()
+        .kubectl(&[
+            "create",
+            "role",
+            "labeller",
+            "-n",
+            "default",
+            "--verb=get,patch",
+            "--resource=secrets",
+            secret,
+        ])
+        .success();
+    cluster()
+        .kubectl(&[
+            "create",
+            "rolebinding",
+            "labeller",
+            "-n",
+            "default",
+            "--role=labeller",
+            "--user=labeller",
+        ])
+        .success();
     wait_until("labels are accepted", || create("shop", json!({"labels": {"copy": "yes"}})).is_success());
     assert!(is_refused("other", "labels"));
 }

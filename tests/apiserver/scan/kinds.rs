@@ -202,7 +202,7 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
         object(rbac, "ClusterRoleBinding", "reader", binding),
     ];
     create(plane, "shop", &objects);
-    let reader = plane.kubeconfig_for_service_account("shop", "reader").unwrap();
+    let reader = plane.kubeconfig_of("shop", "reader");
     let scan = || covenant(&reader, &["scan", "--server", "-n", "shop", "-o", "json"], "");
     let note = "2 kinds are not checked: you may not list sealedsecrets.bitnami.com; the cluster cannot serve down.example.com";
     let run = eventually_or("the note", || Some(scan()).filter(|run| run.out.contains(note)), || scan().out);

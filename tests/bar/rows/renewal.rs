@@ -64,7 +64,7 @@ struct Issuer(Child);
 
 impl Issuer {
     fn start(setup: &CertificateSetup) -> Self {
-        let kubeconfig = setup.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
+        let kubeconfig = setup.plane.kubeconfig_of(SYSTEM, "covenant-controller");
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.arg(MARK).arg(kubeconfig).stdin(Stdio::piped());
         Self(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())

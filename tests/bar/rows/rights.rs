@@ -53,7 +53,7 @@ fn actual_permissions(cluster: &Cluster, account: &str, namespace: &str) -> BTre
     let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview",
         "spec": {"namespace": namespace}});
     let plane = &cluster.covenant.plane;
-    let kubeconfig = plane.kubeconfig_for_service_account(SYSTEM, account).unwrap();
+    let kubeconfig = plane.kubeconfig_of(SYSTEM, account);
     let output = plane
         .kubectl_as(
             &kubeconfig,

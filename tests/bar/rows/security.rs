@@ -124,7 +124,7 @@ pub(super) fn with_controller_binary<T>(
     act: impl FnOnce(u16) -> T,
 ) -> (T, String) {
     let plane = &cluster.covenant.plane;
-    let kubeconfig = plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
+    let kubeconfig = plane.kubeconfig_of(SYSTEM, "covenant-controller");
     let port = crate::webhook::free_address().port();
     let mut controller = Command::new(binary);
     controller.args([

@@ -127,31 +127,35 @@ fn assert_health(words: [&str; 3], question: impl Fn(&Case) -> Value) {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn argo_cd_shows_the_health_of_every_reason() {
-    let recipe = recipe("argo-cd.yaml");
-    let question = |case: &Case| {
-        let key = format!("resource.customizations.health.{}_{}", case.kind.group(), case.kind);
-        json!({"object": case.object(), "lua": recipe["data"][key]})
-    };
-    assert_health(["Healthy", "Progressing", "Degraded"], question);
+mod nightly {
+    use super::*;
 
-    let tenant = |status| question(&Case { kind: Kind::PostgreSQLTenant, status, health: Progressing });
-    let answers = ask(&[tenant(status(&[["Ready", "False", "Binding"]])), tenant(Value::Null)]);
-    assert_eq!(answers[0]["message"], "Binding: a sentence.");
-    assert_eq!(answers[1]["message"], "Waiting for Covenant's controller");
-}
+    #[test]
+    #[ignore = "slow"]
+    fn argo_cd_shows_the_health_of_every_reason() {
+        let recipe = recipe("argo-cd.yaml");
+        let question = |case: &Case| {
+            let key = format!("resource.customizations.health.{}_{}", case.kind.group(), case.kind);
+            json!({"object": case.object(), "lua": recipe["data"][key]})
+        };
+        assert_health(["Healthy", "Progressing", "Degraded"], question);
 
-#[test]
-#[ignore = "slow"]
-fn flux_waits_or_fails_for_every_reason() {
-    let recipe = recipe("flux.yaml");
-    assert_health(["Current", "InProgress", "Failed"], |case| {
-        let mut checks = recipe["spec"]["healthCheckExprs"].as_array().unwrap().iter();
-        let check = checks.find(|check| {
-            check["apiVersion"] == case.kind.api_version() && check["kind"] == case.kind.as_str()
+        let tenant = |status| question(&Case { kind: Kind::PostgreSQLTenant, status, health: Progressing });
+        let answers = ask(&[tenant(status(&[["Ready", "False", "Binding"]])), tenant(Value::Null)]);
+        assert_eq!(answers[0]["message"], "Binding: a sentence.");
+        assert_eq!(answers[1]["message"], "Waiting for Covenant's controller");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn flux_waits_or_fails_for_every_reason() {
+        let recipe = recipe("flux.yaml");
+        assert_health(["Current", "InProgress", "Failed"], |case| {
+            let mut checks = recipe["spec"]["healthCheckExprs"].as_array().unwrap().iter();
+            let check = checks.find(|check| {
+                check["apiVersion"] == case.kind.api_version() && check["kind"] == case.kind.as_str()
+            });
+            json!({"object": case.object(), "flux": check.unwrap()})
         });
-        json!({"object": case.object(), "flux": check.unwrap()})
-    });
+    }
 }

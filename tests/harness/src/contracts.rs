@@ -5,7 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use crate::audit::{AuditEvent, audit};
-use crate::{Finished as _, cluster, eventually};
+use crate::{cluster, eventually};
 
 pub fn contract(namespace: &str, name: &str, spec: &Value) -> String {
     json!({
@@ -42,7 +42,7 @@ pub const MANIFESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../manifest
 /// Applies objects written as YAML or JSON.
 #[track_caller]
 pub fn apply(objects: &str) {
-    cluster().kubectl_with_input(&["apply", "-f", "-"], objects).success();
+    cluster().apply_text(objects);
 }
 
 /// Reads an object, given as `[kind, namespace, name]`. An empty name reads the list.

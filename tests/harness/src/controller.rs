@@ -33,7 +33,7 @@ impl Controller {
     /// Starts a controller with the token of the service account `account`.
     pub fn start_as(plane: &'static Cluster, account: &str, name: &str, arguments: &[&str]) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        let kubeconfig = plane.kubeconfig_for_service_account("covenant-system", account).expect("a token");
+        let kubeconfig = plane.kubeconfig_of("covenant-system", account);
         Self::start_with(
             plane,
             &kubeconfig,

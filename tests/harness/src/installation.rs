@@ -91,7 +91,7 @@ fn spawn_webhook(cluster: &Cluster, port: u16, health_port: u16, kubeconfig: &Pa
 pub fn add_webhook(cluster: &Cluster) {
     let port = free_port();
     let bundle = make_certificate(cluster.folder());
-    let kubeconfig = cluster.kubeconfig_for_service_account("covenant-system", "covenant-webhook").unwrap();
+    let kubeconfig = cluster.kubeconfig_of("covenant-system", "covenant-webhook");
     serve_locally(cluster);
     register(cluster, "Fail", port, &bundle);
     spawn_webhook(cluster, port, free_port(), &kubeconfig, &[]);
@@ -129,8 +129,7 @@ impl Installation {
 
     /// Starts the webhook as in production: as a separate process, under its own service account.
     pub fn start_webhook(&self) {
-        let kubeconfig =
-            self.plane.kubeconfig_for_service_account("covenant-system", "covenant-webhook").unwrap();
+        let kubeconfig = self.plane.kubeconfig_of("covenant-system", "covenant-webhook");
         self.start_webhook_with(&kubeconfig);
     }
 

@@ -34,9 +34,13 @@ pub fn start_without_tls(major: u32, settings: &str) -> PostgreSql {
 
 /// Copies a template, which saves `initdb`. But Covenant tells servers apart by their system identifier, which all copies
 /// share. So while a test has one copy of a version, its further servers do run `initdb`.
-fn start_with(major: u32, options: Options) -> PostgreSql {
+fn start_with(major: u32, mut options: Options) -> PostgreSql {
     thread_local!(static COPIES: RefCell<BTreeMap<u32, PathBuf>> = const { RefCell::new(BTreeMap::new()) });
     crate::needs::require_all(&majors());
+    if crate::cluster::is_tuned() {
+        // Creating and dropping a database looks at every buffer.
+        options.settings.insert_str(0, "shared_buffers = 16MB\n");
+    }
     // Dropping a server removes its data folder.
     let has_copy = COPIES.with_borrow(|copies| copies.get(&major).is_some_and(|data| data.exists()));
     if has_copy {

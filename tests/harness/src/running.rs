@@ -2,7 +2,9 @@
 //! crash by dropping it.
 
 use std::path::Path;
+use std::sync::Arc;
 
+use covenant::controller::database::Activity;
 use kube::Client;
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
@@ -15,6 +17,8 @@ pub struct Running {
     runtime: Option<Runtime>,
     stop: CancellationToken,
     tasks: TaskTracker,
+    /// Set if the tasks are those of the database controller.
+    pub(crate) activity: Option<Arc<Activity>>,
 }
 
 impl Running {
@@ -33,7 +37,7 @@ impl Running {
             begin(client, &tasks, &stop).await;
         });
         tasks.close();
-        Self { runtime: Some(runtime), stop, tasks }
+        Self { runtime: Some(runtime), stop, tasks, activity: None }
     }
 
     /// Aborts the tasks, to simulate a crash.

@@ -45,6 +45,7 @@ impl Reconciler for KindReconciler {
 
     async fn reconcile(&self, name: &ObjectName) -> Result<Next, RequestError> {
         let key = (self.resource, name.clone());
+        let _running = self.shared.track(|activity| activity.begin(&key));
         // Skip objects until the store has synced. None is lost, because all objects are enqueued when the sync completes.
         if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
@@ -104,7 +105,9 @@ impl<'a> Reconcile<'a> {
     async fn run(mut self) -> Result<Next, RequestError> {
         while self.steps < MAX_STEPS {
             if self.conflicts > MAX_CONFLICTS {
-                return Ok(Next::After(retry::spread(CONFLICT_PAUSE, 1.0, &self.key.1.name)));
+                let pause = retry::spread(CONFLICT_PAUSE, 1.0, &self.key.1.name);
+                self.shared.track(|activity| activity.retries_after(&self.key, pause));
+                return Ok(Next::After(pause));
             }
             let Decision { step, snapshot, next } = self.plan();
             match step {
@@ -152,6 +155,7 @@ impl<'a> Reconcile<'a> {
             store.back_off(&self.key, self.failed_write, now);
         }
         let pause = store.retry_after(&self.key, now).unwrap_or_default();
+        self.shared.track(|activity| activity.retries_after(&self.key, pause));
         self.error.map_or(Ok(Next::After(pause)), Err)
     }
 

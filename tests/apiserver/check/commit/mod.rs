@@ -76,7 +76,7 @@ impl Team {
         let read = json!({"namespace": self.namespace, "verb": "list", "group": "secrets.codepop.tech",
             "resource": "secretcontracts"});
         wait_until("the role applies", || cluster().allows(&user, &read));
-        cluster().kubeconfig_for_service_account(&self.namespace, "reader").unwrap()
+        cluster().kubeconfig_of(&self.namespace, "reader")
     }
 
     /// Writes the Secret `web`.

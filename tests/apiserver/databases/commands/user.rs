@@ -28,7 +28,7 @@ impl User {
         let name = format!("system:serviceaccount:{namespace}:{role}");
         let read = json!({"group": GROUP, "resource": "postgresqltenants", "verb": "get"});
         wait_until("the role applies", || cluster.allows(&name, &read));
-        Self(cluster.kubeconfig_for_service_account(namespace, role).unwrap())
+        Self(cluster.kubeconfig_of(namespace, role))
     }
 
     /// Runs a command without a terminal, and checks its exit code and a part of its output.

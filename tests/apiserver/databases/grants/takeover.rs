@@ -128,7 +128,7 @@ fn import(world: &World, login: &Value) {
         {"apiVersion": "v1", "kind": "Secret", "stringData": login,
             "metadata": {"name": "imported", "namespace": "covenant-credentials"}},
     ]});
-    world.lab.plane().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+    world.lab.plane().apply_text(&objects.to_string());
     let spec = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "imported"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "imported", &spec);

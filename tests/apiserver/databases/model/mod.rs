@@ -69,6 +69,7 @@ fn step_count() -> usize {
 /// annotations and status of every Tenant and Database.
 fn run(steps: &[Step], major: u32) -> Result<(), String> {
     let world = run::world(major);
+    world.lab.rig.exempt_from_lag();
     let mut run = Run::start(&world);
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| steps.iter().for_each(|step| run.take(*step)))) else {
         return Ok(());
@@ -107,17 +108,25 @@ fn passes(seed: u64, major: u32) -> bool {
     result.is_ok()
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_promises_hold_for_random_sequences() {
-    // Assign the PostgreSQL versions to the seeds round-robin. Run two seeds at a time, because a run mostly waits.
-    let runs = std::sync::Mutex::new(seeds().into_iter().zip(majors().into_iter().cycle()));
-    let failures = || -> Vec<u64> {
-        let runs = std::iter::from_fn(|| runs.lock().unwrap().next());
-        runs.filter(|(seed, major)| !passes(*seed, *major)).map(|(seed, _)| seed).collect()
-    };
-    let failed = std::thread::scope(|scope| {
-        [scope.spawn(failures), scope.spawn(failures)].map(|half| half.join().unwrap())
-    });
-    assert!(failed.concat().is_empty(), "these seeds failed: {:?}", failed.concat());
+/// Runs every eighth seed, beginning with the one at `first`. The PostgreSQL versions go to the seeds round-robin.
+fn assert_seeds_pass(first: usize) {
+    let runs = seeds().into_iter().zip(majors().into_iter().cycle()).skip(first).step_by(8);
+    let failed: Vec<u64> =
+        runs.filter(|(seed, major)| !passes(*seed, *major)).map(|(seed, _)| seed).collect();
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
+
+/// Makes one test for each default seed, so that the test runner spreads them over its threads.
+macro_rules! parts {
+    ($($name:ident = $first:literal),+) => {$(
+        #[test]
+        #[ignore = "slow"]
+        fn $name() {
+            super::assert_seeds_pass($first);
+        }
+    )+};
+}
+
+mod the_promises_hold {
+    parts!(part_1 = 0, part_2 = 1, part_3 = 2, part_4 = 3, part_5 = 4, part_6 = 5, part_7 = 6, part_8 = 7);
 }

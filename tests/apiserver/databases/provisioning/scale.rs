@@ -30,58 +30,6 @@ fn connections(world: &World) -> u32 {
 
 #[test]
 #[ignore = "slow"]
-fn many_tenants_beside_a_dead_and_a_slow_server() {
-    let major = *majors().last().unwrap();
-    let world = World::new("many", major);
-    let dead = server(major);
-    world.instance("dead", &dead);
-    let slow = plain_server(major);
-    let wire = Wire::start(slow.port);
-    world.admin_secret(
-        "slow",
-        &json!({"username": slow.administrator, "password": slow.administrator_password}),
-    );
-    let mut spec = instance_spec("slow", wire.port);
-    spec["endpoint"]["sslMode"] = "disable".into();
-    world.lab.create(INSTANCE, "slow", &spec);
-    for instance in ["dead", "slow"] {
-        world.lab.until_reason(INSTANCE, instance, "Ready");
-    }
-    let frozen = Frozen::new(&dead);
-    wire.delay(Duration::from_millis(300));
-    for number in 0..5 {
-        world.lab.create(TENANT, &format!("dead{number}"), &on("dead"));
-        world.lab.create(TENANT, &format!("slow{number}"), &on("slow"));
-    }
-    let (most, is_over) = (AtomicU32::new(0), AtomicBool::new(false));
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            while !is_over.load(Ordering::Relaxed) {
-                most.fetch_max(connections(&world), Ordering::Relaxed);
-            }
-        });
-        for number in 0..MANY {
-            world.lab.create(TENANT, &format!("t{number}"), &new_database());
-        }
-        for number in 0..MANY {
-            world.lab.until_reason(TENANT, &format!("t{number}"), "Ready");
-        }
-        is_over.store(true, Ordering::Relaxed);
-    });
-    assert!((1..=2).contains(&most.into_inner()), "two connections at most");
-    for number in 0..5 {
-        world.lab.until_reason(TENANT, &format!("slow{number}"), "Ready");
-        let late = world.lab.get(TENANT, &format!("dead{number}"));
-        assert_eq!(late["status"]["phase"], "Bound", "its server does not answer");
-    }
-    drop(frozen);
-    for number in 0..5 {
-        world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_slow_api_server_causes_no_further_checks() {
     let world = World::new("slow-api", *majors().last().unwrap());
     let (rig, reads_of) = (&world.lab.rig, |path| move |read: &Request| read.target.contains(path));
@@ -136,4 +84,60 @@ fn no_output_contains_a_password() {
             assert!(!output.contains(secret) && !output.contains(&STANDARD.encode(secret)));
         }
     });
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn many_tenants_beside_a_dead_and_a_slow_server() {
+        let major = *majors().last().unwrap();
+        let world = World::new("many", major);
+        let dead = server(major);
+        world.instance("dead", &dead);
+        let slow = plain_server(major);
+        let wire = Wire::start(slow.port);
+        world.admin_secret(
+            "slow",
+            &json!({"username": slow.administrator, "password": slow.administrator_password}),
+        );
+        let mut spec = instance_spec("slow", wire.port);
+        spec["endpoint"]["sslMode"] = "disable".into();
+        world.lab.create(INSTANCE, "slow", &spec);
+        for instance in ["dead", "slow"] {
+            world.lab.until_reason(INSTANCE, instance, "Ready");
+        }
+        let frozen = Frozen::new(&dead);
+        wire.delay(Duration::from_millis(300));
+        for number in 0..5 {
+            world.lab.create(TENANT, &format!("dead{number}"), &on("dead"));
+            world.lab.create(TENANT, &format!("slow{number}"), &on("slow"));
+        }
+        let (most, is_over) = (AtomicU32::new(0), AtomicBool::new(false));
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                while !is_over.load(Ordering::Relaxed) {
+                    most.fetch_max(connections(&world), Ordering::Relaxed);
+                }
+            });
+            for number in 0..MANY {
+                world.lab.create(TENANT, &format!("t{number}"), &new_database());
+            }
+            for number in 0..MANY {
+                world.lab.until_reason(TENANT, &format!("t{number}"), "Ready");
+            }
+            is_over.store(true, Ordering::Relaxed);
+        });
+        assert!((1..=2).contains(&most.into_inner()), "two connections at most");
+        for number in 0..5 {
+            world.lab.until_reason(TENANT, &format!("slow{number}"), "Ready");
+            let late = world.lab.get(TENANT, &format!("dead{number}"));
+            assert_eq!(late["status"]["phase"], "Bound", "its server does not answer");
+        }
+        drop(frozen);
+        for number in 0..5 {
+            world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");
+        }
+    }
 }

@@ -122,25 +122,6 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
 
 #[test]
 #[ignore = "slow"]
-fn pgx_logs_in_with_the_uri_alone() {
-    let world = World::new("pgx", *majors().last().unwrap());
-    let ca_path = world.server.data().with_file_name("mounted ca.crt");
-    let mut spec = new_database();
-    spec["delivery"] = json!({"caPath": ca_path});
-    let secret = world.tenant("flows", &spec);
-    std::fs::write(&ca_path, secret["ca.crt"].as_str().unwrap()).unwrap();
-    let pgx = Command::downloading("go")
-        .args(["run", "-mod=readonly", "."])
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/pgx"))
-        .env("GOWORK", "off")
-        .env("DATABASE_URL", secret["uri"].as_str().unwrap())
-        .output()
-        .expect("go is installed");
-    assert_eq!(pgx.stdout, b"flows, verified: true\n", "{}", String::from_utf8_lossy(&pgx.stderr));
-}
-
-#[test]
-#[ignore = "slow"]
 fn unresolvable_host_is_reported() {
     let world = World::new("unresolved", *majors().last().unwrap());
     let edit =
@@ -148,4 +129,27 @@ fn unresolvable_host_is_reported() {
     world.lab.patch(INSTANCE, "main", &edit).unwrap();
     let instance = world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     assert!(message(&instance).contains("does not resolve"), "{}", message(&instance));
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn pgx_logs_in_with_the_uri_alone() {
+        let world = World::new("pgx", *majors().last().unwrap());
+        let ca_path = world.server.data().with_file_name("mounted ca.crt");
+        let mut spec = new_database();
+        spec["delivery"] = json!({"caPath": ca_path});
+        let secret = world.tenant("flows", &spec);
+        std::fs::write(&ca_path, secret["ca.crt"].as_str().unwrap()).unwrap();
+        let pgx = Command::downloading("go")
+            .args(["run", "-mod=readonly", "."])
+            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/pgx"))
+            .env("GOWORK", "off")
+            .env("DATABASE_URL", secret["uri"].as_str().unwrap())
+            .output()
+            .expect("go is installed");
+        assert_eq!(pgx.stdout, b"flows, verified: true\n", "{}", String::from_utf8_lossy(&pgx.stderr));
+    }
 }

@@ -26,7 +26,7 @@ fn import(world: &World, name: &str) -> Value {
         {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": CREDENTIALS},
             "stringData": {"username": name, "password": format!("password-of-{name}")}},
     ]});
-    world.lab.plane().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+    world.lab.plane().apply_text(&objects.to_string());
     let spec = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": name}});
     world.lab.create(DATABASE, name, &spec);
@@ -110,18 +110,6 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     assert!(lab.is_refused(&["get", "secret", "-n", CREDENTIALS, &former_uid]), "the password has moved");
     world.rotate(&names[0], "1");
     assert!(world.logs_in(&world.secret(&names[0])));
-}
-
-#[test]
-#[ignore = "slow"]
-fn ten_tenants_survive_a_restore_without_status() {
-    ten_tenants_survive_a_restore(false);
-}
-
-#[test]
-#[ignore = "slow"]
-fn ten_tenants_survive_a_restore_with_status() {
-    ten_tenants_survive_a_restore(true);
 }
 
 fn tenants_are_restored_before_their_databases(with_status: bool) {
@@ -330,4 +318,20 @@ fn former_uid_cannot_take_over_an_existing_database() {
     wait_until("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists"));
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
     assert!(marker.contains(&owner), "{marker}");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn ten_tenants_survive_a_restore_without_status() {
+        ten_tenants_survive_a_restore(false);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn ten_tenants_survive_a_restore_with_status() {
+        ten_tenants_survive_a_restore(true);
+    }
 }

@@ -182,7 +182,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     kubectl("create serviceaccount team", None);
     kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);
     kubectl(&format!("create rolebinding team --role=team --serviceaccount={}:team", lab.namespace), None);
-    let team = lab.plane().kubeconfig_for_service_account(&lab.namespace, "team").unwrap();
+    let team = lab.plane().kubeconfig_of(&lab.namespace, "team");
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "shop"}, "spec": {"secretRef": {"name": secret}}});
     kubectl("apply -f -", Some(&contract.to_string()));

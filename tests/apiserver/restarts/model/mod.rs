@@ -73,9 +73,7 @@ impl Stage {
         let runtime = Runtime::new().unwrap();
         Self {
             cluster,
-            kubeconfig: cluster
-                .kubeconfig_for_service_account("covenant-system", "covenant-controller")
-                .unwrap(),
+            kubeconfig: cluster.kubeconfig_of("covenant-system", "covenant-controller"),
             client: runtime.block_on(admin_client(cluster)),
             rest: runtime.block_on(Rest::to(cluster)),
             runtime,

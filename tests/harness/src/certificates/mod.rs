@@ -161,7 +161,7 @@ impl CertificateSetup {
 
     /// Starts the webhook under its shipped service account, with `--tls-secret` and the extra flags in `more`.
     pub fn start_webhook(&self, more: &[String]) {
-        let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-webhook").unwrap();
+        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-webhook");
         let mut args = vec![
             format!("--kubeconfig={}", kubeconfig.display()),
             format!("--listen=127.0.0.1:{}", self.port),
@@ -176,7 +176,7 @@ impl CertificateSetup {
 
     /// Starts the controller under its shipped service account, and returns its health port.
     pub fn start_controller(&self, more: &[&str]) -> u16 {
-        let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
+        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-controller");
         let port = free_port();
         let mut args = vec![
             format!("--kubeconfig={}", kubeconfig.display()),
@@ -218,7 +218,7 @@ impl CertificateSetup {
 
     /// Runs only the certificate controller, inside the test process, with the given certificate lifetimes.
     pub fn start_authority(&self, lifetimes: Lifetimes) -> Running {
-        let kubeconfig = self.plane.kubeconfig_for_service_account(SYSTEM, "covenant-controller").unwrap();
+        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-controller");
         authority(&kubeconfig, lifetimes)
     }
 

@@ -2,19 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use covenant::controlplane::{KUBE_CONTROLLER_MANAGER, Signal};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::Cluster;
 use super::objects::text;
+use crate::Finished as _;
 use crate::installation::shipped;
-use crate::{Finished as _, wait_until};
-
-/// The name of the admission policy that shows when the API server has loaded the others.
-pub(super) const CANARY: &str = "test-canary";
 
 /// The state in which each test finds a cluster.
 pub(super) struct Baseline {
@@ -52,6 +48,7 @@ impl Cluster {
         self.processes().start_again(KUBE_CONTROLLER_MANAGER).unwrap();
         ["namespace", "rbac", "policies"].into_iter().for_each(apply);
         self.wait_for_policies();
+        self.wait_for_roles();
         self.clear_audit_log();
         Baseline { revision, resources: self.discover().len(), installed }
     }
@@ -65,32 +62,11 @@ impl Cluster {
 
     /// Applies the kustomization in `manifests/<folder>`.
     pub fn apply_folder(&self, folder: &'static str) {
-        for object in self.manifests(folder) {
-            self.apply(&object);
+        let objects = self.manifests(folder);
+        for object in &objects {
+            self.apply_now(object);
         }
-    }
-
-    /// Waits until all earlier changes of admission policies and their bindings have taken effect.
-    ///
-    /// The API server loads them in order, once a second. So this changes one more of each, and waits for that change.
-    pub fn wait_for_policies(&self) {
-        static ROUND: AtomicU32 = AtomicU32::new(0);
-        let round = format!("round-{}-of-canary", ROUND.fetch_add(1, Ordering::Relaxed));
-        let (version, labels) = ("admissionregistration.k8s.io/v1", json!({CANARY: round}));
-        let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["limitranges"]});
-        self.apply(
-            &json!({"apiVersion": version, "kind": "ValidatingAdmissionPolicy", "metadata": {"name": CANARY},
-            "spec": {"matchConstraints": {"resourceRules": [rule]},
-                "validations": [{"expression": "false", "message": round}]}}),
-        );
-        self.apply(&json!({"apiVersion": version, "kind": "ValidatingAdmissionPolicyBinding", "metadata": {"name": CANARY},
-            "spec": {"policyName": CANARY, "validationActions": ["Deny"],
-                "matchResources": {"objectSelector": {"matchLabels": labels}}}}));
-        let probe =
-            json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": CANARY, "labels": labels}});
-        wait_until("the admission policies are loaded", || {
-            text(&self.dry_run(&probe).body["message"]).contains(&round)
-        });
+        self.wait_until_in_force(&objects);
     }
 
     /// Empties the audit log, so that a test sees only its own requests.

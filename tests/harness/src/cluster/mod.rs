@@ -1,13 +1,16 @@
 //! A control plane for tests, with a client that stays connected.
 //!
 //! A test has its cluster to itself, and need not clean up. `pool` lends the clusters, `install` gives them Covenant's
-//! manifests, and `reset` removes what the previous test left. `objects` reads and writes objects.
+//! manifests, and `reset` removes what the previous test left. `objects` and `kubectl` read and write objects, and
+//! `in_force` makes them wait for roles and policies.
 
+mod in_force;
 mod install;
 mod kubectl;
 mod objects;
 mod pool;
 mod reset;
+mod tuning;
 
 use std::ops::Deref;
 use std::sync::{LazyLock, Mutex, mpsc};
@@ -20,6 +23,8 @@ use crate::rest::{Answer, Rest};
 
 pub use kubectl::Finished;
 pub use pool::{ClusterGuard, cluster, make_room};
+pub(crate) use tuning::is_tuned;
+pub use tuning::keep_default_settings;
 
 /// A running control plane. Its methods act as the cluster's administrator.
 pub struct Cluster {
@@ -34,7 +39,8 @@ impl Cluster {
     ///
     /// The value is leaked, so that proxies and callbacks can refer to it. The pool stops its processes.
     fn start(flags: &[&str]) -> &'static Self {
-        let plane = ControlPlane::start(&binaries(), flags).unwrap_or_else(|error| panic!("{error}"));
+        let plane = ControlPlane::start_tuned(&binaries(), flags, tuning::tuning())
+            .unwrap_or_else(|error| panic!("{error}"));
         let plane = &*Box::leak(Box::new(plane));
         Box::leak(Box::new(Self { plane, rest: block_on(Rest::to(plane)), resources: Mutex::default() }))
     }

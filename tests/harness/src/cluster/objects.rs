@@ -4,9 +4,12 @@
 //! A `kind` is any name that `kubectl get` accepts without a group, such as `Secret`, `secrets` or `pgt`. An empty
 //! `namespace` means all namespaces. Cluster-scoped kinds ignore it.
 
+use std::path::PathBuf;
+use std::slice;
+
 use serde_json::{Value, json};
 
-use super::Cluster;
+use super::{Cluster, Finished as _};
 use crate::rest::{APPLY, Answer};
 use crate::{eventually, eventually_or, wait_until};
 
@@ -62,7 +65,39 @@ impl Cluster {
     /// Creates an object, and returns it as stored.
     #[track_caller]
     pub fn create(&self, object: &Value) -> Value {
-        self.post_path(&self.collection_of(object), object).success("create")
+        let stored = self.post_path(&self.collection_of(object), object).success("create");
+        self.wait_until_in_force(slice::from_ref(object));
+        stored
+    }
+
+    /// Like `kubectl apply -f -`, but creates new objects itself. Only the merge into an existing object needs kubectl.
+    #[track_caller]
+    pub fn apply_text(&self, input: &str) {
+        let documents: Vec<Value> = serde_saphyr::from_multiple(input).expect("YAML");
+        let unpack =
+            |document: Value| document["items"].as_array().cloned().unwrap_or_else(|| vec![document]);
+        let objects: Vec<Value> = documents.into_iter().flat_map(unpack).collect();
+        for object in &objects {
+            let applied = object.to_string();
+            let mut annotated = object.clone();
+            annotated["metadata"]["annotations"]["kubectl.kubernetes.io/last-applied-configuration"] =
+                json!(applied);
+            let query = "?fieldManager=kubectl-client-side-apply&fieldValidation=Strict";
+            if self.post_path(&(self.collection_of(object) + query), &annotated).code != 201 {
+                self.kubectl_with_input(&["apply", "-f", "-"], &applied).success();
+            }
+        }
+        self.wait_until_in_force(&objects);
+    }
+
+    /// Writes a kubeconfig that authenticates as an existing service account for a week, and returns its path.
+    #[track_caller]
+    pub fn kubeconfig_of(&self, namespace: &str, account: &str) -> PathBuf {
+        let path = format!("/api/v1/namespaces/{namespace}/serviceaccounts/{account}/token");
+        let answer =
+            self.post_path(&path, &json!({"spec": {"expirationSeconds": 7 * 24 * 3600}})).success("a token");
+        let user = format!("{namespace}.{account}");
+        self.kubeconfig_for_token(&user, &text(&answer["status"]["token"])).expect("a kubeconfig")
     }
 
     /// Creates an object as a dry run, and returns the response.
@@ -73,6 +108,14 @@ impl Cluster {
     /// Applies an object like `kubectl apply --server-side --force-conflicts`, and returns it as stored.
     #[track_caller]
     pub fn apply(&self, object: &Value) -> Value {
+        let stored = self.apply_now(object);
+        self.wait_until_in_force(slice::from_ref(object));
+        stored
+    }
+
+    /// Like [`Self::apply`], but does not wait for a role or a policy to take effect.
+    #[track_caller]
+    pub(super) fn apply_now(&self, object: &Value) -> Value {
         self.try_apply(object).success("apply")
     }
 
@@ -87,7 +130,9 @@ impl Cluster {
     /// Applies a JSON merge patch, and returns the object. `name` may end with a subresource, such as `/status`.
     #[track_caller]
     pub fn patch(&self, kind: &str, namespace: &str, name: &str, patch: &Value) -> Value {
-        self.patch_path(&self.path(kind, namespace, name), patch).success(name)
+        let stored = self.patch_path(&self.path(kind, namespace, name), patch).success(name);
+        self.wait_until_in_force(slice::from_ref(&stored));
+        stored
     }
 
     #[track_caller]

@@ -7,7 +7,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::Cluster;
-use super::install::{Baseline, CANARY, revision};
+use super::in_force::CANARY;
+use super::install::{Baseline, revision};
 use super::objects::{collection_path, items, text};
 use crate::audit::audit;
 use crate::wait_until;
@@ -54,11 +55,14 @@ impl Cluster {
         }
         for (path, object) in &mut baseline.installed {
             if written.contains(&self.collection_of(&object.manifest)) && self.get_path(path).code == 404 {
-                object.metadata = self.apply(&object.manifest)["metadata"].take();
+                object.metadata = self.apply_now(&object.manifest)["metadata"].take();
             }
         }
         if written.iter().any(|path| path.contains("/validatingadmissionpolic")) {
             self.wait_for_policies();
+        }
+        if written.iter().any(|path| path.starts_with("/apis/rbac.")) {
+            self.wait_for_roles();
         }
         if written.iter().any(|path| path.ends_with("webhookconfigurations")) {
             self.wait_until_no_webhook_refuses();

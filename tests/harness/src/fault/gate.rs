@@ -24,6 +24,10 @@ pub struct Held {
 }
 
 impl Held {
+    pub(super) fn is_closed(&self) -> bool {
+        !*self.is_open.borrow()
+    }
+
     pub(super) async fn wait(&self, body: &[u8]) {
         let body: Arc<Value> = Arc::new(serde_json::from_slice(body).unwrap_or_default());
         self.bodies.lock().unwrap().push(Arc::downgrade(&body));

@@ -4,6 +4,7 @@
 //! still see the controller. Tests control it through a [`Rig`]. They can fail any write, get or list, and pause watches.
 
 mod gate;
+mod lag;
 mod points;
 mod proxy;
 
@@ -109,6 +110,7 @@ struct Plan {
     unanswered: Arc<()>,
     /// Every write that the proxy received, including its body.
     requests: Vec<Request>,
+    is_exempt_from_lag: bool,
 }
 
 impl Plan {
@@ -156,7 +158,7 @@ impl Rig {
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);
         let proxy = Proxy::start(plane, plan.clone(), held.subscribe(), cut.subscribe());
-        let own = plane.kubeconfig_for_service_account("covenant-system", account).expect("a token");
+        let own = plane.kubeconfig_of("covenant-system", account);
         let text = std::fs::read_to_string(own).expect("the kubeconfig");
         let kubeconfig = plane.folder().join(format!("{name}.rig.kubeconfig"));
         std::fs::write(&kubeconfig, proxy.rewritten(&text)).expect("a kubeconfig");
@@ -246,6 +248,18 @@ impl Rig {
     /// Whether the API server has answered every forwarded request.
     pub fn is_answered(&self) -> bool {
         Arc::strong_count(&self.plan.lock().expect("the plan").unanswered) == 1
+    }
+
+    /// Whether the proxy keeps anything from the process under test: by a paused watch, a partition or a closed [`Gate`].
+    pub fn is_holding(&self) -> bool {
+        let is_closed_gate = |rule: &Rule| matches!(&rule.fault, Fault::Hold(held) if held.is_closed());
+        let has_closed_gate = self.plan.lock().expect("the plan").rules.iter().any(is_closed_gate);
+        has_closed_gate || self.is_cut() || !self.held.borrow().is_empty()
+    }
+
+    /// Turns `COVENANT_TEST_LAG` off, for a model, a crash matrix, or a test that counts requests or times a Lease.
+    pub fn exempt_from_lag(&self) {
+        self.plan.lock().expect("the plan").is_exempt_from_lag = true;
     }
 
     /// Starts a network partition.

@@ -22,7 +22,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::{Cut, Fault, Plan, Request};
+use super::{Cut, Fault, Plan, Request, lag};
 use crate::Cluster;
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
@@ -69,7 +69,7 @@ impl Proxy {
             .with_single_cert(chain, key)
             .unwrap();
         let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let listener = runtime.block_on(TcpListener::bind(("127.0.0.1", 0))).unwrap();
         let address = format!("https://{}", listener.local_addr().unwrap());
         let upstream = runtime.block_on(async {
@@ -109,6 +109,7 @@ impl Drop for Proxy {
 
 async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
     while let Ok((stream, _)) = listener.accept().await {
+        let _ = stream.set_nodelay(true);
         let (acceptor, mut shared) = (acceptor.clone(), shared.clone());
         tokio::spawn(async move {
             if shared.cut.borrow().takes_connections() {
@@ -134,6 +135,13 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
     let (parts, body) = request.into_parts();
     let mut body = body.collect().await.map_err(|_| Broken)?.to_bytes();
     let target = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
+    if parts.method != Method::GET
+        && lag::applies_to(&target)
+        && !shared.plan.lock().unwrap().is_exempt_from_lag
+    {
+        // The request is not recorded yet, so to the test this looks like a controller that gets no CPU.
+        tokio::time::sleep(lag::LAG).await;
+    }
     let fault = shared.meet(&parts.method, &target, &body);
     match &fault {
         Some(Fault::FailBefore) => return Err(Broken),

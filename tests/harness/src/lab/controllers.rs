@@ -1,14 +1,14 @@
 //! Runs the database controllers inside the test process, with fake PostgreSQL servers.
 
 use std::collections::HashSet;
-use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use covenant::controller::database::DatabaseController;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
+use covenant::controller::database::{Activity, DatabaseController};
 use kube::Client;
 
 use super::fake::{FakeBackend, FakeServers};
@@ -71,8 +71,10 @@ pub fn start_fake(kubeconfig: &Path, servers: Arc<dyn FakeServers>) -> Running {
 
 /// Starts the controllers, and waits until their caches have synced.
 pub fn start_with(kubeconfig: &Path, controller: impl FnOnce(Client) -> DatabaseController) -> Running {
-    Running::start(kubeconfig, async |client, tasks, stop| {
-        let process = controller(client);
+    let mut activity = None;
+    let mut running = Running::start(kubeconfig, async |client, tasks, stop| {
+        let mut process = controller(client);
+        activity = Some(Arc::new(process.track_activity()));
         let readiness = process.readiness();
         process.start(tasks, stop);
         let ready = async {
@@ -81,5 +83,22 @@ pub fn start_with(kubeconfig: &Path, controller: impl FnOnce(Client) -> Database
             }
         };
         tokio::time::timeout(PATIENCE, ready).await.expect("the controllers are ready");
-    })
+    });
+    let activity = activity.expect("the controllers have started");
+    STARTED.lock().unwrap().push((kubeconfig.to_owned(), Arc::downgrade(&activity)));
+    running.activity = Some(activity);
+    running
+}
+
+/// The controllers that were started in this process, each with its kubeconfig. An entry dies with its [`Running`].
+static STARTED: Mutex<Vec<(PathBuf, Weak<Activity>)>> = Mutex::new(Vec::new());
+
+/// The activity of each running controller that uses `kubeconfig`.
+pub(super) fn activities(kubeconfig: &Path) -> Vec<Arc<Activity>> {
+    let started = STARTED.lock().unwrap();
+    started
+        .iter()
+        .filter(|(path, _)| path == kubeconfig)
+        .filter_map(|(_, activity)| activity.upgrade())
+        .collect()
 }

@@ -134,6 +134,17 @@ impl History {
         Self { versions, forges: AtomicBool::new(false), writes_status: AtomicBool::new(false), tasks }
     }
 
+    /// The newest version of a Tenant or Database that the watch has delivered.
+    pub fn newest(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
+        let is_it = |version: &&Version| {
+            let metadata = &version.object["metadata"];
+            version.kind == kind
+                && metadata["name"] == name
+                && (kind != TENANT || metadata["namespace"] == namespace)
+        };
+        self.versions.lock().unwrap().values().rfind(is_it).map(|version| version.object.clone())
+    }
+
     pub fn stop(&self) {
         self.tasks.iter().for_each(JoinHandle::abort);
     }

@@ -2,19 +2,19 @@
 //! proxy between the two that records requests and injects faults (the "rig").
 //!
 //! `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
-//! polls for conditions, and `definitions` changes CRDs and webhooks.
+//! polls for conditions, `idle` waits until the controllers have finished, and `definitions` changes CRDs and webhooks.
 
 pub mod controllers;
 mod definitions;
 pub mod fake;
 pub mod history;
+mod idle;
 pub mod invariants;
 mod objects;
 mod waiting;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
 
 use kube::Client;
 use serde_json::Value;
@@ -54,7 +54,7 @@ impl Lab {
         let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
         let plane = ClusterGuard::take();
         let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let rig = Rig::start(plane.as_static(), "covenant-controller", &namespace);
         let admin = runtime.block_on(admin_client(&plane));
         let history = History::follow(&runtime, admin.clone());
@@ -148,32 +148,6 @@ impl Lab {
 
     pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
-    }
-
-    /// Waits until the controllers are idle: no new requests for 700 ms, and none in flight.
-    #[track_caller]
-    pub fn quiet(&self) {
-        self.quiet_for(Duration::from_millis(700));
-    }
-
-    /// Like [`Self::quiet`], for a test that fails at any further request. On a busy machine, the controllers may get no CPU
-    /// for 700 ms, or pause for a second before a retry.
-    #[track_caller]
-    pub fn at_rest(&self) {
-        self.quiet_for(Duration::from_secs(5));
-    }
-
-    #[track_caller]
-    fn quiet_for(&self, time: Duration) {
-        // Watching only the writes is not enough: on a busy machine, a reconcile can run for 700 ms without writing.
-        let requests = || self.rig.writes().len() + self.rig.reads();
-        let (mut seen, mut since) = (requests(), Instant::now());
-        wait_until("nothing is written any more", || {
-            if requests() != seen {
-                (seen, since) = (requests(), Instant::now());
-            }
-            since.elapsed() >= time && self.rig.is_answered()
-        });
     }
 
     /// The controllers' writes so far, in order, as step names such as `BindDatabase`.

@@ -1,23 +1,33 @@
 //! Helpers that wait for object states and read conditions.
 
+use std::time::{Duration, Instant};
+
 use serde_json::Value;
 
 use super::{DATABASE, Lab, TENANT};
-use crate::{eventually, wait_until};
+use crate::{eventually_or, wait_until};
+
+/// How often a wait reads its object although the watch has shown no change. A test may have broken that watch.
+const READ_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Lab {
     /// Polls an object until `holds` returns true, and returns the object. On timeout, panics with its last status.
     #[track_caller]
     pub fn until(&self, kind: &str, name: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        let last = std::cell::RefCell::new(Value::Null);
-        let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            eventually(&format!("{kind} {name}: {what}"), || {
-                let found = self.find(kind, name)?;
-                last.replace(found["status"].clone());
-                holds(&found).then_some(found)
-            })
-        }));
-        found.unwrap_or_else(|_| panic!("{kind} {name}: not {what}, but {:#}", last.borrow()))
+        let (namespace, short_name) = name.split_once('/').unwrap_or((&self.namespace, name));
+        let mut last_read: Option<Instant> = None;
+        let poll = || {
+            // Save requests while the watch says no. The result still comes from a live read.
+            let watched = self.history.newest(kind, namespace, short_name);
+            let was_just_read = last_read.is_some_and(|time| time.elapsed() < READ_INTERVAL);
+            if was_just_read && watched.is_some_and(|object| !holds(&object)) {
+                return None;
+            }
+            last_read = Some(Instant::now());
+            self.find(kind, name).filter(&holds)
+        };
+        let status = || format!("; its status is {:#}", self.find(kind, name).unwrap_or_default()["status"]);
+        eventually_or(&format!("{kind} {name}: {what}"), poll, status)
     }
 
     /// Waits until the object's Ready condition has this reason.

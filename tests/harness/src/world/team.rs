@@ -99,10 +99,10 @@ impl World {
             {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
                 "spec": {"serviceAccountName": "app", "containers": [container], "volumes": volumes}},
         ]});
-        self.lab
-            .plane()
-            .kubectl_with_input(&["apply", "-f", "-", "-n", &self.lab.namespace], &objects.to_string())
-            .success();
+        for mut object in objects["items"].as_array().unwrap().iter().cloned() {
+            object["metadata"]["namespace"] = self.lab.namespace.as_str().into();
+            self.lab.plane().apply(&object);
+        }
     }
 
     pub fn delete_pod(&self, name: &str) {
