@@ -41,7 +41,6 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
         parts: vec![Part::at(&place, &problem, &finding.detail.remedy)],
-        is_summary: false,
         hint: hint(finding, object.at(&path)),
     }
 }

@@ -37,8 +37,9 @@ fn command(entry: &Entry, finding: &Finding, files: &FileNames) -> String {
 }
 
 fn message(entry: &Entry, finding: &Finding) -> String {
+    // A finding about a field has a complete message. That of another may only sum up its parts, without their remedies.
     let mut lines = vec![match finding.parts.first() {
-        Some(first) if finding.is_summary => with_remedy(first),
+        Some(first) if finding.field.is_none() => with_remedy(first),
         _ => finding.sentence(),
     }];
     lines.extend(entry.hints_in_diff(finding));

@@ -155,9 +155,6 @@ pub struct Finding {
     /// The individual problems, such as each missing key, with their lines. Never empty.
     #[serde(skip)]
     pub parts: Vec<Part>,
-    /// Whether `message` only sums up `parts`, and so lacks their remedies.
-    #[serde(skip)]
-    pub(crate) is_summary: bool,
     /// An extra hint to print below the message, such as a likely typo.
     #[serde(skip)]
     pub hint: Option<String>,
@@ -328,7 +325,6 @@ impl Finding {
             rule: None,
             place: None,
             parts: vec![part],
-            is_summary: false,
             hint: None,
             other_end: None,
             changed_at: None,
@@ -370,7 +366,6 @@ impl Finding {
     pub fn with_parts(mut self, parts: Vec<Part>) -> Self {
         if !parts.is_empty() {
             self.parts = parts;
-            self.is_summary = true;
         }
         self
     }
