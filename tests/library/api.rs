@@ -1,5 +1,30 @@
-//! Checks at compile time that the released items in `covenant::api` are unchanged. `kinds.rs` covers the types of the four
-//! custom resources.
+//! The items of `api` that all four kinds share.
+
+fn api() {
+    use covenant::api::postgresql_database::{PostgreSQLDatabaseSpec, PostgreSQLDatabaseStatus};
+    use covenant::api::postgresql_instance::{PostgreSQLInstanceSpec, PostgreSQLInstanceStatus};
+    use covenant::api::postgresql_tenant::{PostgreSQLTenantSpec, PostgreSQLTenantStatus};
+    use covenant::api::secret_contract::{SecretContractSpec, SecretContractStatus};
+    use covenant::api::{PostgreSQLDatabase, PostgreSQLInstance, PostgreSQLTenant, SecretContract};
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+    signatures! { fn(&str, PostgreSQLDatabaseSpec) -> PostgreSQLDatabase = PostgreSQLDatabase::new }
+    signatures! { fn(&str, PostgreSQLInstanceSpec) -> PostgreSQLInstance = PostgreSQLInstance::new }
+    signatures! { fn(&str, PostgreSQLTenantSpec) -> PostgreSQLTenant = PostgreSQLTenant::new }
+    signatures! { fn(&str, SecretContractSpec) -> SecretContract = SecretContract::new }
+    fields! { PostgreSQLDatabase =>
+        metadata: ObjectMeta, spec: PostgreSQLDatabaseSpec, status: Option<PostgreSQLDatabaseStatus>,
+    }
+    fields! { PostgreSQLInstance =>
+        metadata: ObjectMeta, spec: PostgreSQLInstanceSpec, status: Option<PostgreSQLInstanceStatus>,
+    }
+    fields! { PostgreSQLTenant =>
+        metadata: ObjectMeta, spec: PostgreSQLTenantSpec, status: Option<PostgreSQLTenantStatus>,
+    }
+    fields! { SecretContract =>
+        metadata: ObjectMeta, spec: SecretContractSpec, status: Option<SecretContractStatus>,
+    }
+}
 
 fn api_cel() {
     use covenant::api::cel;
@@ -8,7 +33,7 @@ fn api_cel() {
     signatures! { fn(&str) -> Rule = cel::dns_subdomain }
     signatures! { fn() -> Rule =
         cel::namespace_name, cel::secret_key, cel::identifier, cel::database_not_reserved,
-        cel::role_not_reserved,
+        cel::role_not_reserved, cel::locale,
     }
 }
 
@@ -23,6 +48,7 @@ fn api_cel_database() {
         database::credential_is_frozen, database::policy_is_frozen, database::segments_are_plain,
         database::characters_are_plain, database::path_is_logical,
     }
+    signatures! { fn(&str) -> Rule = database::setting_is_frozen, database::import_forbids }
 }
 
 fn api_cel_instance() {
@@ -31,7 +57,8 @@ fn api_cel_instance() {
 
     signatures! { fn() -> Rule =
         instance::host_is_a_dns_name, instance::host_is_not_an_address, instance::hostaddr_is_an_address,
-        instance::database_fits_the_server,
+        instance::database_fits_the_server, instance::pinned_needs_hostaddr,
+        instance::resolve_forbids_hostaddr,
     }
 }
 
@@ -101,7 +128,10 @@ fn api_names() {
         names::FINGERPRINT_SECRET, names::SYSTEM_IDENTIFIER_ANNOTATION, names::DATABASE_OID_ANNOTATION,
         names::ROLE_OID_ANNOTATION, names::ROTATION_REQUEST_ANNOTATION, names::AUTHORITY_SECRET,
         names::WEBHOOK_SECRET, names::WEBHOOK_CONFIGURATION, names::CONTRACT_ENTRY, names::CLAIM_ENTRY,
-        names::PROTECT_ENTRY,
+        names::PROTECT_ENTRY, names::REVOKE_ANNOTATION, names::HAND_BACK_ANNOTATION,
+        names::CONFIRMED_DATABASE_ANNOTATION, names::DELIVERED_METADATA_ANNOTATION,
+        names::REVOKED_AT_ANNOTATION, names::INJECT_LABEL, names::CONTRACTS_ANNOTATION,
+        names::ROTATION_STATE_ANNOTATION, names::INJECT_ENTRY, names::CREDENTIAL_UID_ANNOTATION,
     }
     constants! { [&str; 3] => names::WEBHOOK_ENTRIES }
 }
@@ -131,10 +161,11 @@ fn api_texts() {
     signatures! { fn(&str) -> String = texts::dns_subdomain }
     constants! { &str =>
         texts::IDENTIFIER, texts::ONE_SOURCE, texts::DELIVERED_NAME, texts::EXTENSION_NAME,
-        texts::IMPORT_NEEDS_A_CREDENTIAL, texts::PLAIN_SEGMENTS, texts::PLAIN_CHARACTERS,
-        texts::LOGICAL_PATH, texts::HOST_IS_A_DNS_NAME, texts::HOST_IS_NOT_AN_ADDRESS,
-        texts::HOSTADDR_IS_AN_ADDRESS, texts::FITS_THE_SERVER, texts::NAMESPACE_NAME, texts::SECRET_KEY,
-        texts::EXTENSIONS_STAY, texts::TENANT_COMES_AND_GOES_WHOLE, texts::INSTANCE_OWN_DATABASE,
+        texts::IMPORT_NEEDS_A_CREDENTIAL, texts::PLAIN_SEGMENTS, texts::PLAIN_CHARACTERS, texts::LOGICAL_PATH,
+        texts::HOST_IS_A_DNS_NAME, texts::HOST_IS_NOT_AN_ADDRESS, texts::HOSTADDR_IS_AN_ADDRESS,
+        texts::FITS_THE_SERVER, texts::NAMESPACE_NAME, texts::SECRET_KEY, texts::EXTENSIONS_STAY,
+        texts::TENANT_COMES_AND_GOES_WHOLE, texts::INSTANCE_OWN_DATABASE, texts::LOCALE_NAME,
+        texts::PINNED_NEEDS_HOSTADDR,
     }
     constants! { &[&str] => texts::RESERVED_DATABASES, texts::RESERVED_ROLES }
     constants! { Message =>
@@ -143,6 +174,7 @@ fn api_texts() {
         texts::FROZEN_CREDENTIAL, texts::FROZEN_POLICY, texts::DATABASE_IS_TAKEN, texts::ROLE_IS_TAKEN,
         texts::DATABASE_IS_STILL_HELD, texts::ROLE_IS_STILL_HELD, texts::CREDENTIAL_IS_TAKEN,
         texts::SECRET_IS_TAKEN, texts::DELIVERY_IS_TAKEN, texts::OWN_DATABASE_IS_TAKEN,
-        texts::CANNOT_BE_BOUND,
+        texts::CANNOT_BE_BOUND, texts::IMPORT_FORBIDS_SETTINGS, texts::RESOLVE_FORBIDS_HOSTADDR,
+        texts::KEPT_FROM_FORMER_TENANT,
     }
 }
