@@ -297,6 +297,35 @@ fn wrong_values_are_refused_by_name() {
 }
 
 #[test]
+fn only_an_image_that_could_never_be_pulled_is_refused() {
+    let hash = "a".repeat(64);
+    let render =
+        |repository: &str, tag: &str| chart(json!({"image": {"repository": repository, "tag": tag}}));
+    for (repository, tag) in [
+        ("Registry.example.com:5000/team_a/covenant", "v0.1.0-RC.1"),
+        ("[fd00::1]:5000/covenant", "1"),
+        ("covenant", &format!("0.1.0@sha256:{hash}")),
+        ("covenant@sha256", &hash),
+    ] {
+        let found = render(repository, tag).unwrap();
+        let image = text(&found["Deployment/covenant-webhook"], "/spec/template/spec/containers/0/image");
+        assert_eq!(image, format!("{repository}:{tag}"));
+    }
+    for (repository, tag, wrong) in [
+        ("registry.example.com/covenant:0.1.0", "", &["repository"][..]),
+        (&format!("covenant@sha256:{hash}"), "", &["repository"]),
+        ("registry.example.com/Covenant", "", &["repository"]),
+        ("covenant", "0.1.0+build", &["tag"]),
+        ("https://registry.example.com/covenant", ":1", &["repository", "tag"]),
+    ] {
+        let error = render(repository, tag).unwrap_err();
+        for value in ["repository", "tag"] {
+            assert_eq!(error.contains(&format!("image.{value} must")), wrong.contains(&value), "{error}");
+        }
+    }
+}
+
+#[test]
 fn the_package_stands_alone_and_has_the_version_of_the_crate() {
     let work = Processes::new().unwrap();
     let folder = work.folder().to_str().unwrap();

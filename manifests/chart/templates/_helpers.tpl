@@ -48,10 +48,8 @@ Helm reads nothing outside the chart, so these files are bundled in base.generat
 {{- end -}}
 
 {{- $container := first $pod.spec.containers -}}
-{{- $image := $root.Values.image -}}
-{{- $tagged := print $image.repository ":" ($image.tag | default $root.Chart.AppVersion) -}}
-{{- $_ = set $container "image" (list $tagged $image.digest | compact | join "@") -}}
-{{- with $image.pullPolicy }}{{ $_ = set $container "imagePullPolicy" . }}{{ end -}}
+{{- $_ = set $container "image" (include "covenant.image" $root) -}}
+{{- with $root.Values.image.pullPolicy }}{{ $_ = set $container "imagePullPolicy" . }}{{ end -}}
 {{- $_ = set $container "resources" $values.resources -}}
 {{- range $flag, $value := mergeOverwrite (dict) $root.Values.flags $values.flags -}}
   {{- range kindIs "slice" $value | ternary $value (list $value) -}}
