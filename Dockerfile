@@ -6,11 +6,21 @@
 # There is no system CA bundle: the API server's CA is mounted with the service account's token, and the
 # controller has the public roots compiled in.
 
+# The tool needs the glibc of this Debian release or a newer one.
 FROM rust:1.95-bookworm AS builder
 ARG PROFILE=dist
 WORKDIR /source
 COPY . .
 RUN .ci/static-binaries "${PROFILE}" /binaries
+RUN .ci/licenses image /licenses
+
+# The archive of the tool for Linux, which is no part of the image: docker build --target tool --output dist .
+FROM builder AS tool-builder
+ARG PROFILE=dist
+RUN .ci/tool "${PROFILE}" /archive
+
+FROM scratch AS tool
+COPY --from=tool-builder /archive /
 
 FROM scratch
 LABEL org.opencontainers.image.title="covenant" \
@@ -21,6 +31,7 @@ COPY --from=builder /binaries/covenant-webhook /covenant-webhook
 COPY --from=builder /binaries/covenant-controller /covenant-controller
 COPY --from=builder /binaries/covenant /covenant
 COPY --from=builder /source/LICENSE /LICENSE
+COPY --from=builder /licenses /licenses
 # By number: there is no user database in the image, and Kubernetes can check runAsNonRoot only against a number.
 USER 65532:65532
 EXPOSE 8443 8080

@@ -17,23 +17,23 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ["", variations]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
       - name: Check the tag and the settings
+        env:
+          HAS_PASSWORD: ${{ secrets.REGISTRY_PASSWORD != '' }}
         run: |
           grep --fixed-strings --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml ||
             { echo "::error::$GITHUB_REF_NAME is not the version in Cargo.toml"; exit 1; }
           [ -n "$REGISTRY" ] || { echo "::error::set the repository variable REGISTRY"; exit 1; }
-      - uses: actions/setup-go@v6
+          [[ $REGISTRY == ghcr.io/* || $HAS_PASSWORD == true ]] ||
+            { echo "::error::set the secret REGISTRY_PASSWORD, since REGISTRY is not on ghcr.io"; exit 1; }
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       # Installing packages and the tests on a node need root.
-      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run ${{ matrix.part }}
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
 
   # The longest tests, the real External Secrets Operator, the image on a node and the rehearsal do not run for every change.
   nightly:
@@ -44,9 +44,9 @@ jobs:
       matrix:
         part: [slow, node]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run nightly ${{ matrix.part }}
@@ -61,33 +61,28 @@ jobs:
     env:
       ARCH: ${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - name: Build the image, and take the tool from it
+      - name: Build the image and the tool
         run: |
           docker build --tag "covenant:$ARCH" --label "org.opencontainers.image.revision=$GITHUB_SHA" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
           docker run --rm "covenant:$ARCH" --version
-          docker cp "$(docker create "covenant:$ARCH"):/covenant" covenant
-          mkdir dist
+          docker build --target tool --output dist .
           docker save --output "dist/image-$ARCH.tar" "covenant:$ARCH"
-          tar -czf "dist/covenant-${GITHUB_REF_NAME#v}-linux-$ARCH.tar.gz" covenant LICENSE
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: {name: "linux-${{ matrix.arch }}", path: dist}
 
   macos:
     runs-on: macos-15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
       - name: Build the tool
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-          cargo build --locked --profile dist --no-default-features --features webhook,controller,cli --bin covenant
-          target/dist/covenant --version
-          mkdir dist
-          tar -czf "dist/covenant-${GITHUB_REF_NAME#v}-darwin-arm64.tar.gz" LICENSE -C target/dist covenant
-      - uses: actions/upload-artifact@v4
+          .ci/tool dist dist
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: {name: darwin-arm64, path: dist}
 
   publish:
@@ -99,25 +94,54 @@ jobs:
     env:
       # skopeo's default is in a login session's folder, which a runner may lack.
       REGISTRY_AUTH_FILE: /tmp/registry-auth.json
+    outputs:
+      image-digest: ${{ steps.publish.outputs.image-digest }}
+      checksums: ${{ steps.publish.outputs.checksums }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with: {path: dist, merge-multiple: true}
       - name: Log in to the registry
         env:
           USERNAME: ${{ vars.REGISTRY_USERNAME || github.actor }}
-          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+          # The job's token may write to this repository, so only GitHub's own registry gets it.
+          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || (startsWith(vars.REGISTRY, 'ghcr.io/') && github.token) || '' }}
         run: |
+          [ -n "$PASSWORD" ] || { echo "::error::set the secret REGISTRY_PASSWORD, since REGISTRY is not on ghcr.io"; exit 1; }
           skopeo login "${REGISTRY%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
           helm registry login "${REGISTRY%%/*}" --username "$USERNAME" --password-stdin <<<"$PASSWORD"
       - name: Publish the image and the chart, and write the files of the release
+        id: publish
         run: |
           repository=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY
           .ci/publish --tag "$GITHUB_REF_NAME" --registry "$REGISTRY" --platforms linux/amd64,linux/arm64,darwin/arm64 \
             --downloads "$repository/releases/download/$GITHUB_REF_NAME" --sources "$repository/blob/$GITHUB_REF_NAME" \
             --input dist --output release
+          echo "image-digest=$(cat release/image-digest)" >>"$GITHUB_OUTPUT"
+          echo "checksums=$(base64 --wrap 0 release/SHA256SUMS)" >>"$GITHUB_OUTPUT"
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file release/notes.md release/covenant-* release/SHA256SUMS
+
+  # This comes after the release, so that an outage of the signing service loses nothing. It can be run again alone.
+  attest:
+    needs: publish
+    runs-on: ubuntu-24.04
+    permissions:
+      attestations: write
+      id-token: write
+    steps:
+      - name: Write the checksums of the files
+        env:
+          CHECKSUMS: ${{ needs.publish.outputs.checksums }}
+        run: base64 --decode <<<"$CHECKSUMS" >SHA256SUMS
+      - name: Attest the files
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with: {subject-checksums: SHA256SUMS}
+      - name: Attest the image
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ env.REGISTRY }}/covenant
+          subject-digest: ${{ needs.publish.outputs.image-digest }}

@@ -4,6 +4,7 @@
 use std::fs;
 
 use harness::environment::Command;
+use regex::Regex;
 
 use crate::support::{installed, repository, strings};
 
@@ -18,7 +19,7 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
         .filter_map(|line| line.strip_prefix("COPY --from=builder "))
         .map(|line| line.split_whitespace().nth(1).unwrap())
         .collect();
-    assert_eq!(copied, ["/covenant-webhook", "/covenant-controller", "/covenant", "/LICENSE"]);
+    assert_eq!(copied, ["/covenant-webhook", "/covenant-controller", "/covenant", "/LICENSE", "/licenses"]);
     for deployment in installed("").iter().filter(|document| document.kind() == "Deployment") {
         let command = strings(&deployment.value, "/spec/template/spec/containers/0/command");
         assert!(copied.contains(&command[0].as_str()), "{command:?} is not in the image");
@@ -27,6 +28,18 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
     assert!(!lines.iter().any(|line| line.starts_with("RUN ")), "there is no shell to run anything");
     let version = format!("org.opencontainers.image.version=\"{}\"", env!("CARGO_PKG_VERSION"));
     assert!(last.contains(&version), "the label says another version than Cargo.toml");
+}
+
+/// Whoever controls an action's repository can move its tags, and the release workflow may publish.
+#[test]
+fn the_workflows_pin_each_action_to_a_commit() {
+    let pinned = Regex::new(r"uses: \S+@[0-9a-f]{40} # v\d").unwrap();
+    for entry in fs::read_dir(repository().join(".github/workflows")).unwrap() {
+        let workflow = fs::read_to_string(entry.unwrap().path()).unwrap();
+        for line in workflow.lines().filter(|line| line.contains("uses: ")) {
+            assert!(pinned.is_match(line), "{line}");
+        }
+    }
 }
 
 /// Generated certificates and private keys must stay out of the build context.

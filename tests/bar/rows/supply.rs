@@ -32,6 +32,7 @@ const STAGE: &[&str] = &[
     "COPY --from=builder /binaries/covenant-controller /covenant-controller",
     "COPY --from=builder /binaries/covenant /covenant",
     "COPY --from=builder /source/LICENSE /LICENSE",
+    "COPY --from=builder /licenses /licenses",
     "USER 65532:65532",
     "EXPOSE 8443 8080",
     "ENTRYPOINT [\"/covenant-webhook\"]",
@@ -43,7 +44,7 @@ pub(super) fn rows() -> Vec<Row> {
         id: "C10",
         class: Class::Quick,
         pass_line: "no unsafe code of ours; every dependency locked by its checksum and under a licence of the list; nothing but binaries and \
-                    licence in the image, <= 56 MiB where a release has been built",
+                    licences in the image, <= 56 MiB where a release has been built",
         check,
     }]
 }

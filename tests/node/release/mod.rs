@@ -1,12 +1,15 @@
-//! Tests `.ci/publish` with a real registry on loopback. The tests need Debian's `buildah`, `docker-registry`, `jq` and `skopeo`.
+//! Tests `.ci/publish` with a real registry on loopback. The tests need Debian's `binutils`, `buildah`, `docker-registry`, `jq` and
+//! `skopeo`.
 
 mod publishing;
 mod rehearsal;
 
+use std::time::Duration;
 use std::{env, fs};
 
 use covenant::controlplane::{Output, Processes, free_port};
 use harness::environment::Command;
+use rustix::process::Signal;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -18,10 +21,11 @@ const HTPASSWD: &str = "publisher:$2b$04$uu3jWexMa43aSxswp57ywez4tSVhPSLa9MHeuWO
 
 /// Shell functions that write input for the script into `built`.
 const FAKES: &str = r#"
-fake_tool() { # OS-ARCH
-    echo "fake for $1" >covenant
-    chmod +x covenant
-    tar -czf "built/covenant-$VERSION-$1.tar.gz" covenant
+fake_tool() { # OS-ARCH [PROGRAM]
+    mkdir -p fake-tool/licenses
+    cp "${2:-/bin/true}" fake-tool/covenant
+    echo "fake for $1" >fake-tool/licenses/crates.txt
+    tar -cC fake-tool covenant licenses | gzip --fast >"built/covenant-$VERSION-$1.tar.gz"
 }
 fake_image() { # FILE ARCH VERSION CONTENT
     local buildah=(buildah --root "$PWD/buildah" --runroot "$PWD/buildah-run" --storage-driver vfs) container
@@ -66,19 +70,29 @@ impl Release {
             downloads: format!("http://127.0.0.1:{}", free_port().unwrap()),
             path: format!("{}:{}:{}", fetch(&[&helm]), fetch(&kubernetes), env::var("PATH").unwrap()),
         };
-        let host = &release.host;
         release.write("htpasswd", HTPASSWD);
-        release.write(
+        release.sh(r#"type buildah curl docker-registry jq readelf skopeo
+            mkdir built checkout storage
+            (cd "$REPOSITORY"; cp -R --parents .ci/publish CHANGELOG.md Cargo.toml manifests "$HOME/checkout")"#);
+        release.serve_registry(settings);
+        release
+    }
+
+    fn serve_registry(&self, settings: &str) {
+        let host = &self.host;
+        self.write(
             "registry.yaml",
             &format!(
                 "version: 0.1\nhttp: {{addr: '{host}'}}\nstorage: {{filesystem: {{rootdirectory: ./storage}}}}\n{settings}"
             ),
         );
-        release.sh(r#"type buildah curl docker-registry jq skopeo
-            mkdir built checkout storage
-            (cd "$REPOSITORY"; cp -R --parents .ci/publish CHANGELOG.md Cargo.toml manifests "$HOME/checkout")"#);
-        release.serve("registry", &["docker-registry", "serve", "registry.yaml"], host);
-        release
+        self.serve("registry", &["docker-registry", "serve", "registry.yaml"], host);
+    }
+
+    /// Starts the registry again with the same content, and open to everyone.
+    fn make_public(&self) {
+        self.processes.stop("registry", Signal::KILL, Duration::ZERO).unwrap();
+        self.serve_registry("");
     }
 
     /// Starts a server, and waits until it answers at `address`.

@@ -38,6 +38,11 @@ fn a_release_has_all_platforms_and_notes_that_link_to_its_tag() {
     ));
     assert_eq!(platforms, "linux/amd64\nlinux/arm64");
 
+    // The workflow attests this digest, so it must name the index of both platforms.
+    release.sh("inspect() { skopeo inspect --raw --tls-verify=false docker://$HOST/team/covenant$1; }
+         by_digest=$(inspect @$(cat release/image-digest))
+         test \"$by_digest\" = \"$(inspect :$VERSION)\"");
+
     let checked = release.sh("cd release; sha256sum --check SHA256SUMS");
     let files = ["-darwin-arm64.tar.gz", "-linux-amd64.tar.gz", "-linux-arm64.tar.gz", ".tgz", ".yaml"];
     assert_eq!(checked, files.map(|end| format!("covenant-{VERSION}{end}: OK")).join("\n"));
@@ -47,7 +52,10 @@ fn a_release_has_all_platforms_and_notes_that_link_to_its_tag() {
     );
 
     let notes = release.sh("cat release/notes.md");
-    assert!(notes.starts_with("## Install\n\nWith kubectl:\n\n```sh\nkubectl apply -f "), "{notes}");
+    assert!(notes.starts_with("## Install\n\nYou need Kubernetes 1.34 or newer."), "{notes}");
+    assert!(notes.split_once("```sh\n").unwrap().1.starts_with("kubectl apply -f "), "{notes}");
+    let glibc = release.sh("objdump -T /bin/true | grep -oP 'GLIBC_\\K[0-9.]+' | sort -V | tail -n 1");
+    assert!(notes.contains(&format!("needs glibc {glibc} or newer")), "{notes}");
     let (install, changes) = notes.split_once("\n## Changes\n").unwrap();
     let sources = format!("https://sources.invalid/v{VERSION}/");
     assert!(install.contains(&format!("]({sources}docs/README.md)")), "{notes}");
@@ -92,6 +100,9 @@ fn bad_arguments_are_named_together_and_not_repeated() {
     assert_stops(&release, "REGISTRY=$HOST registry=$HOST checkout/.ci/publish --tag", 2, &errors);
     // This lacks the other arguments too, so that it cannot reach a default registry if the check breaks.
     assert_stops(&release, "checkout/.ci/publish --registry team/covenant", 2, &errors);
+    let mut errors = errors;
+    errors[1] = "--registry cannot be on Docker Hub";
+    assert_stops(&release, "checkout/.ci/publish --registry docker.io/team", 2, &errors);
 
     let secure = command.strip_suffix(" --plain-http").unwrap();
     assert_stops(&release, secure, 2, &["--downloads must be an https://"]);
@@ -111,7 +122,7 @@ fn missing_programs_and_bad_files_stop_it_before_a_push() {
     };
 
     release.sh(
-        "mkdir bin; ln -s $(type -P awk bash diff dirname grep gzip jq kubectl mkdir readlink sed sha256sum tar) bin",
+        "mkdir bin; ln -s $(type -P awk bash diff dirname grep gzip jq kubectl mkdir readelf readlink sed sha256sum tar) bin",
     );
     assert_stops(&release, &format!("PATH=$PWD/bin {command}"), 2, &["helm is not on", "skopeo is not on"]);
 
@@ -131,6 +142,14 @@ fn missing_programs_and_bad_files_stop_it_before_a_push() {
             "darwin-arm64.tar.gz must be a complete archive with the program",
             "image-amd64.tar must be a complete archive",
             "image-arm64.tar is for linux/amd64",
+        ],
+    );
+    refuses(
+        "echo 'int main() { return 0; }' | cc -x c -static-pie -o static -; fake_tool linux-arm64 static
+         tar -czf built/*darwin* -C fake-tool covenant",
+        &[
+            "linux-arm64.tar.gz must be linked dynamically",
+            "darwin-arm64.tar.gz lacks the third-party licences",
         ],
     );
     refuses("fake_image image-arm64.tar arm64 0.0.1 first", &["is for linux/arm64, version 0.0.1"]);
@@ -167,9 +186,14 @@ fn a_second_run_skips_the_same_content_and_stops_at_other_content() {
     assert_stops(&release, &command, 1, &[&other_image]);
     release.sh("mv image-arm64.tar built");
 
-    let output = release.sh(&command);
-    assert!(output.contains(&format!("skipped {}", release.image())), "{output}");
-    assert!(output.contains(&format!("pushed {}/team/charts/covenant", release.host)), "{output}");
+    // Both are pushed now, but only the publisher can pull them, so there is nothing to announce.
+    let output = release.run(&command);
+    assert!(output.stdout.contains(&format!("skipped {}", release.image())), "{output:?}");
+    assert!(output.stdout.contains(&format!("pushed {}/team/charts/covenant", release.host)), "{output:?}");
+    assert_eq!(output.stderr.matches("cannot be pulled without a login").count(), 2, "{output:?}");
+    assert_eq!((output.code, release.sh("ls release").as_str()), (Some(1), ""));
+    release.make_public();
+    release.sh(&command);
 
     // A second later, the package of the same chart has other times in it.
     let before = (stored(&release), release.sh("sha256sum release/*"));
@@ -186,4 +210,28 @@ fn a_second_run_skips_the_same_content_and_stops_at_other_content() {
 
     release.sh("echo '# changed' >>checkout/manifests/chart/values.yaml");
     assert_stops(&release, &command, 1, &[&format!("charts/covenant:{VERSION} is published with different")]);
+}
+
+/// Harbor has its own words for a missing tag. A fake `skopeo` puts them in place of those of Debian's registry.
+#[test]
+#[ignore = "slow"]
+fn only_the_registry_can_say_that_a_version_is_missing() {
+    let release = Release::new();
+    release.build_fakes();
+    let skopeo = release.sh("type -P skopeo");
+    release.sh("mkdir fakes");
+    release.write(
+        "fakes/skopeo",
+        &format!(
+            r#"#!/bin/bash
+            set -o pipefail
+            {{ {skopeo} "$@" 2>&1 >&3 | sed "s|manifest unknown.*|$ANSWER|" >&2; }} 3>&1"#
+        ),
+    );
+    release.sh("chmod +x fakes/skopeo");
+    let with_answer = |answer: &str| format!("ANSWER='{answer}' PATH=$PWD/fakes:$PATH {}", release.command());
+
+    assert_stops(&release, &with_answer("404 page not found"), 1, &["cannot tell whether"]);
+    let output = release.sh(&with_answer("unknown: artifact team/covenant:0.1.0 not found"));
+    assert_eq!(output.matches("publish: pushed").count(), 2, "{output}");
 }

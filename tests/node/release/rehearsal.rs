@@ -6,23 +6,25 @@ use super::{Release, VERSION};
 use crate::steps::{on_node, sh, start_postgresql, try_sh, wait_until_enforced};
 use crate::team;
 
-/// Publishes the node's image and the tool in it, with fakes for the other platforms. Afterwards only the registry and the
-/// download server have Covenant.
+/// Publishes the node's image and the tool that `.ci/image` has left beside it, with fakes for the other platforms. Without
+/// that image, it publishes Cargo's binaries. Afterwards only the registry and the download server have Covenant.
 fn publish() -> Release {
     let release = Release::new();
     release.build_fakes();
     let (native, other) = if cfg!(target_arch = "aarch64") { ("arm64", "amd64") } else { ("amd64", "arm64") };
     let archive = sh("realpath ${COVENANT_TEST_IMAGE:-$COVENANT_NODE/covenant.tar}");
     eprintln!("publishing {archive}");
+    if env::var_os("COVENANT_TEST_IMAGE").is_some() {
+        release
+            .sh(&format!("cp \"$(dirname '{archive}')\"/tool/covenant-$VERSION-linux-{native}.tar.gz built"));
+    } else {
+        release
+            .sh(&format!("fake_tool linux-{native} '{}'", sh("realpath $COVENANT_NODE/covenant/covenant")));
+    }
     release.sh(&format!(
         "ln -sf '{archive}' built/image-{native}.tar
-         mkdir root
-         for layer in $(tar -xOf '{archive}' manifest.json | jq -r '.[0].Layers[]'); do
-             tar -xOf '{archive}' $layer | tar -xC root
-         done
-         tar -cC root covenant | gzip --fast >built/covenant-$VERSION-linux-{native}.tar.gz
          {} --platforms linux/{native},linux/{other},darwin/arm64
-         rm -r built checkout root",
+         rm -r built checkout fake-tool",
         release.command()
     ));
     let address = release.downloads.strip_prefix("http://").unwrap();
@@ -103,6 +105,15 @@ spec: {containers: [{name: app, env: [{name: LOGIN, valueFrom: {secretKeyRef: {n
         );
         let output = as_user(&release, "./covenant scan shop.yaml").unwrap_err();
         assert!(output.contains("[KeyNotMade]"), "{output}");
+
+        // Only a name makes the tool use the system's resolver, and the node's kubeconfig has an address.
+        let output = as_user(
+            &release,
+            "kubectl config view --raw >by-name
+             kubectl --kubeconfig by-name config set-cluster node --server https://localhost:6443
+             ./covenant status --kubeconfig by-name pgi/main",
+        );
+        assert!(output.unwrap().contains("PostgreSQLInstance main is Ready"));
     });
 }
 
