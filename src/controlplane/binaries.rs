@@ -109,10 +109,18 @@ pub fn helm(major: u32) -> Result<PathBuf, Error> {
 /// Reports a Kubernetes version if one of its `programs` is not installed, and cannot be downloaded or built.
 pub(super) fn missing(asked: Option<Version>, programs: &[&str]) -> Option<Missing> {
     let release = Release::select(asked);
-    if programs.iter().all(|name| release.installed(name).is_some()) || cache::has(&release.cache_entry()) {
+    let lacking: Vec<_> = programs.iter().copied().filter(|name| release.installed(name).is_none()).collect();
+    if lacking.is_empty() || cache::has(&release.cache_entry()) {
         return None;
     }
-    Toolbox::detect().source(release.version).err()
+    let missing = Toolbox::detect().source(release.version).err()?;
+    if release.assets.is_none() {
+        return Some(missing);
+    }
+    // The variable is set already. The usual folder is that of envtest, which has no kube-controller-manager.
+    let names = lacking.join(" and ");
+    let name = format!("{names} of {}", missing.name);
+    Some(Missing::new(&name, missing.remedy).or(&format!("add {names} to the folder in KUBEBUILDER_ASSETS")))
 }
 
 /// The Kubernetes version to run, and the user's own folder with its programs.
@@ -198,7 +206,7 @@ impl Toolbox {
         if self.can_build() {
             return Ok(Source::Go);
         }
-        let assets = "set KUBEBUILDER_ASSETS to a folder with Kubernetes";
+        let assets = "set KUBEBUILDER_ASSETS to a folder with etcd, kube-apiserver, kube-controller-manager and kubectl";
         let missing = |remedy| Missing::new(&format!("Kubernetes 1.{}", version.minor), remedy).or(assets);
         Err(match (is_packaged, self.has_modules) {
             (true, true) => missing(Remedy::InstallMicromamba).or(&format!("{assets}, or install Go")),

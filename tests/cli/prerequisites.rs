@@ -83,11 +83,32 @@ fn demo_names_all_that_is_missing_before_it_starts_anything() {
 Kubernetes 1.34, PostgreSQL 18
   → install micromamba, which downloads from conda-forge, and open a new shell:
     bash <(curl -fsSL https://micro.mamba.pm/install.sh)
-  → or set KUBEBUILDER_ASSETS to a folder with Kubernetes, or install Go
+  → or set KUBEBUILDER_ASSETS to a folder with etcd, kube-apiserver, kube-controller-manager and kubectl, or install Go
   → or put the programs of PostgreSQL 18 on the PATH
 ";
     assert_eq!((run.code, run.out.as_str(), run.err.as_str()), (2, "", expected));
     assert!(!machine.has_temporary_files() && !machine.path("covenant").exists());
+}
+
+#[test]
+fn demo_names_the_program_that_the_folder_of_envtest_lacks() {
+    let machine = Machine::new().with_postgresql("16.4");
+    machine.shell("mkdir envtest", "");
+    for name in ["etcd", "kube-apiserver", "kubectl"] {
+        machine.script(&format!("envtest/{name}"), "echo Kubernetes v1.34.1");
+    }
+    let mut demo = machine.command(env!("CARGO_BIN_EXE_covenant"));
+    let run = program::run(demo.arg("demo").env("KUBEBUILDER_ASSETS", machine.path("envtest")), "");
+    assert!(
+        run.code == 2 && run.err.contains("\nkube-controller-manager of Kubernetes 1.34\n"),
+        "{}",
+        run.err
+    );
+    assert!(
+        run.err.ends_with("or add kube-controller-manager to the folder in KUBEBUILDER_ASSETS\n"),
+        "{}",
+        run.err
+    );
 }
 
 #[test]
