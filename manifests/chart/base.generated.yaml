@@ -5037,7 +5037,8 @@ rbac/certificates/webhook.yaml: |
       name: covenant-webhook
       namespace: covenant-system
 restarts/kustomization.yaml: |
-  # Lets the controller restart the workloads of contracts with rotation.restartOnChange: kubectl apply -k manifests/restarts
+  # Lets the controller restart the workloads of contracts with rotation.restartOnChange:
+  #   manifests/check-version.sh && kubectl apply -k manifests/restarts
   apiVersion: kustomize.config.k8s.io/v1beta1
   kind: Kustomization
   resources:

@@ -1,4 +1,5 @@
-# Lets the controller restart the workloads of contracts with rotation.restartOnChange: kubectl apply -k manifests/restarts
+# Lets the controller restart the workloads of contracts with rotation.restartOnChange:
+#   manifests/check-version.sh && kubectl apply -k manifests/restarts
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -14,6 +14,8 @@ mod flux;
 mod image;
 mod kustomize;
 mod names;
+#[cfg(feature = "demo")]
+mod old_cluster;
 mod pods;
 mod policies;
 mod rbac;
