@@ -55,13 +55,13 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         ControlPlane::start(&binaries, &[])
     })?;
     let port = free_port().map_err(failure)?;
-    let manifests =
-        step("Installing CustomResourceDefinitions, roles and policies", || install(&plane, port))?;
+    step("Installing CustomResourceDefinitions, roles and policies", || install(&plane, port))?;
     step("Starting covenant-webhook and covenant-controller", || start(&plane, port))?;
-    let exports = scenes::prepare(&plane, &database, &manifests).map_err(Failure::stopped)?;
-    let differences = scenes::show(&plane, &manifests, &exports).map_err(failure)?;
+    let folder = install::user_folder(&plane);
+    let exports = scenes::prepare(&plane, &database, &folder).map_err(Failure::stopped)?;
+    let differences = scenes::show(&plane, &folder, &exports).map_err(failure)?;
     if !flags.once {
-        return run_until_stopped(&plane, &manifests, &exports).map_err(Failure::stopped);
+        return run_until_stopped(&plane, &folder, &exports).map_err(Failure::stopped);
     }
     if differences > 0 {
         heading(&format!("{differences} things were not as expected, see above."));
@@ -97,12 +97,13 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
 }
 
 /// Keeps the demo running until a termination signal arrives.
-fn run_until_stopped(plane: &ControlPlane, manifests: &Path, exports: &str) -> io::Result<Code> {
+fn run_until_stopped(plane: &ControlPlane, folder: &Path, exports: &str) -> io::Result<Code> {
     heading("Covenant runs until you press Ctrl-C. To try it, run this in another terminal:");
     say(exports);
-    say(format_args!("cd {}", text::quote(manifests)));
+    say(format_args!("cd {}", text::quote(folder)));
     say("kubectl get sctr,pgi,pgdb,pgt");
-    say(format_args!("\nThe logs are in {}.", plane.folder().display()));
+    say("\nThis cluster has no nodes, so Pods stay Pending.");
+    say(format_args!("The logs are in {}.", plane.folder().display()));
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let asked = signals::termination().map_err(io::Error::other)?;
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {

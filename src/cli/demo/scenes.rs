@@ -19,13 +19,13 @@ const COMMAND_LIMIT: Duration = Duration::from_mins(5);
 
 /// Writes the files and program links that the demo's commands need. Returns the `export` lines that a shell must run before
 /// those commands.
-pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) -> io::Result<String> {
-    let authority = manifests.join("postgresql-server.crt");
+pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io::Result<String> {
+    let authority = folder.join("postgresql-server.crt");
     let programs = plane.folder().join("bin");
     fs::write(&authority, &database.authority)?;
-    fs::write(manifests.join("postgresql-server.yaml"), register(database))?;
-    fs::write(manifests.join("shop.yaml"), include_str!("shop.yaml"))?;
-    fs::write(manifests.join("billing.yaml"), include_str!("billing.yaml"))?;
+    fs::write(folder.join("postgresql-server.yaml"), register(database))?;
+    fs::write(folder.join("shop.yaml"), include_str!("shop.yaml"))?;
+    fs::write(folder.join("billing.yaml"), include_str!("billing.yaml"))?;
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
@@ -42,7 +42,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, manifests: &Path) ->
 }
 
 /// Runs and prints each command of the demo. Returns the number of unexpected results.
-pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usize, Error> {
+pub fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
     for scene in SCENES {
         if !scene.heading.is_empty() {
@@ -51,7 +51,7 @@ pub fn show(plane: &ControlPlane, manifests: &Path, exports: &str) -> Result<usi
         let command = text::command(scene.line);
         say(Style::of_output().paint(Paint::Cyan, &format!("$ {command}")));
         let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(manifests);
+        shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(folder);
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
         shell.env(DEMO_COLUMNS, text::width().to_string());

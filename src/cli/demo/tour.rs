@@ -4,7 +4,7 @@ use super::scene::{Scene, refuses, shows};
 
 pub(super) const SCENES: &[Scene] = &[
     refuses(
-        "kubectl apply --dry-run=server -f samples/refused/contract-five-faults.yaml",
+        "kubectl apply --dry-run=server -f manifests/samples/refused/contract-five-faults.yaml",
         &[
             "The SecretContract \"five-faults\" is invalid:",
             "\n* spec.requiredKeys[0].envName: Invalid value: \"9-USERNAME\": ",
@@ -17,14 +17,14 @@ pub(super) const SCENES: &[Scene] = &[
     .under(
         "A contract says what a Secret must contain. The webhook refuses this one, and names all five errors",
     ),
-    shows("kubectl apply -f samples/accepted/contract.yaml", &["secrets.codepop.tech/web created"])
+    shows("kubectl apply -f manifests/samples/accepted/contract.yaml", &["secrets.codepop.tech/web created"])
         .under("This one is valid, and its Secret has all that it asks for"),
     shows("kubectl wait --for=condition=Ready secretcontract/web", &["condition met"]),
     shows("kubectl patch secret web -p '{\"stringData\":{\"password\":\"short\"}}'", &["patched"])
         .under("A change breaks the Secret. Covenant says what is wrong, and shows no value"),
     shows("kubectl wait --for=condition=Ready=False secretcontract/web", &["condition met"]),
     refuses("covenant status secretcontract/web", &["KeysInvalid", "password"]),
-    shows("kubectl apply -f samples/accepted/contract.yaml", &["secret/web configured"])
+    shows("kubectl apply -f manifests/samples/accepted/contract.yaml", &["secret/web configured"])
         .under("The team restores the Secret"),
     shows("kubectl apply -f postgresql-server.yaml -f billing.yaml", &["/main created", "/billing created"])
         .under("An administrator registers a PostgreSQL server, and a team asks for a database"),

@@ -55,7 +55,7 @@ enter cluster
 kubectl create namespace shop
 kubectl create namespace analytics
 kubectl config set-context --current --namespace shop
-kubectl apply -k "$demo/injection"
+kubectl apply -k "$demo/manifests/injection"
 
 kubectl create secret generic web --from-literal=password=short
 show secret-contract.md

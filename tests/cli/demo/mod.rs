@@ -10,6 +10,7 @@ use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use harness::environment::Command;
+use regex::Regex;
 use rustix::process::{Pid, Signal, kill_process};
 
 fn demo(arguments: &[&str]) -> std::process::Command {
@@ -151,23 +152,47 @@ fn steps(page: &str) -> Vec<(&str, Option<&str>)> {
     steps
 }
 
-/// Returns the commands of the README's first example, which needs a webhook, and their expected output.
-fn refusal_of_the_readme() -> (String, &'static str) {
+/// Returns each command in the README's `console` blocks, with its output. Before each block, a step writes the file that the
+/// README shows above it.
+fn steps_of_the_readme() -> Vec<(String, Option<&'static str>)> {
+    let example = Regex::new(r"(?s)`(\w+\.yaml)`[^`]*```yaml\n(.*?)```\s*```console\n\$ (.*?)```").unwrap();
     let readme = include_str!("../../../README.md");
-    let block = |start| readme.split_once(start).unwrap().1.split_once("```").unwrap().0;
-    let (command, output) = block("```console\n$ ").split_once('\n').unwrap();
-    (format!("cat >contract.yaml <<'EOF'\n{}EOF\n{command}", block("```yaml\n")), output)
+    let mut steps = Vec::new();
+    for (_, [file, content, console]) in example.captures_iter(readme).map(|found| found.extract()) {
+        steps.push((format!("cat >{file} <<'EOF'\n{content}EOF"), None));
+        for step in console.split("\n$ ") {
+            let (command, output) = step.split_once('\n').unwrap();
+            steps.push((command.to_owned(), if output == "…" { None } else { Some(output) }));
+        }
+    }
+    let commands = steps.iter().filter(|(command, _)| !command.starts_with("cat >"));
+    assert_eq!(commands.count(), readme.matches("\n$ ").count(), "an example is left out");
+    steps
 }
 
-/// Runs all commands of `docs/tutorial.md` in one shell. Each step must print the output that the page shows, where `…`
-/// matches any text. If the page shows no output, the step must exit with 0.
+/// Returns the manual's commands that turn on an optional part.
+fn steps_for_optional_parts() -> Vec<(String, Option<&'static str>)> {
+    let command = Regex::new(r"(?m)^.*kubectl apply -k manifests/.*$").unwrap();
+    let pages = [
+        include_str!("../../../docs/restarts.md"),
+        include_str!("../../../docs/injection.md"),
+        include_str!("../../../docs/sync-guard.md"),
+        include_str!("../../../docs/secret-contract.md"),
+        include_str!("../../../docs/postgresql-lifecycle.md"),
+    ];
+    pages.map(|page| (command.find(page).unwrap().as_str().to_owned(), None)).into()
+}
+
+/// Runs the README's examples, the tutorial, and then the commands for the optional parts, all in one shell. Each step must print
+/// the output that the page shows, where `…` matches any text. If the page shows no output, the step must exit with 0.
 #[test]
 #[ignore = "slow"]
-fn tutorial_works_as_written() {
+fn readme_and_tutorial_work_as_written() {
     const END: &str = "end of step, exit code ";
-    let (command, refusal) = refusal_of_the_readme();
-    let mut steps = steps(include_str!("../../../docs/tutorial.md"));
-    steps.insert(0, (&command, Some(refusal)));
+    let tutorial = steps(include_str!("../../../docs/tutorial.md"));
+    let mut steps = steps_of_the_readme();
+    steps.extend(tutorial.into_iter().map(|(commands, output)| (commands.to_owned(), output)));
+    steps.extend(steps_for_optional_parts());
     let commands: Vec<_> =
         steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
     let output = RunningDemo::start().run_and_stop(&commands.concat());
