@@ -1,9 +1,9 @@
 //! Draws the picture of a rotation that the README shows: one row for each Pod, and one mark for each login.
 //!
-//! The picture has two panels, and each comes from the test of its kind of rotation. With `COVENANT_UPDATE=1`, a test replaces its
-//! own panel in the file and keeps the other one.
+//! The picture has a panel for each kind of rotation, above one time axis. The file is written only with `COVENANT_UPDATE=1`.
 
 use std::fmt::Write as _;
+use std::ops::Range;
 use std::{env, fs};
 
 const FILE: &str = "docs/rotation.svg";
@@ -11,19 +11,22 @@ const MAX_BYTES: usize = 50_000;
 
 // The picture has no background, so each colour has enough contrast against both white and black.
 const GREY: &str = "#737b86";
-const ROLES: [(&str, &str); 2] = [("orders", "#2f81f7"), ("_orders", "#bf7d00")];
+const BLUE: &str = "#2f81f7";
+const ORANGE: &str = "#bf7d00";
 const RED: &str = "#e5323e";
 
 const WIDTH: u32 = 840;
-const LEGEND_HEIGHT: u32 = 30;
-const PANEL_HEIGHT: u32 = 205;
-/// The horizontal range of the time axis.
+const LEGEND_HEIGHT: usize = 30;
+const PANEL_HEIGHT: usize = 155;
+const PANEL_TOPS: [usize; 2] = [LEGEND_HEIGHT, LEGEND_HEIGHT + PANEL_HEIGHT];
+/// The vertical position and the horizontal range of the time axis.
+const AXIS: usize = LEGEND_HEIGHT + 2 * PANEL_HEIGHT;
 const LEFT: f64 = 90.0;
 const RIGHT: f64 = 820.0;
-/// The centre of the first row, the distance between rows, and the position of the time axis, within a panel.
-const FIRST_ROW: usize = 58;
+/// The baseline of the title, the centre of the first row, and the distance between rows, within a panel.
+const TITLE: usize = 22;
+const FIRST_ROW: usize = 44;
 const ROW_HEIGHT: usize = 19;
-const AXIS: usize = 168;
 
 /// One login of a Pod.
 pub struct Attempt {
@@ -34,48 +37,59 @@ pub struct Attempt {
     pub error: Option<String>,
 }
 
-#[derive(Clone, Copy, PartialEq)]
-pub enum Panel {
-    OneLogin,
-    TwoLogins,
+/// The time axis of both panels. Its times are seconds since boot.
+pub struct Axis {
+    pub window: Range<f64>,
+    /// When the rotations were requested, which the axis shows as zero.
+    pub requested: f64,
 }
 
-impl Panel {
-    fn title(self) -> &'static str {
-        match self {
-            Self::OneLogin => "One login: the password is replaced at once",
-            Self::TwoLogins => "Two logins (spec.rotation): the old one works until its Pods are gone",
+impl Axis {
+    fn x(&self, uptime: f64) -> f64 {
+        let Range { start, end } = self.window;
+        LEFT + (uptime - start) / (end - start) * (RIGHT - LEFT)
+    }
+
+    /// The axis with its labels, and a line through both panels at the request.
+    fn draw(&self) -> String {
+        let mut svg = String::new();
+        let zero = self.x(self.requested);
+        let mut lines = format!("M{LEFT} {AXIS}H{RIGHT}");
+        // The line leaves out the panels' titles.
+        for top in PANEL_TOPS {
+            write!(lines, "M{zero:.1} {}V{}", top + TITLE + 8, top + PANEL_HEIGHT).unwrap();
         }
-    }
-
-    /// The start of the panel's line in the file.
-    fn opening(self) -> String {
-        let top = match self {
-            Self::OneLogin => LEGEND_HEIGHT,
-            Self::TwoLogins => LEGEND_HEIGHT + PANEL_HEIGHT,
-        };
-        format!(r#"<g transform="translate(0 {top})">"#)
+        let length = self.window.end - self.requested;
+        let step = if length > 15.0 { 5 } else { 2 };
+        for second in (0..).step_by(step).map(f64::from).take_while(|second| *second <= length) {
+            let x = self.x(self.requested + second);
+            let label = if second == 0.0 { "request".to_owned() } else { format!("{second} s") };
+            write!(lines, "M{x:.1} {AXIS}v5").unwrap();
+            write!(svg, r#"<text x="{x:.1}" y="{}" text-anchor="middle">{label}</text>"#, AXIS + 20).unwrap();
+        }
+        write!(svg, r#"<path d="{lines}" fill="none" stroke="{GREY}"/>"#).unwrap();
+        svg
     }
 }
 
-/// Draws `panel` from the `attempts` around a rotation that was `requested` at that uptime.
-pub fn update(panel: Panel, attempts: &[Attempt], requested: f64) {
-    let before = fs::read_to_string(FILE).unwrap_or_default();
-    let height = LEGEND_HEIGHT + 2 * PANEL_HEIGHT;
-    let mut lines = vec![
+/// Draws the picture from the logins during both kinds of rotation.
+pub fn update(one_login: &[Attempt], two_logins: &[Attempt], axis: &Axis) {
+    let height = AXIS + 30;
+    let lines = [
         format!(
             r#"<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="14" fill="{GREY}">"#
         ),
-        "<title>The logins of a Deployment's Pods during a password rotation</title>".to_owned(),
+        "<title>The logins of two Deployments' Pods during a password rotation</title>".to_owned(),
         legend(),
+        panel(PANEL_TOPS[0], "One login: the password is replaced at once", one_login, axis),
+        panel(
+            PANEL_TOPS[1],
+            "Two logins (spec.rotation): the old one works until its Pods are gone",
+            two_logins,
+            axis,
+        ),
+        axis.draw(),
     ];
-    for drawn in [Panel::OneLogin, Panel::TwoLogins] {
-        if drawn == panel {
-            lines.push(draw(panel, attempts, requested));
-        } else if let Some(kept) = before.lines().find(|line| line.starts_with(&drawn.opening())) {
-            lines.push(kept.to_owned());
-        }
-    }
     let picture = lines.join("\n") + "\n</svg>\n";
     if env::var_os("COVENANT_UPDATE").is_some() {
         assert!(picture.len() <= MAX_BYTES, "{} bytes; run this on an idle machine", picture.len());
@@ -86,46 +100,33 @@ pub fn update(panel: Panel, attempts: &[Attempt], requested: f64) {
 fn legend() -> String {
     let mut svg = String::new();
     let mut x = LEFT;
-    for (role, colour) in ROLES {
-        svg += &path(&tick(x, 14), colour);
-        write!(svg, r#"<text x="{}" y="19">login as {role}</text>"#, x + 12.0).unwrap();
-        x += 160.0;
+    for (marks, colour, label) in [
+        (tick as fn(f64, usize) -> String, BLUE, "login as the first role"),
+        (tick, ORANGE, "login as the second role"),
+        (cross, RED, "failed login"),
+    ] {
+        svg += &path(&marks(x, 14), colour);
+        write!(svg, r#"<text x="{}" y="19">{label}</text>"#, x + 12.0).unwrap();
+        x += 220.0;
     }
-    svg += &path(&cross(x, 14), RED);
-    write!(svg, r#"<text x="{}" y="19">failed login</text>"#, x + 12.0).unwrap();
     svg
 }
 
-fn draw(panel: Panel, attempts: &[Attempt], requested: f64) -> String {
-    let seconds = || attempts.iter().map(|attempt| attempt.uptime - requested);
-    let first = seconds().fold(0.0, f64::min);
-    let last = seconds().fold(0.0, f64::max);
-    let x = |second: f64| LEFT + (second - first) / (last - first) * (RIGHT - LEFT);
+fn panel(top: usize, title: &str, attempts: &[Attempt], axis: &Axis) -> String {
     let failures = attempts.iter().filter(|attempt| attempt.error.is_some()).count();
-
-    let mut svg = panel.opening();
-    write!(svg, r#"<text x="4" y="22" font-size="15" font-weight="bold">{}</text>"#, panel.title()).unwrap();
+    let mut svg = format!(r#"<g transform="translate(0 {top})">"#);
+    write!(svg, r#"<text x="4" y="{TITLE}" font-size="15" font-weight="bold">{title}</text>"#).unwrap();
     write!(
         svg,
-        r#"<text x="{RIGHT}" y="22" font-size="15" font-weight="bold" text-anchor="end">{failures} of {} logins failed</text>"#,
+        r#"<text x="{RIGHT}" y="{TITLE}" font-size="15" font-weight="bold" text-anchor="end">{failures} of {} logins failed</text>"#,
         attempts.len()
     )
     .unwrap();
 
-    let mut axis = format!("M{LEFT} {AXIS}H{RIGHT}M{:.1} 33V{AXIS}", x(0.0));
-    write!(svg, r#"<text x="{:.1}" y="43">rotation requested</text>"#, x(0.0) + 6.0).unwrap();
-    let step = if last > 15.0 { 5 } else { 2 };
-    for second in (0..).step_by(step).map(f64::from).take_while(|second| *second <= last) {
-        write!(axis, "M{:.1} {AXIS}v5", x(second)).unwrap();
-        write!(svg, r#"<text x="{:.1}" y="{}" text-anchor="middle">{second} s</text>"#, x(second), AXIS + 20)
-            .unwrap();
-    }
-    write!(svg, r#"<path d="{axis}" fill="none" stroke="{GREY}"/>"#).unwrap();
-
     let mut old_pods = 0;
     for (row, logins) in by_pod(attempts).into_iter().enumerate() {
         let y = FIRST_ROW + row * ROW_HEIGHT;
-        let label = if logins[0].uptime < requested {
+        let label = if logins[0].uptime < axis.requested {
             old_pods += 1;
             format!("old Pod {old_pods}")
         } else {
@@ -135,14 +136,13 @@ fn draw(panel: Panel, attempts: &[Attempt], requested: f64) -> String {
         let mut ticks = String::new();
         let mut crosses = String::new();
         for login in &logins {
-            let position = x(login.uptime - requested);
             match login.error {
-                None => ticks += &tick(position, y),
-                Some(_) => crosses += &cross(position, y),
+                None => ticks += &tick(axis.x(login.uptime), y),
+                Some(_) => crosses += &cross(axis.x(login.uptime), y),
             }
         }
         // A Pod takes its role from a variable, so it never changes.
-        let (_, colour) = ROLES.iter().find(|(role, _)| *role == logins[0].role).unwrap();
+        let colour = if logins[0].role.starts_with('_') { ORANGE } else { BLUE };
         svg += &path(&ticks, colour);
         svg += &path(&crosses, RED);
     }

@@ -7,10 +7,9 @@ use covenant::controlplane::postgresql::PostgreSql;
 use serde_json::{Value, json};
 
 use crate::helm;
-use crate::picture::{self, Attempt, Panel};
+use crate::picture::{self, Attempt, Axis};
 use crate::steps::{address, apply, eventually, on_node, register, sh, start_postgresql};
 
-const SECRET: &str = "main-orders-postgresql";
 const ROTATE: &str = "database.ayatori.ddupan.top/rotate";
 
 /// The containers' shell script. It logs in to PostgreSQL in a loop, and appends the time, Pod, role and result of each
@@ -36,6 +35,8 @@ const PROGRAM: &str = r#"
 struct Application {
     name: &'static str,
     kind: &'static str,
+    /// The Tenant whose database it uses.
+    tenant: &'static str,
     /// Selects the readiness probe. With `started`, a Pod stays ready after its first successful login. With `database`, it
     /// is ready only if its latest login succeeded.
     probe: &'static str,
@@ -44,7 +45,7 @@ struct Application {
 }
 
 const DEPLOYMENT: Application =
-    Application { name: "web", kind: "Deployment", probe: "started", customize: |_, _| () };
+    Application { name: "web", kind: "Deployment", tenant: "orders", probe: "started", customize: |_, _| () };
 const STATEFUL_SET: Application =
     Application { name: "ledger", kind: "StatefulSet", probe: "database", ..DEPLOYMENT };
 const INJECTED: Application = Application { name: "api", customize: use_injection, ..DEPLOYMENT };
@@ -63,20 +64,21 @@ fn use_injection(workload: &mut Value, contract: &mut Value) {
 
 impl Application {
     fn deploy(&self) {
-        let Self { name, kind, probe, customize } = self;
+        let Self { name, kind, tenant, probe, customize } = self;
+        let secret = format!("main-{tenant}-postgresql");
         let container = json!({
             "name": "app", "image": "busybox:test", "command": ["sh", "-c", PROGRAM],
             "env": [
                 {"name": "NAME", "value": name},
                 {"name": "PGHOSTADDR", "value": address()},
                 {"name": "PGSSLROOTCERT", "value": "/ca/ca.crt"},
-                {"name": "DATABASE_URL", "valueFrom": {"secretKeyRef": {"name": SECRET, "key": "uri"}}},
+                {"name": "DATABASE_URL", "valueFrom": {"secretKeyRef": {"name": secret, "key": "uri"}}},
             ],
             "readinessProbe": {"httpGet": {"path": format!("/{probe}"), "port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5},
             "volumeMounts": (["ca", "logins", "probes", "psql"].map(|name| json!({"name": name, "mountPath": format!("/{name}")}))),
         });
         let volumes = json!([
-            {"name": "ca", "secret": {"secretName": SECRET, "items": [{"key": "ca.crt", "path": "ca.crt"}]}},
+            {"name": "ca", "secret": {"secretName": secret, "items": [{"key": "ca.crt", "path": "ca.crt"}]}},
             {"name": "logins", "hostPath": {"path": env::temp_dir().join("logins")}},
             {"name": "probes", "emptyDir": {}},
             {"name": "psql", "hostPath": {"path": env::temp_dir().join("psql")}},
@@ -87,7 +89,7 @@ impl Application {
             "template": {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container], "volumes": volumes}}}});
         let mut contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": name}, "spec": {
-                "secretRef": {"name": SECRET},
+                "secretRef": {"name": secret},
                 "requiredKeys": [{"name": "uri", "envName": "DATABASE_URL"}],
                 "workloadRefs": [{"apiVersion": "apps/v1", "kind": kind, "name": name, "consumption": "EnvVars"}],
                 "rotation": {"restartOnChange": true}}});
@@ -120,19 +122,6 @@ fn uptime() -> f64 {
     fs::read_to_string("/proc/uptime").unwrap().split(' ').next().unwrap().parse().unwrap()
 }
 
-/// Runs `rotate`, and draws the logins of [`DEPLOYMENT`] from shortly before it until shortly after it.
-fn draw(panel: Panel, rotate: impl FnOnce()) {
-    let margin = Duration::from_secs(3);
-    let start = uptime();
-    thread::sleep(margin);
-    let requested = uptime();
-    rotate();
-    thread::sleep(margin);
-    let mut attempts = DEPLOYMENT.attempts();
-    attempts.retain(|attempt| attempt.uptime >= start);
-    picture::update(panel, &attempts, requested);
-}
-
 /// Returns the longest interval without a successful login, in seconds.
 fn longest_gap(attempts: &[Attempt]) -> f64 {
     let logins = attempts.iter().filter(|attempt| attempt.error.is_none());
@@ -141,24 +130,26 @@ fn longest_gap(attempts: &[Attempt]) -> f64 {
     times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max)
 }
 
-/// Installs the chart with restarts enabled, creates the Tenant `orders`, and deploys the applications that use its
-/// database.
-fn start(helm_options: &str, rotation: &Value, applications: &[Application]) -> PostgreSql {
+/// Installs the chart with restarts enabled, creates the Tenants, each with its `spec.rotation`, and deploys the
+/// applications.
+fn start(helm_options: &str, tenants: &[(&str, Value)], applications: &[Application]) -> PostgreSql {
     helm::install(&format!("--set restarts.enabled=true {helm_options}"));
     let server = start_postgresql();
     register(&server, "platform");
-    let mut tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
-        "metadata": {"name": "orders"}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
-    if !rotation.is_null() {
-        tenant["spec"]["rotation"] = rotation.clone();
+    for (name, rotation) in tenants {
+        let mut tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+        "metadata": {"name": name}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
+        if !rotation.is_null() {
+            tenant["spec"]["rotation"] = rotation.clone();
+        }
+        apply(&tenant.to_string());
     }
-    apply(&tenant.to_string());
     // The node has no image with a PostgreSQL client. Copy `psql`, its libraries and the dynamic loader to a folder that the
     // Pods mount.
     sh(&format!(
         "cd $TMPDIR; mkdir --mode 777 logins psql; psql={}
          cp $psql $(ldd $psql | grep -o '/[^ ]*') psql
-         covenant status pgt/orders --wait 3m",
+         covenant status pgt --wait 3m",
         server.programs().join("psql").display()
     ));
     applications.iter().for_each(Application::deploy);
@@ -170,10 +161,19 @@ fn wait_for_pods() {
     sh("covenant status sctr --wait 3m; kubectl rollout status deployments,statefulsets");
 }
 
+/// Waits until the rotation that `orders` has requested as `round` is complete.
+fn wait_for_rotation(round: usize) {
+    eventually(&format!(
+        r#"kubectl get pgt/orders -o jsonpath='{{.status.login.request}} {{.status.conditions[?(@.type=="RotationComplete")].status}}' |
+           grep -x '{round} True'"#
+    ));
+}
+
 /// Returns the user name and password from the Tenant's Secret.
 fn delivered_login() -> [String; 2] {
-    ["username", "password"]
-        .map(|key| sh(&format!("kubectl get secret {SECRET} -o jsonpath={{.data.{key}}} | base64 -d")))
+    ["username", "password"].map(|key| {
+        sh(&format!("kubectl get secret main-orders-postgresql -o jsonpath={{.data.{key}}} | base64 -d"))
+    })
 }
 
 fn assert_refused(server: &PostgreSql, [user, password]: &[String; 2]) {
@@ -184,9 +184,9 @@ fn assert_refused(server: &PostgreSql, [user, password]: &[String; 2]) {
 #[test]
 fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
     on_node(|| {
-        let server = start("", &Value::Null, &[DEPLOYMENT]);
+        let server = start("", &[("orders", Value::Null)], &[DEPLOYMENT]);
         sh("kubectl get sctr --watch -o json &>$TMPDIR/contracts.json &");
-        let rotate = |round: usize| {
+        for round in 1..=2 {
             // Start measuring three login attempts before the rotation. The outage is the gap between two successful logins,
             // so the measurement needs a success from before the outage.
             let (old, before) = (delivered_login(), DEPLOYMENT.attempts().len().saturating_sub(3));
@@ -197,9 +197,7 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
             let attempts = DEPLOYMENT.attempts().split_off(before);
             assert!(attempts.iter().any(|attempt| attempt.error.is_some()), "the old Pods were locked out");
             eprintln!("rotation {round}: no replica could log in for {:.1} s", longest_gap(&attempts));
-        };
-        draw(Panel::OneLogin, || rotate(1));
-        rotate(2);
+        }
         let statuses = sh("cat $TMPDIR/contracts.json");
         assert!(statuses.contains("RestartRunning") && !statuses.contains("the restart waits until"));
     });
@@ -211,25 +209,19 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
         let applications = [DEPLOYMENT, STATEFUL_SET, INJECTED];
         let server = start(
             "--set injection.enabled=true,controller.flags.restart-delay=2s,controller.flags.restart-interval=0s",
-            &json!({"minOverlap": "1s"}),
+            &[("orders", json!({"minOverlap": "1s"}))],
             &applications,
         );
         let mut retired = Vec::new();
-        let mut rotate = |round: usize| {
+        for round in 1..=3 {
             retired.push(delivered_login());
             sh(&format!("kubectl annotate --overwrite pgt/orders {ROTATE}={round}"));
-            eventually(&format!(
-                r#"kubectl get pgt/orders -o jsonpath='{{.status.login.request}} {{.status.conditions[?(@.type=="RotationComplete")].status}}' |
-                   grep -x '{round} True'"#
-            ));
+            wait_for_rotation(round);
             for login in &retired {
                 assert_refused(&server, login);
             }
             wait_for_pods();
-        };
-        draw(Panel::TwoLogins, || rotate(1));
-        rotate(2);
-        rotate(3);
+        }
         let users: Vec<_> = retired.iter().map(|[user, _]| user).collect();
         assert_eq!(users, ["orders", "_orders", "orders"]);
         for application in &applications {
@@ -245,5 +237,41 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
             assert!(errors.is_empty(), "{errors:#?}");
             assert_eq!(application.restarts(), 3);
         }
+    });
+}
+
+/// Records the README's picture. Both rotations run at the same moment, so that they have the same time axis and the same load.
+#[test]
+#[ignore = "slow"]
+fn side_by_side_only_the_tenant_with_one_login_has_failed_logins() {
+    on_node(|| {
+        let margin = Duration::from_secs(3);
+        let applications = [Application { name: "till", tenant: "billing", ..DEPLOYMENT }, DEPLOYMENT];
+        let _server = start(
+            "--set controller.flags.restart-delay=1s",
+            &[("billing", Value::Null), ("orders", json!({"minOverlap": "1s"}))],
+            &applications,
+        );
+        let database = sh("kubectl get pgt/billing -o jsonpath={.status.databaseRef.name}");
+
+        let first = uptime();
+        thread::sleep(margin);
+        let requested = uptime();
+        sh(&format!("kubectl annotate pgdb/{database} pgt/orders {ROTATE}=1"));
+        wait_for_rotation(1);
+        eventually("kubectl get deployment/till -o jsonpath={.metadata.generation} | grep -x 2");
+        wait_for_pods();
+        thread::sleep(margin);
+        let window = first..uptime();
+
+        let [one_login, two_logins] = applications.map(|application| {
+            let mut attempts = application.attempts();
+            attempts.retain(|attempt| window.contains(&attempt.uptime));
+            attempts
+        });
+        assert!(one_login.iter().any(|attempt| attempt.error.is_some()), "the old Pods were locked out");
+        assert!(two_logins.iter().all(|attempt| attempt.error.is_none()));
+        assert!(two_logins.iter().any(|attempt| attempt.role == "_orders"));
+        picture::update(&one_login, &two_logins, &Axis { window, requested });
     });
 }
