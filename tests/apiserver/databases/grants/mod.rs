@@ -160,7 +160,7 @@ fn a_reader_has_access_until_its_grant_is_removed() {
 const PAGES: [&str; 3] = [
     include_str!("../../../../docs/postgresql-servers.md"),
     include_str!("../../../../docs/postgresql-sharing.md"),
-    include_str!("../../../../docs/postgresql-recipes.md"),
+    include_str!("../../../../docs/postgresql-copy.md"),
 ];
 
 /// Returns the code blocks of the section `heading`. Panics unless there are exactly `N`, so that no new block goes
