@@ -77,23 +77,27 @@ impl Worker<'_> {
         }
     }
 
-    /// Why the current login cannot take the place of the previous one: its `trial` has failed where that one may still work.
-    /// The previous password is not kept, so the catalog has to answer for it.
+    /// Why the previous login of a reader must stay open: the shared database has not accepted the current one in `trial`, but
+    /// may still accept the previous one. `None` if closing that login takes nothing from the application.
     pub(super) async fn handover_blocker(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
         trial: &Trial,
     ) -> Result<Option<String>, Stop> {
-        let rotation = &credential.rotation;
-        if rotation.is_previous_unused {
+        let Some(cause) = trial.failure() else { return Ok(None) };
+        // Only a trial in a shared database can fail.
+        let Some(database) = self.shared_database() else { return Ok(None) };
+        // Outside an overlap, there is no previous login.
+        let Some(overlap) = &credential.rotation.overlap else { return Ok(None) };
+        if credential.rotation.is_previous_unused {
             return Ok(None);
         }
-        let Some(cause) = trial.failure() else { return Ok(None) };
-        let Some(overlap) = &rotation.overlap else { return Ok(None) };
-        let Some(database) = self.shared_database() else { return Ok(None) };
-        let may_connect = connection.administrator().await?.may_connect(&overlap.previous, database).await?;
-        Ok(may_connect.then(|| cause.to_owned()))
+        // The previous password is not kept, so that login cannot be tried. The catalog has to answer for it.
+        if connection.administrator().await?.may_connect(&overlap.previous, database).await? {
+            return Ok(Some(cause.to_owned()));
+        }
+        Ok(None)
     }
 
     /// What `trial` says about the shared database, if anything.
