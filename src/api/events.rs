@@ -35,6 +35,7 @@ reasons_from!(
     InstanceReason,
     PasswordChangeReason,
     ProblemEvent,
+    ReplicationEvent,
     RotationReason,
     TenantReason
 );
@@ -93,6 +94,20 @@ closed_words! {
         GrantActive,
         /// A grant has ended: the guest has no session in the database, and cannot connect.
         GrantEnded,
+    }
+}
+
+pub(crate) use self::replication::ReplicationEvent;
+
+#[allow(dead_code, reason = "each program uses only some methods of a word")]
+mod replication {
+    super::closed_words! {
+        /// The reasons of the Events about a server's replication.
+        pub(crate) enum ReplicationEvent {
+            /// Covenant has closed a login, replaced a password or ended a grant on the primary, but no synchronous standby
+            /// has confirmed that in time. A failover could undo the change until the server's replication is repaired.
+            ChangeUnconfirmed,
+        }
     }
 }
 

@@ -7,7 +7,9 @@ use crate::api::conditions::{
     PasswordChangeReason, PodsCondition, PodsReason, ReachabilityReason, RotationReason, TenantReason,
     ViolationReason, ViolationRule, WorkloadFindingReason,
 };
-use crate::api::events::{ChangeKind, ContractEvent, EventReason, ProblemEvent, WebhookEvent};
+use crate::api::events::{
+    ChangeKind, ContractEvent, EventReason, ProblemEvent, ReplicationEvent, WebhookEvent,
+};
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::FormerPassword;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason, GrantState};
@@ -107,6 +109,7 @@ pub fn all() -> Vec<Word> {
             GrantReason => "reason in status.grants of a PostgreSQLTenant",
             FormerPassword => "value of status.formerPassword of a PostgreSQLDatabase",
             EventReason => "reason of an Event of a PostgreSQL object",
+            ReplicationEvent => "reason of an Event of a PostgreSQL object",
             ProblemEvent => "reason of an Event of any kind",
             ChangeKind => "change to a server or Secret, in Events, logs and metrics",
         }

@@ -6,6 +6,7 @@
 mod api;
 mod flags;
 mod plan;
+mod unconfirmed;
 mod wait;
 
 use std::io::{self, IsTerminal as _, Write as _};
@@ -17,6 +18,7 @@ use self::plan::objects::{Objects, Target};
 use self::plan::password::NewPassword;
 use self::plan::reopen::Reopen;
 use self::plan::request::Plan;
+use self::unconfirmed::Warnings;
 use self::wait::{Task, say};
 use super::exit::{Code, Failure, tell};
 use super::server::Server;
@@ -29,10 +31,15 @@ pub(super) fn new_password(request: Request, flags: &PasswordFlags) -> Result<Co
     let (kind, name) = target(&flags.target, &[Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase])?;
     let server = Server::connect_for_writing(&flags.common.cluster)?;
     let target = Target::new(kind, flags.namespace.as_deref().unwrap_or_else(|| server.namespace()), name);
+    let earlier = Warnings::read(&server, &target);
     // The time has fractions of a second, so no earlier request has the same value.
-    run_one(&server, request.command(), &target, &flags.common, |objects| {
+    let code = run_one(&server, request.command(), &target, &flags.common, |objects| {
         NewPassword::plan(request, now().to_string(), objects)
-    })
+    })?;
+    if code == Code::Good {
+        Warnings::read(&server, &target).print_since(&earlier);
+    }
+    Ok(code)
 }
 
 /// Runs `covenant reopen`.

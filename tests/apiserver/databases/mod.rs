@@ -15,3 +15,4 @@ mod requests;
 mod restores;
 mod revocation;
 mod rotation;
+mod synchronous;

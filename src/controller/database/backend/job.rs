@@ -11,6 +11,14 @@ use crate::controller::database::objects::{Database, Instance, Tenant};
 use crate::controller::database::server::Catalog;
 use crate::process::clock;
 
+/// What one backend call has done, whether or not it succeeds.
+#[derive(Default)]
+pub(super) struct Journal {
+    pub(super) changes: Vec<Change>,
+    /// The commits that no standby has confirmed, each in a few words.
+    pub(super) unconfirmed: Vec<String>,
+}
+
 /// Carries out actions for one version of a [`Job`].
 pub(super) struct Worker<'a> {
     pub(super) backend: &'a PostgresBackend,
@@ -20,7 +28,7 @@ pub(super) struct Worker<'a> {
     pub(super) tenant: Option<&'a Tenant>,
     scope: Scope,
     pub(super) pool: &'a Pool,
-    changes: &'a Mutex<Vec<Change>>,
+    pub(super) journal: &'a Mutex<Journal>,
 }
 
 impl<'a> Worker<'a> {
@@ -29,11 +37,11 @@ impl<'a> Worker<'a> {
         job: &'a Job,
         scope: Scope,
         pool: &'a Pool,
-        changes: &'a Mutex<Vec<Change>>,
+        journal: &'a Mutex<Journal>,
     ) -> Self {
         let Job { database, instance, tenant } = job;
         let tenant = tenant.as_ref().filter(|tenant| !database.has_released(tenant));
-        Self { backend, database, instance, tenant, scope, pool, changes }
+        Self { backend, database, instance, tenant, scope, pool, journal }
     }
 
     pub(super) fn cluster(&self) -> ClusterView<'a> {
@@ -96,6 +104,6 @@ impl<'a> Worker<'a> {
     /// Like [`Self::changed`], but appends `advice` to the message.
     pub(super) fn changed_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
         let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
-        self.changes.lock().push(Change { kind, message });
+        self.journal.lock().changes.push(Change { kind, message });
     }
 }

@@ -9,6 +9,7 @@
 mod access;
 mod act;
 mod change;
+mod commit;
 mod deliver;
 mod drop;
 mod grants;
@@ -125,6 +126,8 @@ pub struct Check {
     pub(crate) has_ended_login: bool,
     /// Whether the check has failed, but the server has accepted the login in the Tenant's Secret.
     pub(crate) is_delivered_login_accepted: bool,
+    /// The warning about the changes that no standby has confirmed, if there are any.
+    pub(crate) unconfirmed: Option<String>,
 }
 
 impl Check {
@@ -143,6 +146,7 @@ impl From<Observation> for Check {
             is_outdated: false,
             has_ended_login: false,
             is_delivered_login_accepted: false,
+            unconfirmed: None,
         }
     }
 }

@@ -4,6 +4,7 @@
 use jiff::Timestamp;
 
 use super::ChangeKind;
+use super::commit::unconfirmed_switch;
 use super::job::Worker;
 use super::logins::{Record, closed};
 use super::pool::Connection;
@@ -11,7 +12,7 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
-use crate::controller::database::postgres::{Login, LoginChange, PgError, PgErrorKind};
+use crate::controller::database::postgres::{Durability, Login, LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::{Logins, Rotation, switch_blockers};
 use crate::controller::database::server::{CatalogRole, marker, other_login, twin_name};
 use crate::process::clock;
@@ -70,7 +71,11 @@ impl Worker<'_> {
         if role != *owner {
             changes.push(LoginChange::ActAsOwner(owner));
         }
-        self.change_logins(connection, stored, &changes).await?;
+        let result = self.change_logins(connection, stored, &changes).await?;
+        // A failover could take the next login from the application, while the current one is safe to keep.
+        if connection.settle(result).await? == Durability::Unconfirmed {
+            return Err(Stop::Failed(DatabaseReason::Provisioning, unconfirmed_switch()));
+        }
         self.changed(ChangeKind::LoginOpened, format!("Opened role {role:?} with a new password"));
         if let Some(cause) = self.try_login(connection, &role, &password, ownership).await? {
             return Err(Stop::Failed(DatabaseReason::Provisioning, cause));
@@ -174,7 +179,9 @@ impl Worker<'_> {
         ownership: &Ownership,
     ) -> Result<(), Stop> {
         let owner = &self.database.login_role;
-        self.change_logins(connection, stored, &[LoginChange::OpenWithoutPassword(owner)]).await?;
+        let result =
+            self.change_logins(connection, stored, &[LoginChange::OpenWithoutPassword(owner)]).await?;
+        self.settle(connection, result, format!("the removal of the password of {owner:?}")).await?;
         if ownership.owner.found.as_ref().is_some_and(|role| !role.can_login) {
             self.changed(ChangeKind::LoginOpened, format!("Gave role {owner:?} LOGIN without a password"));
         }

@@ -32,6 +32,8 @@ pub(super) struct Pool {
 struct State {
     /// The administrator's sessions that are not in use.
     idle: Vec<AdminSession>,
+    /// How often the sessions were discarded. One that was opened before the last time is not used again.
+    epoch: u64,
     /// The number of [`Connection`]s, each of which may have one session.
     in_use: usize,
     /// The endpoint and administrator credentials that were last read for this server.
@@ -54,6 +56,8 @@ struct State {
 struct AdminSession {
     session: Session,
     access: Arc<Access>,
+    /// The pool's epoch when this session was opened.
+    epoch: u64,
 }
 
 /// A permit for one connection to the server, and the session that currently uses it.
@@ -159,7 +163,7 @@ impl Pool {
 }
 
 impl Connection<'_> {
-    /// Returns the administrator's session. Reconnects if it is closed, or if the endpoint or credentials have changed.
+    /// Returns the administrator's session. Reconnects if it is closed or discarded, or if the endpoint or credentials have changed.
     pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
         if let Some(other) = self.other.take() {
             other.close().await;
@@ -167,18 +171,30 @@ impl Connection<'_> {
         if std::mem::take(&mut self.has_logged_in) {
             self.administrator = self.pool.state.lock().idle.pop();
         }
+        let epoch = self.pool.state.lock().epoch;
         let admin = match self.administrator.take() {
-            Some(admin) if !admin.session.is_closed() && admin.access == self.access => admin,
+            Some(admin)
+                if !admin.session.is_closed() && admin.access == self.access && admin.epoch == epoch =>
+            {
+                admin
+            }
             outdated => {
                 self.administrator = outdated;
                 self.close().await;
                 let access = self.access.clone();
                 let session =
                     Session::open(&access.endpoint, &access.administrator(&access.database)).await?;
-                AdminSession { session, access }
+                AdminSession { session, access, epoch }
             }
         };
         Ok(&self.administrator.insert(admin).session)
+    }
+
+    /// Makes every user of the pool reconnect at its next call of [`Self::administrator`].
+    pub(super) fn discard_sessions(&self) {
+        let mut state = self.pool.state.lock();
+        state.epoch += 1;
+        state.idle.clear();
     }
 
     /// Returns the current administrator session without reconnecting, because a new connection might reach a different

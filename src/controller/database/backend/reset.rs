@@ -3,7 +3,7 @@
 
 use super::ChangeKind;
 use super::job::Worker;
-use super::logins::{Record, closed, commit_if, with_permission_advice};
+use super::logins::{Record, closed, with_permission_advice};
 use super::pool::Connection;
 use super::stop::Stop;
 use crate::api::postgresql_tenant::requests::Request;
@@ -74,8 +74,8 @@ impl Worker<'_> {
             changes.push(LoginChange::Open(owner));
         }
         changes.extend(twin.as_deref().map(LoginChange::Close));
-        let session = connection.administrator().await?;
-        if let Err(error) = commit_if(session, &changes, Box::pin(self.check_current(Some(stored)))).await? {
+        let result = self.change_logins(connection, stored, &changes).await?;
+        if let Err(error) = self.settle(connection, result, format!("the new password of {owner:?}")).await {
             let is_open = ownership.has_open_login();
             return Err(self.with_lock_advice(with_permission_advice(error, ownership), is_open).into());
         }

@@ -1,11 +1,29 @@
 //! Functions that Covenant no longer uses, kept for code written against earlier versions of this crate.
 
 use crate::controller::database::postgres::session::SHORT;
-use crate::controller::database::postgres::{PgError, Session, statements};
+use crate::controller::database::postgres::{Commit, LoginChange, PgError, PgErrorKind, Session, statements};
 use crate::controller::database::rotation::Logins;
 use crate::controller::database::server::{marker, twin_name};
 
 impl Session {
+    /// Applies `changes` in one transaction, and commits if `is_still_wanted` resolves to true. Returns whether it
+    /// committed.
+    #[deprecated(note = "this does not say whether a synchronous standby has confirmed the commit")]
+    pub async fn change_logins(
+        &self,
+        changes: &[LoginChange<'_>],
+        is_still_wanted: impl Future<Output = bool>,
+    ) -> Result<bool, PgError> {
+        match self.commit_logins(changes, is_still_wanted).await? {
+            Commit::RolledBack => Ok(false),
+            Commit::Cancelled(cancelled) if cancelled.answer.is_none() => Err(PgError {
+                kind: PgErrorKind::TimedOut,
+                message: "cannot change the login: the server did not answer the COMMIT".to_owned(),
+            }),
+            Commit::Confirmed | Commit::Cancelled(_) => Ok(true),
+        }
+    }
+
     /// Replaces the comment on a role.
     #[deprecated(note = "this does not check that the role is unchanged since it was inspected")]
     pub async fn set_marker(&self, role: &str, marker: &str) -> Result<(), PgError> {

@@ -6,8 +6,8 @@
 use postgres_protocol::password::scram_sha_256;
 use tokio_postgres::types::{ToSql, Type};
 
-use super::session::{LONG, SHORT, Session, commit_if};
-use super::{PgError, PgErrorKind, statements};
+use super::session::{LONG, SHORT, Session};
+use super::{Commit, PgError, PgErrorKind, statements};
 use crate::controller::database::rotation::{Parameter, RoleSettings};
 use crate::controller::database::server::twin_name;
 
@@ -51,24 +51,17 @@ impl LoginChange<'_> {
 }
 
 impl Session {
-    /// Applies `changes` in one transaction, and commits if `is_still_wanted` resolves to true. Returns whether it
-    /// committed.
+    /// Applies `changes` in one transaction, and commits if `is_still_wanted` resolves to true.
     ///
     /// The check stops a former leader from overwriting a newer leader's changes. It runs while the roles are locked, so no
     /// other change can commit between the check and the commit.
-    pub async fn change_logins(
+    pub(crate) async fn commit_logins(
         &self,
         changes: &[LoginChange<'_>],
         is_still_wanted: impl Future<Output = bool>,
-    ) -> Result<bool, PgError> {
+    ) -> Result<Commit, PgError> {
         let sql: Vec<String> = changes.iter().map(|change| change.statement()).collect();
-        let mut client = self.client.lock().await;
-        let work = async {
-            let transaction = client.transaction().await?;
-            transaction.batch_execute(&sql.join("; ")).await?;
-            commit_if(transaction, is_still_wanted.await).await
-        };
-        self.within(LONG, "cannot change the login", work).await
+        self.change_access(LONG, "cannot change the login", &sql.join("; "), is_still_wanted).await
     }
 
     /// Creates the twin (second login role) of `owner` with NOLOGIN, and sets `marker` as its comment.

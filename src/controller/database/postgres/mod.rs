@@ -5,6 +5,7 @@
 //! aborted if the server asks for a cleartext password or requires no password.
 
 mod certificate;
+mod commit;
 mod drop;
 mod error;
 mod inspect;
@@ -18,6 +19,7 @@ pub(super) mod statements;
 mod stream;
 mod x509;
 
+pub(crate) use commit::{Commit, Durability, STANDBY_WAIT};
 pub use error::{PgError, PgErrorKind};
 pub use logins::LoginChange;
 pub(crate) use privileges::{Batch, Transactions};

@@ -1,7 +1,9 @@
 //! A session on a server. Every statement has a timeout, and an abandoned statement is cancelled on the server.
 
+use std::future::poll_fn;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
@@ -9,7 +11,8 @@ use tokio::sync::{Mutex, OnceCell};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_postgres::config::SslNegotiation;
-use tokio_postgres::{CancelToken, Client, Config, Transaction};
+use tokio_postgres::error::Severity;
+use tokio_postgres::{AsyncMessage, CancelToken, Client, Config, Connection, Transaction};
 
 use super::stream::{Connected, Stream};
 use super::{Login, PgError, PgErrorKind, statements};
@@ -39,6 +42,8 @@ pub struct Session {
     connection: JoinHandle<()>,
     /// Whether a statement timed out or its caller stopped waiting.
     is_abandoned: AtomicBool,
+    /// How many warnings the server has sent.
+    warnings: Arc<AtomicUsize>,
 }
 
 impl Session {
@@ -72,8 +77,8 @@ impl Session {
         let (client, connection) =
             connected.map_err(|error| PgError::of_login(error, asked.load(Ordering::Relaxed)))?;
         let cancel = client.cancel_token();
-        // This task ends when the client is dropped. Its error can be ignored, because the client's calls fail too.
-        let connection = tokio::spawn(async move { drop(connection.await) });
+        let warnings = Arc::<AtomicUsize>::default();
+        let connection = tokio::spawn(drive(connection, warnings.clone()));
         Ok(Self {
             client: Mutex::new(client),
             server: OnceCell::new(),
@@ -83,6 +88,7 @@ impl Session {
             cancel,
             connection,
             is_abandoned: AtomicBool::new(false),
+            warnings,
         })
     }
 
@@ -106,10 +112,10 @@ impl Session {
         action: &str,
         work: impl Future<Output = Result<T, PgError>>,
     ) -> Result<T, PgError> {
-        let mut in_flight = InFlight { session: self, is_done: false };
+        let in_flight = self.in_flight();
         let result = match timeout(limit, work).await {
             Ok(result) => {
-                in_flight.is_done = true;
+                in_flight.finish();
                 result
             }
             Err(_) => Err(no_answer(limit)),
@@ -122,16 +128,58 @@ impl Session {
         let client = self.client.lock().await;
         self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
     }
+
+    /// Returns the guard for a statement that is about to be sent.
+    pub(super) const fn in_flight(&self) -> InFlight<'_> {
+        InFlight { session: self, is_done: false }
+    }
+
+    /// How many warnings the server has sent. A warning is counted before the answer to its statement arrives.
+    pub(super) fn warnings(&self) -> usize {
+        self.warnings.load(Ordering::Relaxed)
+    }
+
+    /// Asks the server, in the background, to cancel the running statement. The request may get lost, or arrive late.
+    pub(super) fn send_cancel(&self) {
+        let Ok(runtime) = Handle::try_current() else { return };
+        let endpoint = self.endpoint.clone();
+        let cancel = self.cancel.clone();
+        let peer = self.peer;
+        runtime.spawn(timeout(SHORT, async move {
+            if let Ok(stream) = Stream::connect_to(&endpoint, peer).await {
+                drop(cancel.cancel_query_raw(stream, Connected).await);
+            }
+        }));
+    }
+}
+
+/// Carries a connection's messages until its client is dropped, and counts the server's warnings. An error can be ignored,
+/// because the client's calls fail too.
+async fn drive(mut connection: Connection<Stream, Stream>, warnings: Arc<AtomicUsize>) {
+    while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await {
+        if let AsyncMessage::Notice(notice) = message
+            && notice.parsed_severity() == Some(Severity::Warning)
+        {
+            warnings.fetch_add(1, Ordering::Relaxed);
+        }
+    }
 }
 
 fn no_answer(limit: Duration) -> PgError {
     PgError::new(PgErrorKind::TimedOut, &format!("no answer within {} seconds", limit.as_secs()))
 }
 
-/// A guard that cancels the running statement and closes the session, unless `is_done` is set before it is dropped.
-struct InFlight<'a> {
+/// A guard that cancels the running statement and closes the session, unless it is finished.
+pub(super) struct InFlight<'a> {
     session: &'a Session,
     is_done: bool,
+}
+
+impl InFlight<'_> {
+    /// The statement has its answer, and the session can be used again.
+    pub(super) fn finish(mut self) {
+        self.is_done = true;
+    }
 }
 
 impl Drop for InFlight<'_> {
@@ -142,16 +190,7 @@ impl Drop for InFlight<'_> {
         self.session.is_abandoned.store(true, Ordering::Relaxed);
         self.session.connection.abort();
         // Also send a cancel request: the server keeps running a statement after its client has disconnected.
-        if let Ok(runtime) = Handle::try_current() {
-            let endpoint = self.session.endpoint.clone();
-            let cancel = self.session.cancel.clone();
-            let peer = self.session.peer;
-            runtime.spawn(timeout(SHORT, async move {
-                if let Ok(stream) = Stream::connect_to(&endpoint, peer).await {
-                    drop(cancel.cancel_query_raw(stream, Connected).await);
-                }
-            }));
-        }
+        self.session.send_cancel();
     }
 }
 

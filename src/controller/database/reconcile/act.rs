@@ -6,12 +6,13 @@ use std::time::{Duration, Instant};
 
 use super::{MAX_STEPS, Reconcile};
 use crate::api::Kind;
+use crate::api::events::ReplicationEvent;
 use crate::api::refs::TenantRef;
 use crate::cluster::events::{self, Importance};
 use crate::cluster::request::RequestError;
 use crate::controller::database::backend::{Change, Report};
 use crate::controller::database::binding::{Act, Delivery, SecretName, Step, StepName};
-use crate::controller::database::objects::{Metadata, Tenant};
+use crate::controller::database::objects::{Database, Metadata, Tenant};
 use crate::controller::database::store::{DeliveryResult, Snapshot};
 use crate::rules::facts::ReadFailure;
 
@@ -50,6 +51,9 @@ impl Reconcile<'_> {
                     self.tell_team(tenant, &report.changes);
                 }
                 let check = self.announce(&job.database.metadata, report);
+                if let Some(warning) = &check.unconfirmed {
+                    self.warn_of_unconfirmed(&job.database, warning);
+                }
                 shared.update(|store| store.record_check(&job, sharing, check, Instant::now()));
             }
             (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
@@ -129,6 +133,31 @@ impl Reconcile<'_> {
                 "Reconcile",
                 *kind,
                 message,
+            );
+        }
+    }
+
+    /// Tells the administrators and the team that a failover could undo a change.
+    fn warn_of_unconfirmed(&self, database: &Database, warning: &str) {
+        let Metadata { name, uid, .. } = &database.metadata;
+        tracing::warn!(kind = self.kind.as_str(), name, "{warning}");
+        let mut objects = vec![events::reference(self.kind, "", name, uid)];
+        if let Some(tenant) = &database.tenant_ref {
+            objects.push(events::reference(
+                Kind::PostgreSQLTenant,
+                &tenant.namespace,
+                &tenant.name,
+                &tenant.uid,
+            ));
+        }
+        for regarding in &objects {
+            let reason = ReplicationEvent::ChangeUnconfirmed;
+            self.shared.controller.events.publish(
+                regarding,
+                Importance::Warning,
+                "Reconcile",
+                reason,
+                warning,
             );
         }
     }

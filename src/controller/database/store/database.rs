@@ -128,7 +128,8 @@ impl Store {
         check: Check,
         now: Instant,
     ) -> Affected {
-        let Check { observation, duties, is_outdated, has_ended_login, is_delivered_login_accepted } = check;
+        let Check { observation, duties, is_outdated, has_ended_login, is_delivered_login_accepted, .. } =
+            check;
         let database = &job.database;
         let mut affected = Affected::new();
         if let Some(server) = self.servers.get_mut(&database.instance) {

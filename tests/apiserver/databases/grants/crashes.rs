@@ -20,7 +20,7 @@ const LIVES: [&[&str]; 8] = [
     &["items_id_seq"],
     &[" prepared'"],
     &["GRANT CONNECT"],
-    &["COMMIT"],
+    &["COMMIT", "COMMIT"],
 ];
 
 #[test]

@@ -9,6 +9,7 @@ mod nightly;
 mod obstacles;
 mod privileges;
 mod takeover;
+mod unconfirmed;
 mod withdrawn;
 mod withheld;
 

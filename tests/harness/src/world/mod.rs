@@ -7,6 +7,7 @@ pub mod fixtures;
 pub mod people;
 pub mod restores;
 pub mod standby;
+pub mod synchronous;
 pub mod team;
 pub mod traced;
 pub mod wire;

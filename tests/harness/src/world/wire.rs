@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, Ordering};
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -42,6 +42,9 @@ type Stall = Mutex<Option<u32>>;
 /// A statement that contains one of these counts as a change on the server.
 const CHANGES: [&str; 5] = ["CREATE ", "ALTER ", "DROP ", "COMMIT", "pg_terminate_backend"];
 
+/// How a cancel request begins: its length, and a special code in place of the protocol version.
+const CANCEL_REQUEST: [u8; 8] = [0, 0, 0, 16, 0x04, 0xd2, 0x16, 0x2e];
+
 /// A proxy in front of a PostgreSQL server. Its threads run until the test process exits.
 pub struct Wire {
     pub port: u16,
@@ -51,6 +54,7 @@ pub struct Wire {
     /// The delay that the proxy adds to each client message, in milliseconds.
     delay: Arc<AtomicU64>,
     stall: Arc<Stall>,
+    loses_cancel_requests: Arc<AtomicBool>,
 }
 
 impl Wire {
@@ -62,8 +66,13 @@ impl Wire {
         let (faults, held, stalled) = (plan.clone(), delay.clone(), stall.clone());
         let server = Arc::new(AtomicU16::new(server));
         let target = server.clone();
+        let loses_cancel_requests = Arc::<AtomicBool>::default();
+        let is_lossy = loses_cancel_requests.clone();
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
+                if is_lossy.load(Ordering::Relaxed) && is_cancel_request(&client) {
+                    continue;
+                }
                 let address = ("127.0.0.1", target.load(Ordering::Relaxed));
                 let Ok(server) = TcpStream::connect(address) else { continue };
                 // Messages are relayed one by one, and Nagle's algorithm would delay each by up to 40 ms.
@@ -72,7 +81,12 @@ impl Wire {
                 std::thread::spawn(move || serve(&client, &server, &faults, &held, &stalled));
             }
         });
-        Self { port, server, plan, delay, stall }
+        Self { port, server, plan, delay, stall, loses_cancel_requests }
+    }
+
+    /// Sets whether requests to cancel a statement are discarded.
+    pub fn lose_cancel_requests(&self, are_lost: bool) {
+        self.loses_cancel_requests.store(are_lost, Ordering::Relaxed);
     }
 
     /// Sends new connections to another server, as a load balancer would.
@@ -117,6 +131,12 @@ impl Wire {
     pub fn is_over(&self) -> bool {
         lock(&self.plan).is_none()
     }
+}
+
+/// Waits for the client's first message, and leaves it unread.
+fn is_cancel_request(client: &TcpStream) -> bool {
+    let mut start = [0; CANCEL_REQUEST.len()];
+    client.peek(&mut start).is_ok() && start == CANCEL_REQUEST
 }
 
 fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {

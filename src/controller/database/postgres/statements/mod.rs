@@ -26,8 +26,10 @@ use crate::controller::database::server::{Locale, drop_name, foreign_relations, 
 /// - `lock_timeout` stops one team's open transaction from blocking a connection that all teams share.
 /// - `idle_in_transaction_session_timeout` releases the locks of a controller that hangs.
 /// - With `default_transaction_deferrable`, a team could make each query wait for its open transactions.
+/// - `client_min_messages` lets the warning through that no standby has confirmed a commit.
 pub const SESSION_OPTIONS: &str = "-c search_path=pg_catalog -c statement_timeout=130s -c lock_timeout=2s \
-                                   -c idle_in_transaction_session_timeout=30s -c default_transaction_deferrable=off";
+                                   -c idle_in_transaction_session_timeout=30s -c default_transaction_deferrable=off \
+                                   -c client_min_messages=warning";
 
 /// The server's system identifier. Some managed services do not allow reading it.
 pub const SYSTEM_IDENTIFIER: &str = "SELECT system_identifier::text FROM pg_control_system()";
@@ -46,6 +48,18 @@ SELECT current_setting('server_version'), current_setting('server_version_num'):
               WHERE datname = 'template1' AND usename IS NOT NULL AND pid <> pg_backend_pid() ORDER BY 1)
   FROM pg_roles WHERE rolname = current_user"
 );
+
+/// When the server started, whether it accepts writes, and the session's process ID.
+pub const ORIGIN: &str = "
+SELECT extract(epoch FROM pg_postmaster_start_time())::text,
+       NOT pg_is_in_recovery() AND NOT current_setting('transaction_read_only')::bool, pg_backend_pid()";
+
+/// Terminates the administrator's sessions from Covenant that wait for a synchronous standby, if their statement began more
+/// than `$1` seconds ago. Returns each process ID, and whether that process has ended.
+pub const END_STANDBY_WAITS: &str = "
+SELECT pid, pg_terminate_backend(pid, 3000) FROM pg_stat_activity
+ WHERE usename = session_user AND application_name = 'covenant' AND wait_event = 'SyncRep'
+   AND query_start < now() - make_interval(secs => $1)";
 
 /// Whether `template1` has an outdated collation version, which makes CREATE DATABASE fail. Needs PostgreSQL 15 or later.
 pub const IS_TEMPLATE_OUTDATED: &str = "

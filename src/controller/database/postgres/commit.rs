@@ -1,0 +1,178 @@
+//! Commits a change of access without waiting long for a synchronous standby.
+//!
+//! PostgreSQL commits on the primary first, and then waits for the standby, for as long as it takes. During that wait, the
+//! change is invisible and keeps its locks. Neither `statement_timeout` nor a lost connection ends the wait. A cancel request
+//! does, but it undoes nothing: the COMMIT then succeeds with a warning.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use tokio::time::timeout;
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Transaction};
+
+use super::session::{SHORT, Session};
+use super::{PgError, PgErrorKind, statements};
+
+/// How long a COMMIT may wait before it is cancelled.
+pub(crate) const STANDBY_WAIT: Duration = Duration::from_secs(10);
+/// A session that has waited this long for a standby has missed its cancel request, or has lost its client.
+const STUCK_AFTER: Duration = Duration::from_secs(15);
+
+/// How a transaction has ended.
+#[must_use]
+pub(crate) enum Commit {
+    /// The change was no longer wanted.
+    RolledBack,
+    /// The change is as durable as the server's settings demand.
+    Confirmed,
+    /// The wait was cancelled. The session is closed, because a cancel request can arrive late and hit the next statement.
+    Cancelled(Cancelled),
+}
+
+/// A COMMIT whose wait was cancelled.
+pub(crate) struct Cancelled {
+    /// `None` if the server did not answer, so that the outcome is unknown.
+    pub(crate) answer: Option<Durability>,
+    origin: Origin,
+}
+
+/// Who has a committed change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Durability {
+    /// Every standby that the server waits for.
+    Confirmed,
+    /// Perhaps only the primary, so a failover could undo the change.
+    Unconfirmed,
+}
+
+/// Where a session runs.
+struct Origin {
+    /// When the server started. Unlike the system identifier, this tells a primary from its promoted standby.
+    started_at: String,
+    is_writable: bool,
+    pid: i32,
+}
+
+impl Origin {
+    async fn of(client: &Client) -> Result<Self, PgError> {
+        let row = client.query_typed_one(statements::ORIGIN, &[]).await?;
+        Ok(Self { started_at: row.try_get(0)?, is_writable: row.try_get(1)?, pid: row.try_get(2)? })
+    }
+}
+
+impl Session {
+    /// Runs `sql` in a transaction, and commits if `is_still_wanted` then resolves to true. `limit` is the timeout for all that
+    /// comes before the COMMIT.
+    pub(super) async fn change_access(
+        &self,
+        limit: Duration,
+        action: &str,
+        sql: &str,
+        is_still_wanted: impl Future<Output = bool>,
+    ) -> Result<Commit, PgError> {
+        // A lock timeout comes before the check, so the second attempt gets it unused.
+        let mut is_still_wanted = pin!(is_still_wanted.fuse());
+        let result = self.try_change(limit, action, sql, &mut is_still_wanted).await;
+        let is_locked = result.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked);
+        // The lock may be that of an earlier attempt, which nobody else would ever end.
+        if is_locked && !self.end_stuck_waits().await?.is_empty() {
+            return self.try_change(limit, action, sql, is_still_wanted).await;
+        }
+        result
+    }
+
+    async fn try_change(
+        &self,
+        limit: Duration,
+        action: &str,
+        sql: &str,
+        is_still_wanted: impl Future<Output = bool>,
+    ) -> Result<Commit, PgError> {
+        let mut client = self.client.lock().await;
+        let client = &mut *client;
+        let work = async move {
+            let origin = Origin::of(client).await?;
+            let transaction = client.transaction().await?;
+            transaction.batch_execute(sql).await?;
+            if is_still_wanted.await {
+                return Ok(Some((transaction, origin)));
+            }
+            transaction.rollback().await?;
+            Ok(None)
+        };
+        match self.within(limit, action, work).await? {
+            Some((transaction, origin)) => {
+                self.commit(transaction, origin).await.map_err(|error| error.while_trying(action))
+            }
+            None => Ok(Commit::RolledBack),
+        }
+    }
+
+    async fn commit(&self, transaction: Transaction<'_>, origin: Origin) -> Result<Commit, PgError> {
+        // Unless it is finished, this guard closes the session.
+        let in_flight = self.in_flight();
+        let warnings_before = self.warnings();
+        // The text of the warning may be translated, but a COMMIT has no other.
+        let durability = || {
+            if self.warnings() == warnings_before { Durability::Confirmed } else { Durability::Unconfirmed }
+        };
+        let mut commit = pin!(transaction.commit());
+        if let Ok(answer) = timeout(STANDBY_WAIT, &mut commit).await {
+            if durability() == Durability::Confirmed {
+                in_flight.finish();
+                answer?;
+                return Ok(Commit::Confirmed);
+            }
+            // Someone else has cancelled the wait.
+            answer?;
+            return Ok(Commit::Cancelled(Cancelled { answer: Some(Durability::Unconfirmed), origin }));
+        }
+        self.send_cancel();
+        let Ok(answer) = timeout(SHORT, commit).await else {
+            return Ok(Commit::Cancelled(Cancelled { answer: None, origin }));
+        };
+        answer?;
+        Ok(Commit::Cancelled(Cancelled { answer: Some(durability()), origin }))
+    }
+
+    /// Whether this session has reached the server of `cancelled`, and that server still accepts writes.
+    pub(crate) async fn is_on_server_of(&self, cancelled: &Cancelled) -> Result<bool, PgError> {
+        let client = self.client.lock().await;
+        let here = self.within(SHORT, "cannot identify the server", Origin::of(&client)).await?;
+        Ok(here.is_writable && here.started_at == cancelled.origin.started_at)
+    }
+
+    /// Finds out what became of a COMMIT on this server. Fails if that remains unknown.
+    pub(crate) async fn outcome_of(&self, cancelled: &Cancelled) -> Result<Durability, PgError> {
+        if let Some(durability) = cancelled.answer {
+            return Ok(durability);
+        }
+        // Only a transaction that has committed waits for a standby.
+        if self.end_stuck_waits().await?.contains(&cancelled.origin.pid) {
+            return Ok(Durability::Unconfirmed);
+        }
+        let message =
+            "the server did not answer a COMMIT, so the change may or may not be in effect; it is repeated";
+        Err(PgError::new(PgErrorKind::TimedOut, message))
+    }
+
+    /// Ends Covenant's own sessions that are stuck waiting for a standby, which makes their changes visible. Returns their
+    /// process IDs.
+    async fn end_stuck_waits(&self) -> Result<Vec<i32>, PgError> {
+        let client = self.client.lock().await;
+        let seconds = STUCK_AFTER.as_secs_f64();
+        let work = async {
+            let mut ended = Vec::new();
+            for row in client.query_typed(statements::END_STANDBY_WAITS, &[(&seconds, Type::FLOAT8)]).await? {
+                let has_ended: bool = row.try_get(1)?;
+                if has_ended {
+                    ended.push(row.try_get(0)?);
+                }
+            }
+            Ok(ended)
+        };
+        self.within(SHORT, "cannot end an earlier wait for a synchronous standby", work).await
+    }
+}

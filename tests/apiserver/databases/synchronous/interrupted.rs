@@ -1,0 +1,78 @@
+//! Something else goes wrong while a commit waits for the standby.
+
+use std::sync::mpsc;
+
+use harness::lab::{DATABASE, TENANT};
+use harness::world::synchronous::{require_standby, until_warned};
+
+use super::replica::{logs_in, promote, start_standby};
+use super::{assert_replaced, until_answered, until_waiting, waiting, wired_shop};
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_finishes_after_a_crash_during_the_wait() {
+    let (world, wire, leaked) = wired_shop("crash-in-wait");
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+    require_standby(&world.server, "gone");
+    // Unlike a process that crashes, the test's controller would still send one.
+    wire.lose_cancel_requests(true);
+    world.ask(DATABASE, &world.database_of("shop"), "revoke", "1");
+    let orphan = until_waiting(&world);
+
+    world.kill();
+
+    assert_eq!(waiting(&world), orphan);
+    assert!(world.logs_in(&leaked), "the commit is visible");
+    wire.lose_cancel_requests(false);
+    world.start();
+    until_answered(&world, "revocation", "1");
+    assert_replaced(&world, &leaked);
+    assert_eq!(world.sessions(), "0");
+    assert_eq!(waiting(&world), "");
+    until_warned(&world, "shop", "the new password");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
+    let (world, wire, old) = wired_shop("unknown-outcome");
+    let database = world.database_of("shop");
+    require_standby(&world.server, "gone");
+    wire.lose_cancel_requests(true);
+    world.ask(DATABASE, &database, "rotate", "1");
+    let pid = until_waiting(&world);
+    let (retry, held) = mpsc::channel();
+    wire.hold("ALTER ROLE", held);
+
+    // The commit takes effect, and its connection breaks.
+    world.sql("postgres", &format!("SELECT pg_terminate_backend({pid})"));
+
+    let tenant = world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    assert!(tenant["status"]["rotation"].is_null());
+    assert!(world.lab.get(DATABASE, &database)["status"]["rotation"].is_null());
+    assert_eq!(world.secret("shop"), old);
+
+    require_standby(&world.server, "");
+    drop(retry);
+    until_answered(&world, "rotation", "1");
+    assert_replaced(&world, &old);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_change_on_a_primary_that_was_replaced_is_repeated_on_the_new_one() {
+    let (world, wire, old) = wired_shop("standby-took-over");
+    let standby = start_standby(&world);
+    standby.stop().unwrap();
+    promote(&standby);
+    wire.lose_cancel_requests(true);
+    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    let pid = until_waiting(&world);
+
+    // The former primary still runs, and answers that it has committed.
+    wire.redirect(standby.port);
+    world.sql("postgres", &format!("SELECT pg_cancel_backend({pid})"));
+
+    until_answered(&world, "rotation", "1");
+    assert!(logs_in(&standby, &world.secret("shop")) && !logs_in(&standby, &old));
+}

@@ -1,0 +1,96 @@
+//! Further cases, each of which waits for several commits.
+
+use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::wait_until;
+use harness::world::on_each;
+use harness::world::synchronous::{require_standby, until_warned};
+use harness::world::team::rotating_database;
+use serde_json::json;
+
+use super::replica::{logs_in, promote, start_standby};
+use super::{WARNING, assert_replaced, revoke, until_answered, waiting, wired_shop};
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_waits_for_a_healthy_standby_and_not_for_a_stopped_one() {
+    let (world, _wire, first) = wired_shop("standby-stopped");
+    let standby = start_standby(&world);
+
+    let output = revoke(&world);
+    let leaked = world.secret("shop");
+    assert!(logs_in(&standby, &leaked) && !logs_in(&standby, &first));
+    assert!(!output.contains("warning"), "{output}");
+    assert!(!world.server.log().contains("canceling"), "a wait was cancelled");
+
+    standby.stop().unwrap();
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let output = revoke(&world);
+    assert!(output.contains(WARNING), "{output}");
+    assert!(world.server.log().contains("canceling"), "no commit has waited");
+    assert_replaced(&world, &leaked);
+    assert_eq!(world.sessions(), "0");
+    until_warned(&world, "shop", "the new password");
+
+    standby.restart().unwrap();
+    let secret = world.secret("shop");
+    wait_until("the standby has the new password", || logs_in(&standby, &secret));
+    assert!(!logs_in(&standby, &leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failover_that_undoes_a_revocation_leads_to_a_new_one() {
+    let (world, wire, leaked) = wired_shop("standby-promoted");
+    let standby = start_standby(&world);
+    standby.stop().unwrap();
+    let output = revoke(&world);
+    assert!(output.contains(WARNING), "{output}");
+
+    world.server.stop().unwrap();
+    promote(&standby);
+    wire.redirect(standby.port);
+    assert!(logs_in(&standby, &leaked));
+    // Any edit brings the next inspection forward.
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"connectionLimit": 50}}})).unwrap();
+
+    let tenant = world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    world.lab.follow(&message(&tenant), "covenant revoke");
+    assert!(logs_in(&standby, &world.secret("shop")) && !logs_in(&standby, &leaked));
+    world.lab.until_reason(TENANT, "shop", "Ready");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_finishes_although_every_cancel_request_is_lost() {
+    let (world, wire, leaked) = wired_shop("lost-cancel");
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+    require_standby(&world.server, "gone");
+    wire.lose_cancel_requests(true);
+
+    world.ask(DATABASE, &world.database_of("shop"), "revoke", "1");
+
+    until_answered(&world, "revocation", "1");
+    assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
+    assert_replaced(&world, &leaked);
+    assert_eq!(world.sessions(), "0");
+    assert_eq!(waiting(&world), "");
+    until_warned(&world, "shop", "the new password");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_old_login_of_a_rotation_is_closed() {
+    on_each("unconfirmed-retire", |world| {
+        let old = world.tenant("shop", &rotating_database());
+        let session = world.session(&old, "shop", "SELECT 1");
+        world.ask(TENANT, "shop", "rotate", "1");
+        world.until_rotation("shop", "SessionsOpen", "");
+        require_standby(&world.server, "gone");
+
+        drop(session);
+
+        world.until_rotated("shop", "1");
+        assert_replaced(world, &old);
+        until_warned(world, "shop", r#"the end of the login of "shop""#);
+    });
+}
