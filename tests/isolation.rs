@@ -1,10 +1,11 @@
-//! Checks that the tests do not depend on the environment of whoever runs them.
+//! Checks that the tests depend neither on the environment of whoever runs them, nor on each other.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use harness::environment::Command;
+use regex::Regex;
 
 const FOREIGN: [&str; 7] =
     ["CI", "GITHUB_ACTIONS", "GITHUB_WORKSPACE", "KUBECONFIG", "KUBERNETES_SERVICE_HOST", "PGHOST", "PSQLRC"];
@@ -64,6 +65,32 @@ fn a_command_of_the_standard_library_is_noticed() {
     ] {
         assert!(bypasses(code), "{code}");
     }
+}
+
+#[test]
+fn shared_code_is_in_the_harness() {
+    let root = harness::repository().join("tests");
+    let foreign = Regex::new(r"\bcrate::(\w+)").unwrap();
+    let mut faults = Vec::new();
+    for file in rust_files(&root) {
+        let code = fs::read_to_string(&file).unwrap();
+        let path = file.strip_prefix(&root).unwrap();
+        if code.lines().any(|line| line.trim_start().starts_with("#[path")) {
+            faults.push(format!("{} includes a file by its path", path.display()));
+        }
+        if path.starts_with("harness") && code.contains("test]") {
+            faults.push(format!(
+                "{} has a test that never runs; move it to apiserver/harness_tests",
+                path.display()
+            ));
+        }
+        let Ok(below) = path.strip_prefix("apiserver") else { continue };
+        let feature = below.with_extension("");
+        for used in foreign.captures_iter(&code).filter(|used| !feature.starts_with(&used[1])) {
+            faults.push(format!("{} uses {}; move that fixture to the harness", path.display(), &used[0]));
+        }
+    }
+    assert!(faults.is_empty(), "{faults:#?}");
 }
 
 /// Whether `code` can start a program with the whole environment.

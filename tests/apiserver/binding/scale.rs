@@ -27,6 +27,7 @@ fn count() -> usize {
 #[expect(clippy::print_stdout, reason = "a figure for whoever asks with --nocapture")]
 fn binding_costs_at_most_six_writes_and_ten_reads() {
     let lab = Arc::new(Lab::running("many"));
+    lab.rig.exempt_from_lag();
     let count = count();
     lab.quiet();
     let reads = lab.rig.reads();

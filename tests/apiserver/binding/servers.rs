@@ -303,13 +303,14 @@ fn silent_instance_blocks_only_its_own_databases() {
         lab.until_reason(DATABASE, &name, "ServerNotObserved");
         lab.until_reason(TENANT, &name, "NotAvailable");
     }
-    lab.check();
+    lab.silent();
+    lab.check_invariants();
     // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
     // server.
     lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
     lab.until_bound("new");
-    lab.check();
-    lab.at_rest();
+    lab.silent_for(Duration::from_secs(5));
+    lab.check_invariants();
     let before = lab.rig.requests().len();
     std::thread::sleep(Duration::from_secs(5));
     // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
@@ -323,7 +324,8 @@ fn silent_instance_blocks_only_its_own_databases() {
         assert_eq!(repeats.count(), 1, "{:#}", write.body);
     }
     assert!(hole.accept().is_err(), "this version connects to no server");
-    lab.check();
+    lab.silent();
+    lab.check_invariants();
 }
 
 /// An overlong message full of control characters, to check that the controller sanitizes and truncates text from a server.

@@ -3,6 +3,7 @@
 mod advice;
 mod audit;
 mod example;
+mod idle;
 mod invariant_checker;
 mod pool;
 mod proxy;

@@ -55,6 +55,7 @@ fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&st
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_vault_write() {
     let platform = Platform::new("bao-crashes");
+    platform.world.lab.rig.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
     let kill = killer(&Arc::downgrade(&platform.world));
     let neighbour = "secret/data/covenant/neighbour";
@@ -93,6 +94,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_api_write() {
     let platform = Platform::new("bao-api-crashes");
+    platform.world.lab.rig.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
     let (kill, rig) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.rig);
     for (word, fault) in [

@@ -95,6 +95,7 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
 fn lifecycle_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = wired_world_on(&format!("crash-sql-{major}"), major);
+        world.lab.rig.exempt_from_lag();
         for statement in STATEMENTS {
             for (word, fault) in [
                 ("killed before", Fault::KillBefore(killer(&Arc::downgrade(&world)))),
@@ -113,6 +114,7 @@ fn lifecycle_survives_a_crash_at_any_statement() {
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_secret_write() {
     let (world, _wire) = wired_world_on("crash-api", *majors().last().unwrap());
+    world.lab.rig.exempt_from_lag();
     for (method, path) in SECRETS {
         for (word, fault) in [
             ("killed before", fault::Fault::KillBefore(killer(&Arc::downgrade(&world)))),

@@ -50,6 +50,7 @@ fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
 #[ignore = "slow"]
 fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let world = World::new("late", *majors().last().unwrap());
+    world.lab.rig.exempt_from_lag();
     let lab = &world.lab;
     lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": "Delete"}}})).unwrap();
     let first = world.tenant("shop", &new_database());

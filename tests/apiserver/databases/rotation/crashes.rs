@@ -69,6 +69,7 @@ fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
 fn rotation_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = wired_world_on(&format!("twin-sql-{major}"), major);
+        world.lab.rig.exempt_from_lag();
         for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
             world.tenant("shop", &rotating_database());
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
@@ -92,6 +93,7 @@ fn rotation_survives_a_crash_at_any_statement() {
 #[ignore = "slow"]
 fn rotation_survives_a_crash_at_any_write() {
     let (world, _wire) = wired_world_on("twin-writes", *majors().last().unwrap());
+    world.lab.rig.exempt_from_lag();
     world.tenant("shop", &rotating_database());
     let kill = killer(&Arc::downgrade(&world));
     let writes =

@@ -44,6 +44,7 @@ struct Replica {
 impl Replica {
     fn start(plane: &'static Cluster, account: &str, name: &str) -> Self {
         let rig = Rig::start(plane, account, name);
+        rig.exempt_from_lag();
         let controller = Controller::start_with(plane, &rig.kubeconfig, name, &[]);
         Self { controller, rig, user: format!("system:serviceaccount:covenant-system:{account}") }
     }

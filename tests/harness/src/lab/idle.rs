@@ -52,8 +52,9 @@ impl Lab {
         }
     }
 
+    /// Like [`Self::silent`], for another length of time.
     #[track_caller]
-    fn silent_for(&self, time: Duration) {
+    pub fn silent_for(&self, time: Duration) {
         let mut seen = self.requests();
         let mut since = Instant::now();
         wait_until("the controllers send no more requests", || {

@@ -160,6 +160,12 @@ impl Lab {
     #[track_caller]
     pub fn check(&self) {
         self.quiet();
+        self.check_invariants();
+    }
+
+    /// Like [`Self::check`], for controllers that cannot become idle.
+    #[track_caller]
+    pub fn check_invariants(&self) {
         let living = || [self.all(DATABASE), self.all(TENANT)].concat();
         wait_until("the history is complete", || self.history.ends_with(&living()));
         let requests = self.rig.requests();

@@ -34,7 +34,7 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
         lab.until(DATABASE, database, "deleting", |database| database["status"]["phase"] == "Deleting");
     }
     // The drops must be waiting for a connection by now.
-    lab.quiet();
+    lab.silent();
     for database in &databases {
         world.ask(DATABASE, database, "abandon", "true");
     }
@@ -82,7 +82,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     lab.until(TENANT, "cancelled", "recorded", |tenant| {
         !tenant["status"]["pendingRequests"]["rotate"].is_null()
     });
-    lab.quiet();
+    lab.silent();
     limit_overlap(&world, "extended", "1h");
     lab.patch(TENANT, "cancelled", &json!({"spec": {"rotation": null}})).unwrap();
     drop(holds);
