@@ -1,4 +1,4 @@
-# Runs both parts of .ci/run for every pull request, and for main, whose cache the pull requests start from.
+# Runs .ci/run for every pull request, and for main, whose cache the pull requests start from.
 name: ci
 on:
   pull_request:
@@ -16,10 +16,6 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ["", variations]
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
@@ -27,9 +23,9 @@ jobs:
         with: {go-version: "1.26", cache: false}
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
-        with: {cache-on-failure: true, key: "${{ matrix.part }}"}
+        with: {cache-on-failure: true}
       # Installing packages and the tests on a node need root.
-      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run ${{ matrix.part }}
+      - run: sudo --preserve-env env "PATH=$PATH:$CONDA/bin" .ci/run
       - name: Give root's files back, so that they can be cached
         if: always()
         run: sudo chown -R "$USER" . ~/.cargo
