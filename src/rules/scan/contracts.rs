@@ -91,6 +91,7 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
         for part in named.chunks(limits::WORKLOADS) {
             let mut spec = base.clone();
             spec.workload_refs = part.iter().map(|(_, reference)| reference.clone()).collect();
+            spec.workload_refs.sort_by_key(restart_rank);
             spec.policy.get_or_insert_default().require_workload_reference = Some(true);
             let spec = with_env_names(spec, part);
             specs.extend(part.first().map(|(user, _)| (*user, spec, std::mem::take(&mut omitted))));
@@ -102,6 +103,18 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
         }
     }
     specs
+}
+
+/// Workloads restart in the order of `workloadRefs`, and a stuck one holds back the rest. A Deployment is the safest place to
+/// try a new value. One dead node can stall a DaemonSet, and a StatefulSet gives up a Pod before it has the next.
+fn restart_rank(reference: &WorkloadRef) -> u8 {
+    match WorkloadKind::from_word(&reference.kind) {
+        WorkloadKind::Deployment => 1,
+        WorkloadKind::DaemonSet => 2,
+        WorkloadKind::StatefulSet => 3,
+        // These kinds are never restarted.
+        _ => 0,
+    }
 }
 
 /// Sets `envName` for each required key that all listed containers read into the same variable.
