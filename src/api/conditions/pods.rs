@@ -20,12 +20,14 @@ closed_words! {
     /// differ, the condition reports the reason that is declared first here.
     pub enum PodsReason {
         /// False: the rollout that Covenant started is not making progress. The workloads listed after this one are not
-        /// restarted until it finishes. If the Secret changes again, Covenant tries this workload again.
+        /// restarted until it finishes, or one of its new Pods has stayed ready for a progress deadline. If the Secret changes
+        /// again, Covenant tries this workload again.
         RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
         /// False: Covenant's restart of the workload was undone before all Pods were replaced: the restart annotation was
         /// removed from the pod template. Covenant does not retry until the Secret changes again.
         RestartReverted => "restart the workload yourself",
-        /// False: Pods are outdated, and a restart is not possible or would do harm. The message says why, and what to do.
+        /// False: Pods are outdated, and a restart is not possible, would do harm, or cannot end a Pod that is stuck
+        /// terminating. The message says why, and what to do.
         RestartBlocked,
         /// False: some Pods started before the Secret changed, or lack variables that the contract injects. Covenant will
         /// not restart them.

@@ -52,7 +52,7 @@ impl StoredRelease {
     #[track_caller]
     fn objects(&self) -> Vec<(Value, Value)> {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
-                     postgresqlinstances,postgresqldatabases,postgresqltenants";
+                     statefulsets,controllerrevisions,postgresqlinstances,postgresqldatabases,postgresqltenants";
         let list: Value =
             serde_json::from_str(&self.plane().kubectl(&["get", kinds, "-A", "-o", "json"]).success())
                 .unwrap();

@@ -1,11 +1,13 @@
-//! Upgrade tests for the blocks stored by 96799d1. Its state is that of ad47f05, and the contract `shop/web`. That contract
-//! ignores the key `salt`, and its restart is blocked until the Secret has the key `region` again.
+//! Upgrade tests for the restarts and blocks that earlier releases have stored.
 
 use harness::controller::Controller;
 use serde_json::{Value, json};
 
 use super::rotations::{assert_no_ready_has_changed, upgraded};
+use super::{StoredRelease, store};
 
+/// The state is that of ad47f05, and the contract `shop/web`. That contract ignores the key `salt`, and its restart is blocked
+/// until the Secret has the key `region` again.
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_96799d1_keeps_its_block_until_the_repair() {
@@ -29,4 +31,43 @@ fn state_stored_by_96799d1_keeps_its_block_until_the_repair() {
 
     plane.patch("secret", "shop", "web", &json!({"stringData": {"region": "made-up"}}));
     plane.wait_for("deployment", "shop", "web", |deployment| deployment["metadata"]["generation"] == 2);
+}
+
+/// Each namespace of this state has a contract `web`, whose Secret has changed. It lists the Deployment `web`, and then the
+/// StatefulSet `ledger`.
+///
+/// - In `done`, both were restarted. A Pod that was added later crashes.
+/// - In `manual`, `restartOnChange` was turned on after the change.
+/// - In `stuck`, the Deployment's new Pod crashes, and the StatefulSet waits.
+/// - In `proven`, one new Pod is ready, another has no node, and the StatefulSet waits.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
+    let cluster = StoredRelease::start(include_str!("24fd30d-restarts.jsonl"));
+    let plane = cluster.plane();
+    plane.wait_for_definitions();
+    let mut contracts = cluster.objects();
+    contracts.retain(|(stored, _)| stored["kind"] == "SecretContract");
+    assert_eq!(contracts.len(), 4);
+    for (stored, now) in &contracts {
+        assert_eq!(store::content(now.clone()), store::content(stored.clone()), "it is whole");
+    }
+
+    // With a limit, the two stuck restarts could hide a restart that is due.
+    let flags =
+        ["--leader-elect=false", "--restart-delay=1s", "--restart-interval=0s", "--restarts-at-once=10"];
+    let _controller = Controller::start_as(plane, "covenant-controller", "upgraded", &flags);
+    plane.wait_for("statefulset", "proven", "ledger", |ledger| ledger["metadata"]["generation"] == 2);
+    for (stored, _) in &contracts {
+        let namespace = stored["metadata"]["namespace"].as_str().unwrap();
+        let touched =
+            plane.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
+        let now = plane.wait_for("sctr", namespace, "web", |contract| {
+            contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
+        });
+        assert_eq!(now["status"]["content"], stored["status"]["content"], "{namespace}");
+        // A restart is recorded before it happens.
+        let unchanged = if namespace == "proven" { "/status/workloads/0" } else { "/status/workloads" };
+        assert_eq!(now.pointer(unchanged), stored.pointer(unchanged), "{namespace}");
+    }
 }

@@ -11,7 +11,7 @@ use super::{Application, FUTURE, LONG_AGO};
 
 impl Application {
     /// Like `new`, but the Pod also takes the key `token` of the Secret `mail`, which has a contract of that name.
-    fn with_mail() -> Self {
+    pub(super) fn with_mail() -> Self {
         let app = Self::new(true);
         app.allow_restarts();
         app.set_mail("first");
@@ -30,7 +30,7 @@ impl Application {
         app
     }
 
-    fn set_mail(&self, token: &str) {
+    pub(super) fn set_mail(&self, token: &str) {
         self.cluster.apply(&json!({"apiVersion": "v1", "kind": "Secret",
             "metadata": {"name": "mail", "namespace": self.namespace}, "stringData": {"token": token}}));
     }

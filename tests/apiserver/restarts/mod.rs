@@ -8,6 +8,7 @@ mod keys;
 mod managed;
 mod model;
 mod order;
+mod unwell;
 
 use std::sync::Arc;
 

@@ -11,7 +11,7 @@ use super::{Application, FUTURE, LONG_AGO};
 
 impl Application {
     /// Like `new`, but the contract lists the StatefulSet `ledger` second. A rollout of the Deployment is stuck after a second.
-    fn with_ledger() -> Self {
+    pub(super) fn with_ledger() -> Self {
         let app = Self::new(true);
         app.allow_restarts();
         app.cluster.patch(
@@ -35,7 +35,7 @@ impl Application {
         self.flags().map(|flag| if flag == "--restart-interval=0s" { "--restart-interval=1h" } else { flag })
     }
 
-    fn ledger_generation(&self) -> Value {
+    pub(super) fn ledger_generation(&self) -> Value {
         self.cluster.get("statefulset", &self.namespace, "ledger")["metadata"]["generation"].take()
     }
 
@@ -54,7 +54,7 @@ impl Application {
 
     /// Waits until the StatefulSet is held back for the Secret's last change, and asserts that it was never restarted.
     #[track_caller]
-    fn assert_ledger_is_held(&self) {
+    pub(super) fn assert_ledger_is_held(&self) {
         let is_decided = |contract: &Value| {
             let ledger = &contract["status"]["workloads"][1];
             ledger["restart"].is_object()

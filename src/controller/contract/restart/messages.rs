@@ -2,7 +2,9 @@
 
 use jiff::Timestamp;
 
-use super::plan::{Plan, RestartsOff, Workload};
+use super::count::Terminating;
+use super::order::Hold;
+use super::plan::{Entry, Plan, RestartsOff, Workload};
 use crate::api::Message;
 use crate::api::conditions::{PodsCondition, PodsReason};
 use crate::api::secret_contract::{Restart, WorkloadStatus};
@@ -81,31 +83,36 @@ pub(super) fn obstacle(workload: &Workload<'_>, rollout: &Rollout) -> Option<Str
     Some(advice.to_owned())
 }
 
-fn named(workload: Option<&Workload<'_>>) -> String {
-    workload.map(|workload| format!("{} \"{}\"", workload.kind, workload.name)).unwrap_or_default()
+pub(super) fn held(holder: &Workload<'_>, hold: Hold) -> String {
+    let holder = format!("{} \"{}\"", holder.kind, holder.name);
+    match hold {
+        Hold::EarlierRestart(_) => format!(
+            "the restart waits for that of {holder} to finish. If it cannot, correct the Secret or that workload, or list \
+             that workload last in workloadRefs"
+        ),
+        Hold::EarlierRelease(end) => format!(
+            "the restart waits until {end} for the rollout of {holder} to end. If it cannot, correct the Secret or that \
+             workload"
+        ),
+        Hold::LaterRestart => {
+            format!("the restart waits for that of {holder} to finish or to miss its progress deadline")
+        }
+        Hold::GoesFirst => format!("the restart waits for that of {holder}, which goes first"),
+    }
 }
 
-pub(super) fn held_by_earlier(holder: Option<&Workload<'_>>) -> String {
-    format!(
-        "the restart waits for that of {} to finish. If it cannot, correct the Secret or that workload, or list that \
-         workload last in workloadRefs",
-        named(holder)
-    )
+pub(super) fn refused(answer: &str) -> String {
+    format!("the restart was not accepted: {answer}")
 }
 
-pub(super) fn held_by_release(holder: Option<&Workload<'_>>, until: Timestamp) -> String {
-    format!(
-        "the restart waits until {until} for the rollout of {} to end. If it cannot, correct the Secret or that workload",
-        named(holder)
-    )
+/// It gives no command: a forced deletion can leave two Pods of a StatefulSet running under one identity.
+pub(super) fn overdue(pod: &str) -> String {
+    format!("Pod \"{pod}\" is still terminating after its grace period: check its node and its finalizers")
 }
 
-pub(super) fn held_by_later(holder: Option<&Workload<'_>>) -> String {
-    format!("the restart waits for that of {} to finish or to miss its progress deadline", named(holder))
-}
-
-pub(super) fn goes_after(first: Option<&Workload<'_>>) -> String {
-    format!("the restart waits for that of {}, which goes first", named(first))
+#[cfg(feature = "controller")]
+pub(super) fn cannot_recreate(pod: &str) -> String {
+    format!("the strategy Recreate would start no new Pod, because {}", overdue(pod))
 }
 
 pub(super) fn with_restart_command(workload: &Workload<'_>, message: &str) -> String {
@@ -124,9 +131,13 @@ pub(super) fn stuck(restart: Restart) -> String {
     format!("the rollout has made no progress since {}", restart.progress_time)
 }
 
-/// Adds advice to `message` for a StatefulSet. Its rollout waits indefinitely for an old Pod that is not ready, so the user
-/// has to delete that Pod. That is not safe if an operator owns the StatefulSet.
-pub(super) fn with_rollout_advice(workload: &Workload<'_>, message: &str) -> String {
+/// Adds to `message` what may hold up a rollout: a Pod that does not end, or the old Pods of a StatefulSet. A StatefulSet waits
+/// indefinitely for an old Pod that is not ready, so the user has to delete that Pod. That is not safe if an operator owns it.
+pub(super) fn with_rollout_advice(entry: &Entry<'_>, message: &str, now: Timestamp) -> String {
+    let Entry { workload, pods, .. } = entry;
+    if let Some(pod) = Terminating::overdue(pods.terminating.as_ref(), now) {
+        return format!("{message}; {}", overdue(pod));
+    }
     if workload.kind == "StatefulSet" && workload.rollout.is_some_and(|rollout| rollout.owner.is_none()) {
         format!("{message}; delete the old Pods that stay unready, because a StatefulSet waits for them")
     } else {

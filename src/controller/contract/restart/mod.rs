@@ -2,9 +2,10 @@
 //! clock.
 //!
 //! `keys` decides which keys count, [`content`] detects that they changed, and `faults` that they became faulty. [`count`]
-//! counts the Pods that started before the change. `blocks` decides whether a fault forbids restarting a workload.
-//! `observation` combines these into the input of [`plan`], which decides what to report and which workload to restart, once
-//! `waits` and `order` allow it. `messages` has the texts. [`progress`] tracks the rollout of a restart.
+//! counts the Pods that started before the change, and notes what they show about a rollout. `blocks` decides whether a fault
+//! forbids restarting a workload. `observation` combines these into the input of [`plan`], which decides what to report and
+//! which workload to restart. It asks `waits` what one workload waits for, and `order` which workload holds back which.
+//! `messages` has the texts. [`progress`] tracks the rollout of a restart.
 
 #[cfg(feature = "controller")]
 mod blocks;

@@ -1,78 +1,189 @@
-//! Decides in which order the workloads of one contract restart.
+//! Decides in which order the workloads of one contract restart, and which of them holds back which.
 //!
-//! An unfinished restart holds back the workloads listed after it, because the Secret may be why it does not finish. It holds
-//! back earlier ones only while it is running, and the progress deadline ends that.
+//! A workload that is trying the Secret's new content holds back those listed after it, so that a wrong value stops there.
+//!
+//! 1. A restart holds them until it finishes. A stuck one lets them go once a new Pod has proven the content.
+//! 2. Someone else's rollout holds them until its progress deadline, or for an hour if it has left the workload down.
+//! 3. After a revocation, a workload waits only for an earlier running restart that has no ready Pod yet.
+//! 4. A restart that cannot begin holds them too, so that a temporary error cannot change the order.
+//!
+//! A workload holds back earlier ones only while its restart is running.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
-use super::plan::Workload;
-use crate::api::secret_contract::{Content, RestartState};
+use super::plan::{Entry, Workload};
+use super::{after, progress};
+use crate::api::secret_contract::Content;
+use crate::rules::facts::Rollout;
 
-/// The indexes of the workloads, in the order in which they get their turn. Equal ones keep the order of `workloadRefs`.
-///
-/// The longest wait ends first, or frequent changes would only ever reach one workload. After that, an unfinished restart
-/// goes first, because it may need the new content to finish.
-pub(super) fn ranked<'a, 'b>(
-    workloads: &'a [Workload<'b>],
-    content: &Content,
-) -> Vec<(usize, &'a Workload<'b>)> {
-    let rank = |workload: &Workload<'_>| -> Option<(Option<Timestamp>, bool)> {
-        if workload.replaces_revoked(content) {
-            return None;
-        }
-        Some((workload.waiting_since, !workload.has_unfinished_restart()))
-    };
-    let mut ranked: Vec<_> = workloads.iter().enumerate().collect();
-    ranked.sort_by_key(|(_, workload)| rank(workload));
-    ranked
+/// How long failing Pods that someone else has created hold back later workloads. They may fail for a reason of their own.
+const LONGEST_DOUBT: SignedDuration = SignedDuration::from_hours(1);
+/// A change is dated up to this long after its write, so the Pods of a release that came with it can seem older than it.
+const DATING_DELAY: SignedDuration = SignedDuration::from_mins(1);
+
+/// Why a workload holds back another.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Hold {
+    /// It is listed earlier, and its restart by any contract is unfinished. The hold ends at the time, if one is known.
+    EarlierRestart(Option<Timestamp>),
+    /// It is listed earlier, and someone else rolls it out. The hold ends at the time.
+    EarlierRelease(Timestamp),
+    /// It is listed later, and its restart is running.
+    LaterRestart,
+    /// It has the next turn.
+    GoesFirst,
 }
 
-/// The index of the workload whose restart holds back the one at `index`.
-pub(super) fn holder(workloads: &[Workload<'_>], index: usize, content: &Content) -> Option<usize> {
-    let is_revoked = workloads.get(index)?.replaces_revoked(content);
-    let holds = |place: usize, other: &Workload<'_>| {
-        if other.restart.is_some_and(|restart| restart.state == RestartState::Running) {
-            return true;
+impl Hold {
+    /// When the hold ends, unless the Pods change.
+    pub(super) const fn end(self) -> Option<Timestamp> {
+        match self {
+            Self::EarlierRestart(end) => end,
+            Self::EarlierRelease(end) => Some(end),
+            Self::LaterRestart | Self::GoesFirst => None,
         }
-        if place >= index {
-            return false;
+    }
+}
+
+/// The workloads of one contract, in the order of `workloadRefs`, and whose turn it is.
+pub(super) struct Order<'a> {
+    entries: &'a [Entry<'a>],
+    content: &'a Content,
+    now: Timestamp,
+    /// The workload that restarts now.
+    due: Option<&'a Workload<'a>>,
+    /// The workload that restarts next, once a later workload's running restart has ended.
+    next: Option<&'a Workload<'a>>,
+}
+
+impl<'a> Order<'a> {
+    pub(super) const fn new(entries: &'a [Entry<'a>], content: &'a Content, now: Timestamp) -> Self {
+        Self { entries, content, now, due: None, next: None }
+    }
+
+    /// The workloads with their indexes, in the order in which they may ask for the turn. Equal ones keep the order of
+    /// `workloadRefs`.
+    ///
+    /// The longest wait ends first, or frequent changes would only ever reach one workload. After that, an unfinished restart
+    /// goes first, because it may need the new content to finish.
+    pub(super) fn ranked(&self) -> Vec<(usize, &'a Entry<'a>)> {
+        let rank = |workload: &Workload<'_>| -> Option<(Option<Timestamp>, bool)> {
+            if workload.replaces_revoked(self.content) {
+                return None;
+            }
+            Some((workload.waiting_since, !workload.has_unfinished_restart()))
+        };
+        let mut ranked: Vec<_> = self.entries.iter().enumerate().collect();
+        ranked.sort_by_key(|(_, entry)| rank(&entry.workload));
+        ranked
+    }
+
+    /// The first workload before `workload`, which is at `index`, that holds it back.
+    pub(super) fn earlier_holder(
+        &self,
+        index: usize,
+        workload: &Workload<'_>,
+    ) -> Option<(&'a Workload<'a>, Hold)> {
+        let mut earlier = self.entries.iter().take(index);
+        earlier.find_map(|entry| Some((&entry.workload, self.hold(entry, workload)?)))
+    }
+
+    /// Gives the turn to `workload`, which is at `index` and has no earlier holder. If it must wait, returns for whom.
+    pub(super) fn take_turn(
+        &mut self,
+        index: usize,
+        workload: &'a Workload<'a>,
+    ) -> Result<(), (&'a Workload<'a>, Hold)> {
+        let mut first = self.due;
+        if !workload.replaces_revoked(self.content) {
+            if let Some(later) = self.later_restart(index) {
+                // Keep the turn, or retries of the later workload could follow each other without end.
+                self.next.get_or_insert(workload);
+                return Err((later, Hold::LaterRestart));
+            }
+            first = first.or(self.next);
         }
-        let stuck = other.restart.filter(|restart| restart.state == RestartState::Stuck);
-        if is_revoked {
-            // The Pods fail already, so only a restart that is stuck with the current content is worth the wait.
-            return stuck.is_some_and(|restart| Some(restart.for_change) == content.changed_time);
+        if let Some(first) = first {
+            return Err((first, Hold::GoesFirst));
+        }
+        self.due = Some(workload);
+        Ok(())
+    }
+
+    /// Whether a person can restart the workload at `index` now without breaking the order: all earlier workloads are known
+    /// to run with the current content, and no later one is restarting.
+    pub(super) fn may_restart_by_hand(&self, index: usize) -> bool {
+        let is_finished = |Entry { workload, .. }: &Entry<'_>| {
+            workload.count.as_ref().is_ok_and(|count| count.outdated == 0)
+                && workload.rollout.is_some_and(|rollout| rollout.is_complete)
+        };
+        self.entries.iter().take(index).all(is_finished) && self.later_restart(index).is_none()
+    }
+
+    /// The first workload whose restart is running, if it is listed after the one at `index`.
+    fn later_restart(&self, index: usize) -> Option<&'a Workload<'a>> {
+        let (place, entry) = self.entries.iter().enumerate().find(|(_, it)| it.workload.is_restarting())?;
+        (place > index).then_some(&entry.workload)
+    }
+
+    fn hold(&self, earlier: &Entry<'_>, later: &Workload<'_>) -> Option<Hold> {
+        let Entry { workload, pods, refusal } = earlier;
+        if later.replaces_revoked(self.content) {
+            // The later workload's Pods fail already, so one sign that the new password works is enough.
+            let works = workload.rollout.is_some_and(|rollout| pods.has_ready_pod_of_restart(rollout));
+            return (workload.is_restarting() && !works).then_some(Hold::EarlierRestart(None));
+        }
+        if refusal.is_some() {
+            return Some(Hold::GoesFirst);
+        }
+        self.restart_hold(earlier).or_else(|| self.release_hold(earlier, later))
+    }
+
+    fn restart_hold(&self, earlier: &Entry<'_>) -> Option<Hold> {
+        let workload = &earlier.workload;
+        if workload.is_restarting() {
+            return Some(Hold::EarlierRestart(None));
         }
         // A peer's record can be stale, so the workload itself must show that the rollout is not over.
-        stuck.is_some()
-            || (other.is_restarted_by_peer && other.rollout.is_some_and(|rollout| !rollout.is_complete))
-    };
-    let first = workloads.iter().enumerate().position(|(place, other)| holds(place, other))?;
-    (first != index).then_some(first)
-}
-
-/// A workload before the one at `index` whose restart waits for someone else's rollout, and the end of that wait. That
-/// rollout is trying the new content, as a restart would. A workload that cannot be restarted holds back no other, because
-/// its wait never begins.
-pub(super) fn earlier_release(
-    workloads: &[Workload<'_>],
-    index: usize,
-    content: &Content,
-    now: Timestamp,
-) -> Option<(usize, Timestamp)> {
-    workloads.iter().enumerate().take(index).find_map(|(place, workload)| {
-        let deadline = workload.release_deadline(workload.waiting_since?)?;
-        let wants_restart = true;
-        if workload.why_blocked(content, workload.rollout?, wants_restart).is_some() {
+        let is_restarted_by_peer = workload.is_restarted_by_peer && incomplete_rollout(workload).is_some();
+        if !workload.has_unfinished_restart() && !is_restarted_by_peer {
             return None;
         }
-        if now < deadline { Some((place, deadline)) } else { None }
-    })
+        match proof_time(earlier) {
+            Some(proven) if proven <= self.now => None,
+            end => Some(Hold::EarlierRestart(end)),
+        }
+    }
+
+    /// Someone else's rollout is trying the new content, as a restart would.
+    fn release_hold(&self, earlier: &Entry<'_>, later: &Workload<'_>) -> Option<Hold> {
+        let Entry { workload, pods, .. } = earlier;
+        let rollout = incomplete_rollout(workload)?;
+        let changed = later.waiting_since?;
+        // A workload that was down before the change says nothing about it.
+        let has_old_pod = pods.first_created.is_some_and(|created| after(created, DATING_DELAY) < changed);
+        let wants_restart = true;
+        let end = if pods.is_down() && !has_old_pod {
+            let from = later.unblocked_since(changed);
+            if pods.has_started { after(from, LONGEST_DOUBT) } else { progress::deadline(rollout, from) }
+        } else if workload.why_blocked(self.content, rollout, wants_restart).is_none() {
+            workload.release_deadline(workload.waiting_since?, pods)?
+        } else {
+            // The wait of a workload that cannot be restarted never begins.
+            return None;
+        };
+        (self.now < end).then_some(Hold::EarlierRelease(end))
+    }
 }
 
-/// Whether all workloads before the one at `index` are known to run with the current content.
-pub(super) fn are_earlier_ones_finished(workloads: &[Workload<'_>], index: usize) -> bool {
-    workloads.iter().take(index).all(|workload| {
-        workload.count.as_ref().is_ok_and(|count| count.outdated == 0)
-            && workload.rollout.is_some_and(|rollout| rollout.is_complete)
-    })
+fn incomplete_rollout<'a>(workload: &Workload<'a>) -> Option<&'a Rollout> {
+    workload.rollout.filter(|rollout| !rollout.is_complete)
+}
+
+/// When an unfinished restart has proven the content: one of its Pods has stayed ready, and no Pod was created, for a progress
+/// deadline. A crashing Pod without a probe is ready at times, but not for that long.
+fn proof_time(Entry { workload, pods, .. }: &Entry<'_>) -> Option<Timestamp> {
+    let rollout = incomplete_rollout(workload)?;
+    let ready_since = pods.restart_ready_since(rollout)?;
+    Some(progress::deadline(rollout, ready_since.max(pods.last_created?)))
 }

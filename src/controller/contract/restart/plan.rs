@@ -5,11 +5,12 @@ use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::count::Count;
+use super::count::{Count, Evidence, Terminating};
 pub use super::messages::condition;
 use super::messages::{self, ALLOW_RESTARTS, REPLACING, stuck, with_rollout_advice};
+use super::order::Order;
+use super::progress;
 use super::waits::Wait;
-use super::{order, progress};
 use crate::api::Message;
 use crate::api::conditions::{MAX_MESSAGE_BYTES, PodsReason};
 use crate::api::secret_contract::{Block, Content, Restart, RestartState, WorkloadStatus};
@@ -92,6 +93,15 @@ pub struct Workload<'a> {
     pub restarts_off: Option<RestartsOff>,
 }
 
+/// A [`Workload`], and what the controller has found out about it in this reconcile.
+#[derive(Clone, Debug)]
+pub(super) struct Entry<'a> {
+    pub(super) workload: Workload<'a>,
+    pub(super) pods: Evidence,
+    /// Why the restart could not begin when it was due.
+    pub(super) refusal: Option<String>,
+}
+
 /// The planner's result for all workloads of one contract.
 #[derive(Debug, Default)]
 pub struct Plan {
@@ -111,20 +121,31 @@ pub struct Plan {
 }
 
 /// Plans the status and the next restart for a contract's workloads. They restart one at a time, in the order given
-/// unless one is more urgent.
-pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
-    for workload in &mut workloads {
+/// unless one is more urgent. This knows only the counts of the Pods, so a stuck restart never lets later workloads go.
+pub fn plan(workloads: Vec<Workload<'_>>, content: &Content, settings: Settings, now: Timestamp) -> Plan {
+    let entry = |workload| Entry { workload, pods: Evidence::default(), refusal: None };
+    plan_entries(workloads.into_iter().map(entry).collect(), content, settings, now)
+}
+
+/// Like [`plan`], with what the Pods show.
+pub(super) fn plan_entries(
+    mut entries: Vec<Entry<'_>>,
+    content: &Content,
+    settings: Settings,
+    now: Timestamp,
+) -> Plan {
+    for Entry { workload, .. } in &mut entries {
         if let Some(rollout) = workload.rollout {
             workload.restart = workload.restart.and_then(|recorded| progress::follow(recorded, rollout, now));
         }
         workload.waiting_since = workload.first_waiting_change(content);
         workload.unblocked_time = workload.last_block_end();
     }
-    let mut planner =
-        Planner { workloads: &workloads, content, settings, now, next: None, plan: Plan::default() };
+    let order = Order::new(&entries, content, now);
+    let mut planner = Planner { order, content, settings, now, plan: Plan::default() };
     let mut statuses = BTreeMap::new();
-    for (index, workload) in order::ranked(&workloads, content) {
-        statuses.insert(index, planner.status(index, workload));
+    for (index, entry) in planner.order.ranked() {
+        statuses.insert(index, planner.status(index, entry));
     }
     planner.plan.workloads = statuses.into_values().collect();
     planner.requeue_at(progress::slot_until(&planner.plan.workloads, now));
@@ -132,23 +153,22 @@ pub fn plan(mut workloads: Vec<Workload<'_>>, content: &Content, settings: Setti
 }
 
 struct Planner<'a> {
-    workloads: &'a [Workload<'a>],
+    order: Order<'a>,
     content: &'a Content,
     settings: Settings,
     now: Timestamp,
-    /// The index of the workload that restarts next, once a later workload's running restart has ended.
-    next: Option<usize>,
     plan: Plan,
 }
 
-impl Planner<'_> {
+impl<'a> Planner<'a> {
     fn requeue_at(&mut self, time: Option<Timestamp>) {
         self.plan.next_change = self.plan.next_change.into_iter().chain(time).min();
     }
 
-    fn status(&mut self, index: usize, workload: &Workload<'_>) -> WorkloadStatus {
+    fn status(&mut self, index: usize, entry: &'a Entry<'a>) -> WorkloadStatus {
         use PodsReason as R;
-        let (reason, mut message) = self.evaluate(index, workload);
+        let workload = &entry.workload;
+        let (reason, mut message) = self.evaluate(index, entry);
         if matches!(reason, R::NoRecord | R::PodsOutdated) {
             message = messages::with_manager(workload, message);
         }
@@ -176,7 +196,8 @@ impl Planner<'_> {
         }
     }
 
-    fn evaluate(&mut self, index: usize, workload: &Workload<'_>) -> ReasonAndMessage {
+    fn evaluate(&mut self, index: usize, entry: &'a Entry<'a>) -> ReasonAndMessage {
+        let workload = &entry.workload;
         let count = match &workload.count {
             Ok(count) => count,
             Err(cause) => return cause.clone(),
@@ -191,14 +212,19 @@ impl Planner<'_> {
         if outdated > 0
             && let Some(changed) = self.content.changed_time
         {
-            let (reason, more) = self.evaluate_outdated(index, workload, rollout, count, changed);
+            let (reason, more) = self.evaluate_outdated(index, entry, rollout, count, changed);
             let found = format!("{outdated} of {pods} Pods started before the Secret changed at {changed}");
             return (reason, Message { summary: found.into(), remedy: more.into() }.to_string());
         }
         if let Some(restart) = workload.restart
             && restart.state == RestartState::Stuck
         {
-            return (PodsReason::RolloutStuck, stuck(restart));
+            return match Terminating::overdue(entry.pods.terminating.as_ref(), self.now) {
+                Some(pod) => {
+                    (PodsReason::RolloutStuck, format!("{}; {}", stuck(restart), messages::overdue(pod)))
+                }
+                None => (PodsReason::RolloutStuck, stuck(restart)),
+            };
         }
         if running.is_some() {
             return (PodsReason::RestartRunning, "the new Pods are not all available yet".to_owned());
@@ -225,31 +251,40 @@ impl Planner<'_> {
     fn evaluate_outdated(
         &mut self,
         index: usize,
-        workload: &Workload<'_>,
+        entry: &'a Entry<'a>,
         rollout: &Rollout,
         count: &Count,
         changed: Timestamp,
     ) -> ReasonAndMessage {
         use PodsReason as R;
+        let Entry { workload, pods, refusal } = entry;
         let of_change = workload.restart.filter(|restart| restart.for_change == changed);
         let wants_restart = self.content.restarts
             && self.settings.at_once > 0
             && of_change.is_none()
             && rollout.restarted_for < Some(changed);
         if let Some(restart) = of_change.filter(|restart| restart.state == RestartState::Stuck) {
-            return (R::RolloutStuck, with_rollout_advice(workload, &stuck(restart)));
+            return (R::RolloutStuck, with_rollout_advice(entry, &stuck(restart), self.now));
         }
         if count.outdated == count.terminating {
+            let first = pods.outdated_terminating.as_ref();
+            if let Some(pod) = Terminating::overdue(first, self.now) {
+                return (R::RestartBlocked, messages::overdue(pod));
+            }
+            self.requeue_at(first.map(|pod| pod.overdue_time));
             return (R::RestartRunning, "they are shutting down".to_owned());
         }
         if let Some(message) = workload.why_blocked(self.content, rollout, wants_restart) {
             return (R::RestartBlocked, message);
         }
+        if let Some(refusal) = refusal {
+            return (R::RestartBlocked, refusal.clone());
+        }
         if wants_restart {
-            return (R::RestartPending, self.schedule(index, workload, rollout, changed));
+            return (R::RestartPending, self.schedule(index, entry, rollout, changed));
         }
         if rollout.is_running {
-            return (R::RestartRunning, with_rollout_advice(workload, REPLACING));
+            return (R::RestartRunning, with_rollout_advice(entry, REPLACING, self.now));
         }
         if of_change.is_some_and(|restart| restart.state == RestartState::Reverted) {
             return (R::RestartReverted, "the restart was undone".to_owned());
@@ -260,25 +295,20 @@ impl Planner<'_> {
     fn schedule(
         &mut self,
         index: usize,
-        workload: &Workload<'_>,
+        entry: &'a Entry<'a>,
         rollout: &Rollout,
         changed: Timestamp,
     ) -> String {
+        let Entry { workload, pods, .. } = entry;
+        if let Some((holder, hold)) = self.order.earlier_holder(index, workload) {
+            self.requeue_at(hold.end());
+            return messages::held(holder, hold);
+        }
         // Skip all waits if the old credential was revoked: the Pods already fail to log in, so waiting prolongs the outage.
         let is_revoked = workload.replaces_revoked(self.content);
-        let mut waits = if is_revoked { Vec::new() } else { workload.waits(rollout, changed, self.settings) };
+        let mut waits =
+            if is_revoked { Vec::new() } else { workload.waits(rollout, changed, self.settings, pods) };
         waits.retain(|(until, _)| self.now < *until);
-        let holder = order::holder(self.workloads, index, self.content);
-        if let Some(earlier) = holder.filter(|holder| *holder < index) {
-            return messages::held_by_earlier(self.workloads.get(earlier));
-        }
-        if !is_revoked
-            && let Some((earlier, until)) =
-                order::earlier_release(self.workloads, index, self.content, self.now)
-        {
-            self.requeue_at(Some(until));
-            return messages::held_by_release(self.workloads.get(earlier), until);
-        }
         if let Some((until, wait)) = waits.iter().max() {
             self.requeue_at(Some(*until));
             let message = format!("the restart waits until {until} {wait}");
@@ -286,23 +316,13 @@ impl Planner<'_> {
                 waits.iter().filter(|(_, wait)| *wait != Wait::Interval).map(|(end, _)| *end).max();
             // The command appears once the interval is the only wait.
             self.requeue_at(others_end);
-            if others_end.is_none()
-                && holder.is_none()
-                && order::are_earlier_ones_finished(self.workloads, index)
-            {
+            if others_end.is_none() && self.order.may_restart_by_hand(index) {
                 return messages::with_restart_command(workload, &message);
             }
             return message;
         }
-        if let Some(later) = holder {
-            // Keep the turn, or retries of the later workload could follow each other without end.
-            self.next.get_or_insert(index);
-            return messages::held_by_later(self.workloads.get(later));
-        }
-        let due = self.plan.due.map(|(due, _)| due);
-        let goes_first = if is_revoked { due } else { due.or(self.next) };
-        if let Some(first) = goes_first {
-            return messages::goes_after(self.workloads.get(first));
+        if let Err((holder, hold)) = self.order.take_turn(index, workload) {
+            return messages::held(holder, hold);
         }
         let superseded = workload.restart.filter(|restart| restart.state.is_unfinished());
         let restart = Restart {
@@ -315,7 +335,7 @@ impl Planner<'_> {
             superseded_start_time: superseded.map(|restart| restart.start_time),
         };
         self.plan.due = Some((index, restart));
-        self.plan.running_message = with_rollout_advice(workload, REPLACING);
+        self.plan.running_message = with_rollout_advice(entry, REPLACING, self.now);
         format!("the restart waits for its turn: {} run at a time in the cluster", self.settings.at_once)
     }
 }
@@ -340,7 +360,7 @@ impl Plan {
     }
 
     /// Reports that the API server rejected the dry run of the restart in `self.due`, and removes that restart from the
-    /// plan.
+    /// plan. It is kept for old callers: the controller plans again instead, so that the turn can pass on.
     pub fn refuse(&mut self, answer: &str, is_forbidden: bool) {
         let Some(workload) = self.due.take().and_then(|(index, _)| self.workloads.get_mut(index)) else {
             return;
@@ -348,7 +368,6 @@ impl Plan {
         let advice = if is_forbidden { format!("; {ALLOW_RESTARTS}") } else { String::new() };
         PodsReason::RestartBlocked.as_str().clone_into(&mut workload.reason);
         workload.unblocked_time = None;
-        workload.message =
-            text::cut(format!("the restart was not accepted: {answer}{advice}"), MAX_MESSAGE_BYTES);
+        workload.message = text::cut(messages::refused(answer) + &advice, MAX_MESSAGE_BYTES);
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 
+use super::count::Evidence;
 use super::plan::{Settings, Workload};
 use super::{after, messages, progress};
 use crate::api::secret_contract::{Block, Content, RestartState};
@@ -62,6 +63,16 @@ impl Workload<'_> {
 
     pub(super) fn has_unfinished_restart(&self) -> bool {
         self.restart.is_some_and(|restart| restart.state.is_unfinished())
+    }
+
+    pub(super) fn is_restarting(&self) -> bool {
+        self.restart.is_some_and(|restart| restart.state == RestartState::Running)
+    }
+
+    /// `since`, or the end of the last block if that is later. A repair often comes with a release, so the time of a block does
+    /// not count for a wait on one.
+    pub(super) fn unblocked_since(&self, since: Timestamp) -> Timestamp {
+        self.unblocked_time.map_or(since, |unblocked| unblocked.max(since))
     }
 
     /// All blocks, each with the name of its contract. The planned contract's own block has no name.
@@ -124,14 +135,14 @@ impl Workload<'_> {
     }
 
     /// Until when a restart that has waited `since` then waits for a rollout that someone else started, which may replace the
-    /// Pods anyway. The wait ends at the progress deadline, because the Secret's old content may be blocking that rollout. The
-    /// time of a block does not count, because a repair often comes with a release.
-    pub(super) fn release_deadline(&self, since: Timestamp) -> Option<Timestamp> {
+    /// Pods anyway. The wait ends at the progress deadline, because the Secret's old content may be blocking that rollout. If
+    /// the rollout is going to replace every outdated Pod, each new Pod renews the deadline.
+    pub(super) fn release_deadline(&self, since: Timestamp, pods: &Evidence) -> Option<Timestamp> {
         let rollout = self.rollout?;
         if !rollout.is_running || self.has_unfinished_restart() {
             return None;
         }
-        let from = self.unblocked_time.map_or(since, |unblocked| unblocked.max(since));
+        let from = self.unblocked_since(since).max(pods.progress_time().unwrap_or(since));
         Some(progress::deadline(rollout, from))
     }
 
@@ -141,6 +152,7 @@ impl Workload<'_> {
         rollout: &Rollout,
         changed: Timestamp,
         settings: Settings,
+        pods: &Evidence,
     ) -> Vec<(Timestamp, Wait<'_>)> {
         let since = self.waiting_since.unwrap_or(changed);
         let latest = after(since, settings.delay.max(settings.interval));
@@ -153,7 +165,7 @@ impl Workload<'_> {
                 waits.push((progress::deadline(rollout, last.progress_time), Wait::Rollout));
             }
         }
-        waits.extend(self.release_deadline(since).map(|deadline| (deadline, Wait::Rollout)));
+        waits.extend(self.release_deadline(since, pods).map(|deadline| (deadline, Wait::Rollout)));
         for (contract, block) in self.blocks() {
             waits.extend(block.end_time.map(|end| (end, Wait::Repair(contract))));
         }

@@ -7,6 +7,7 @@ mod managed;
 #[cfg(feature = "controller")]
 mod model;
 mod order;
+mod unwell;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 

@@ -68,7 +68,7 @@ fn a_later_restart_holds_an_earlier_workload_only_until_its_deadline() {
 }
 
 #[test]
-fn a_revocation_passes_a_restart_that_is_stuck_with_older_content() {
+fn a_revocation_passes_a_stuck_restart_unless_that_can_be_tried_again() {
     let revoked = |changed| Content { replaced_revoked: true, ..changed_at(changed) };
     let stuck = restarted();
     let idle = idle(1);
@@ -76,7 +76,7 @@ fn a_revocation_passes_a_restart_that_is_stuck_with_older_content() {
     for (first, changed, expected) in [
         (outdated(&stuck, recorded()), 800, Some(0)),
         (blocked, 800, Some(1)),
-        (outdated(&stuck, recorded()), 100, None),
+        (outdated(&stuck, recorded()), 100, Some(1)),
     ] {
         assert_eq!(
             due(&plan::plan(vec![first, ledger(&idle)], &revoked(changed), SETTINGS, at(800))),

@@ -1,5 +1,8 @@
 //! Counts the *outdated* Pods of a workload: those that started before the Secret changed, and so still use its old content.
 
+#[cfg_attr(not(feature = "controller"), allow(dead_code, reason = "only the controller lists Pods"))]
+mod evidence;
+
 use std::collections::{HashMap, HashSet};
 
 use jiff::{SignedDuration, Timestamp};
@@ -7,6 +10,7 @@ use k8s_openapi::api::core::v1::{ContainerState, EnvVarSource, PodStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use serde::Deserialize;
 
+pub(crate) use self::evidence::{Evidence, Terminating};
 use super::after;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::api::secret_contract::{Content, EffectiveContract};
@@ -71,6 +75,9 @@ struct Metadata {
 struct Labels {
     #[serde(rename = "pod-template-hash")]
     template_hash: Option<String>,
+    /// What StatefulSets and DaemonSets set instead.
+    #[serde(rename = "controller-revision-hash")]
+    revision_hash: Option<String>,
     #[serde(rename = "rollouts-pod-template-hash")]
     argo_template_hash: Option<String>,
 }
@@ -192,6 +199,11 @@ impl Pod {
         }
     }
 
+    /// The time of the change whose restart has created the Pod's template.
+    fn restarted_for(&self) -> Option<Timestamp> {
+        self.metadata.annotations.restarted_for.as_ref()?.parse().ok()
+    }
+
     fn has_ended(&self) -> bool {
         matches!(self.status.phase.as_deref(), Some("Succeeded" | "Failed"))
     }
@@ -233,7 +245,7 @@ impl Count {
             return;
         }
         self.pods += 1;
-        let Metadata { creation_timestamp, deletion_timestamp, annotations, .. } = &pod.metadata;
+        let Metadata { creation_timestamp, deletion_timestamp, .. } = &pod.metadata;
         let may_be_unreported =
             content.changed_time.is_some_and(|changed| now < after(changed, REPORT_DELAY))
                 && holders.iter().any(|container| pod.started(container).is_none());
@@ -242,9 +254,7 @@ impl Count {
         let unreported_start = may_be_unreported.then_some(*creation_timestamp);
         let Some(started) = starts.chain(unreported_start).min() else { return };
         // A Pod that a restart has created has every change up to that restart's, even if its node's clock is wrong.
-        let restarted_for =
-            annotations.restarted_for.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
-        let restarted_for = restarted_for.filter(|time| *time <= now);
+        let restarted_for = pod.restarted_for().filter(|time| *time <= now);
         let read =
             restarted_for.map_or(started, |time| started.max(after(time, SignedDuration::from_secs(1))));
         if deletion_timestamp.is_none() {
