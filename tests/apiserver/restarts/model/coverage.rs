@@ -1,11 +1,12 @@
-//! Checks that the default seeds have every kind of step, and two situations that are easy to get wrong. This needs no
+//! Checks that the default seeds have every kind of step, and some situations that are easy to get wrong. This needs no
 //! cluster.
 
 use std::collections::BTreeSet;
 
 use super::steps::{Content, Step};
+use super::untidy::world::{self as untidy_world, Password, Trouble, WEB, WORKER};
 use super::world::{AUDIT, Kind, PASSWORD, Setting, Workload};
-use super::{EPISODES, SEEDS, draw, parse_seeds};
+use super::{EPISODES, SEEDS, draw, is_untidy, parse_seeds, untidy};
 
 /// Describes a step without the names of its objects.
 fn kind(step: Step) -> String {
@@ -18,9 +19,28 @@ fn kind(step: Step) -> String {
     }
 }
 
+fn untidy_kind(step: untidy_world::Step) -> String {
+    match step {
+        untidy_world::Step::Write(password, release) => {
+            format!("{password:?}, with a release: {}", release.is_some())
+        }
+        untidy_world::Step::Begin(_, trouble) => format!("{trouble:?}"),
+        _ => format!("untidy {step:?}").split('(').next().unwrap().to_owned(),
+    }
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
+        if is_untidy(seed) {
+            let (world, steps) = untidy::draw::run(seed);
+            for workload in world.workloads {
+                kinds.insert(format!("Recreate: {}", workload.recreates));
+                kinds.insert(format!("two containers: {}", workload.has_proxy));
+            }
+            kinds.extend(steps.into_iter().map(untidy_kind));
+            continue;
+        }
         let (world, steps) = draw::run(seed, EPISODES);
         kinds.insert(format!("{} restarts at once", world.limits.at_once));
         kinds.extend(steps.into_iter().map(kind));
@@ -38,7 +58,8 @@ fn the_default_seeds_have_every_kind_of_step() {
 /// Later in a run, the timing decides which Pods and restarts these situations meet.
 #[test]
 fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
-    let runs: Vec<_> = parse_seeds(SEEDS).into_iter().map(|seed| draw::run(seed, EPISODES)).collect();
+    let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| !is_untidy(*seed));
+    let runs: Vec<_> = seeds.map(|seed| draw::run(seed, EPISODES)).collect();
     let changes_while_stuck = runs.iter().any(|(world, steps)| {
         let [Step::Write(secret, _, Content::Wrong), Step::Settle, Step::Write(..), Step::Settle, ..] =
             steps[..]
@@ -60,4 +81,25 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
         "choose a seed whose Secret changes while a Deployment holds back a StatefulSet"
     );
     assert!(changes_beside_forgotten, "choose a seed whose password changes beside a forgotten contract");
+}
+
+#[test]
+fn default_seeds_begin_with_full_nodes_and_with_a_recreate_release_that_crashes() {
+    use untidy_world::Step::{Begin, CloseOldLogins, Settle, Write};
+    let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_untidy(*seed));
+    let runs: Vec<_> = seeds.map(untidy::draw::run).collect();
+    let rotates_on_full_nodes = runs.iter().any(|(world, steps)| {
+        let rotation =
+            [Begin(WORKER, Trouble::FullNodes), Write(Password::Good, None), Settle, CloseOldLogins];
+        world.workloads[0].name == WORKER && steps.starts_with(&rotation)
+    });
+    let releases_wrong_password = runs.iter().any(|(world, steps)| {
+        let first = &world.workloads[0];
+        first.recreates && first.crashes && steps[1] == Write(Password::Wrong, Some(WEB))
+    });
+    assert!(
+        rotates_on_full_nodes,
+        "choose a seed whose first workload has a Pod without a node during a rotation"
+    );
+    assert!(releases_wrong_password, "choose a seed whose first workload is recreated with a wrong password");
 }

@@ -112,6 +112,10 @@ impl FakeKubelet {
         !pod.is_terminating && (self.waiting.contains_key(&pod.uid) || self.unready.contains(&pod.uid))
     }
 
+    pub fn has_read_wrong_password(&self, pod: &Pod) -> bool {
+        self.unready.contains(&pod.uid)
+    }
+
     pub fn starts(&self) -> usize {
         self.readings.len()
     }
@@ -126,7 +130,7 @@ fn status(phase: &str, state: &Value, is_ready: bool) -> Value {
         "containerStatuses": [{"name": "app", "state": state, "ready": is_ready}]})
 }
 
-fn patch(cluster: &Cluster, path: &str, change: &Value) {
+pub fn patch(cluster: &Cluster, path: &str, change: &Value) {
     let answer = cluster.patch_path(path, change);
     // The Pod may be gone, or a StatefulSet may have replaced it under the same name.
     let is_replaced = answer.body["message"].as_str().is_some_and(|it| it.to_lowercase().contains("uid"));

@@ -6,6 +6,7 @@
 //!   and the controllers of Deployments, StatefulSets and DaemonSets are real.
 //! - `diary` keeps what the test has written, and `history` what the cluster has shown, as changes of a `scene`.
 //! - `promises` checks what must never happen, and `arrival` what must happen in the end.
+//! - In that world, Pods fail only because of a Secret. Every third seed runs the world in `untidy` instead.
 
 mod arrival;
 mod coverage;
@@ -15,18 +16,22 @@ mod fake_kubelet;
 mod history;
 mod leader;
 mod objects;
+mod patience;
 mod promises;
 mod run;
 mod scene;
 mod steps;
+mod untidy;
 mod world;
 
 use std::collections::BTreeSet;
+use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 
+use covenant::process::clock;
 use harness::rest::Rest;
 use harness::{Cluster, ClusterGuard, admin_client};
 use serde_json::json;
@@ -36,8 +41,10 @@ use run::Run;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks. A change in `draw` changes the steps
 /// of every seed.
-const SEEDS: &str = "492,1101,1173,1446,2244";
+const SEEDS: &str = "492,1101,1173,1446,2244,3586,15934";
 const EPISODES: usize = 14;
+/// The only node. It has no kubelet.
+const NODE: &str = "fake";
 /// A run mostly waits.
 const RUNS_AT_ONCE: usize = 15;
 /// A run gets this time to load the API server, before the next one may start.
@@ -54,6 +61,23 @@ fn parse_seeds(text: &str) -> BTreeSet<u64> {
     text.split(',').flat_map(range).collect()
 }
 
+fn is_untidy(seed: u64) -> bool {
+    seed % 3 == 1
+}
+
+/// The run of one seed. It panics when a check fails.
+trait Model {
+    type Step: Copy + Debug;
+
+    /// Creates the objects, and starts the Pods and a controller.
+    fn set_up(&mut self);
+    fn take(&mut self, step: Self::Step);
+    /// Says how much has happened.
+    fn summary(&self) -> String;
+    /// Describes the world and its Pods, for a failure.
+    fn describe(&self) -> Vec<String>;
+}
+
 /// The cluster that all runs share.
 struct Stage {
     cluster: &'static Cluster,
@@ -67,9 +91,12 @@ struct Stage {
 impl Stage {
     fn new(cluster: &'static Cluster) -> Self {
         cluster.apply_folder("restarts");
+        for object in untidy::objects::policy() {
+            cluster.create(&object);
+        }
         cluster.wait_for_policies();
         // A DaemonSet makes a Pod for each node.
-        cluster.create(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "fake"}}));
+        cluster.create(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}));
         let runtime = Runtime::new().unwrap();
         Self {
             cluster,
@@ -98,34 +125,46 @@ impl Stage {
     }
 }
 
-/// Runs one seed, prints the result, and returns whether it passed.
-#[expect(clippy::print_stdout, reason = "shown when it fails")]
+/// Runs one seed in a namespace of its own, and returns whether it passed.
 fn passes(stage: &Stage, seed: u64) -> bool {
+    let namespace = stage.cluster.create(
+        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": format!("seed-{seed}")}}),
+    );
+    if is_untidy(seed) {
+        let (world, steps) = untidy::draw::run(seed);
+        take_all(stage, seed, untidy::run::Run::new(stage, &namespace, world), &steps)
+    } else {
+        let (world, steps) = draw::run(seed, EPISODES);
+        take_all(stage, seed, Run::new(stage, &namespace, world), &steps)
+    }
+}
+
+/// Takes the steps, prints the result, and returns whether all checks passed.
+#[expect(clippy::print_stdout, reason = "shown when it fails")]
+fn take_all<M: Model>(stage: &Stage, seed: u64, mut run: M, steps: &[M::Step]) -> bool {
     let begun = Instant::now();
-    let (world, steps) = draw::run(seed, EPISODES);
-    let mut run = Run::new(stage, seed, world.clone());
+    let mut taken = Vec::new();
     let result = catch_unwind(AssertUnwindSafe(|| {
         run.set_up();
-        for step in &steps {
+        for step in steps {
+            taken.push(format!("  {:.1}  {step:?}", clock::now()));
             run.take(*step);
         }
     }));
     let Err(panic) = result else {
         println!(
-            "seed {seed}: {} steps and {} restarts passed in {:.0?}",
+            "seed {seed}: {} steps and {} passed in {:.0?}",
             steps.len(),
-            run.restarts,
+            run.summary(),
             begun.elapsed()
         );
         return true;
     };
     let mut lines =
         vec![format!("seed {seed} FAILED: {}", panic.downcast_ref::<String>().map_or("", String::as_str))];
-    lines.push(format!("{:?}", world.limits));
-    lines.extend(world.contracts.values().map(|contract| format!("{contract:?}")));
-    lines.extend(run.times.iter().zip(&steps).map(|(time, step)| format!("  {time:.1}  {step:?}")));
-    lines.extend(run.pods());
-    for contract in stage.cluster.list("sctr", &run.namespace) {
+    lines.extend(taken);
+    lines.extend(run.describe());
+    for contract in stage.cluster.list("sctr", &format!("seed-{seed}")) {
         let status = &contract["status"];
         lines.push(format!("{} {} {}", contract["metadata"]["name"], status["content"], status["workloads"]));
     }

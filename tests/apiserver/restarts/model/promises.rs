@@ -14,9 +14,9 @@ use super::scene::{Change, Restart, Rollout, Scene, Status};
 use super::world::{Contract, KEYS, Name, Setting, Workload};
 
 const NO_FAULT: &str = "promise 1 (no restart onto a fault that Covenant can see)";
-const HELD_BACK: &str = "promise 2 (a running or stuck restart holds back the workloads after it)";
+const HELD_BACK: &str = "promise 2 (a restart holds back the workloads after it)";
 const ONCE: &str = "promise 4 (one change restarts a workload at most once)";
-const AT_ONCE: &str = "promise 4 (at most --restarts-at-once run)";
+const AT_ONCE: &str = "promise 4 (at most --restarts-at-once contracts restart workloads)";
 const CURRENT: &str = "promise 5 (PodsCurrent is True only if no Pod is outdated)";
 
 /// Returns the number of restarts, or the first broken promise.
@@ -150,7 +150,7 @@ impl<'a> Replay<'a> {
             (NO_FAULT, self.visible_fault(decision, is_revoked, time)),
             (HELD_BACK, self.holder(decision, is_revoked)),
             (ONCE, self.lack_of_need(decision, before)),
-            (AT_ONCE, self.excess(decision)),
+            (AT_ONCE, self.excess(decision, is_revoked)),
         ];
         for (promise, objection) in objections {
             if let Some(objection) = objection {
@@ -247,12 +247,25 @@ impl<'a> Replay<'a> {
                 return !is_revoked
                     && other.sent.is_some_and(|time| is_clearly_before(time, decision.restart.start_time));
             }
-            // A revocation passes a restart that is stuck on an older change.
-            !is_revoked || other.restart.for_change >= decision.restart.for_change
+            if !is_revoked {
+                return true;
+            }
+            // A revocation passes a restart that has a ready Pod, or is stuck. The restart for an older change may be either.
+            let deadline = SignedDuration::from_secs(Workload::named(other.workload).kind.deadline_seconds());
+            other.restart.for_change >= decision.restart.for_change
+                && decision.restart.start_time < other.restart.start_time + deadline
+                && !self.has_had_ready_pod(other)
         };
         let holder =
             earlier.find(|name| self.unfinished.iter().any(|it| it.workload == **name && holds(it)))?;
         Some(format!("the restart of {holder} has not finished"))
+    }
+
+    /// Whether a Pod of this restart has run with a password that works.
+    fn has_had_ready_pod(&self, restart: &Decision<'_>) -> bool {
+        let pods = self.scene.pods_of(restart.workload);
+        let mut new = pods.filter(|pod| pod.restarted_for >= Some(restart.restart.for_change));
+        new.any(|pod| pod.is_running && !self.kubelet.has_read_wrong_password(pod))
     }
 
     fn lack_of_need(&self, decision: &Decision<'_>, before: Rollout) -> Option<String> {
@@ -271,15 +284,16 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Each running restart counts. The stuck ones of a contract count together, and not beside a running one.
-    fn excess(&self, decision: &Decision<'a>) -> Option<String> {
+    /// The unfinished restarts of a contract count as one. Only a revocation begins beside a running one.
+    fn excess(&self, decision: &Decision<'a>, is_revoked: bool) -> Option<String> {
         let latest: BTreeMap<Name, &Decision<'_>> =
             self.unfinished.iter().chain([decision]).map(|it| (it.workload, it)).collect();
         let mut running: BTreeMap<Name, usize> = BTreeMap::new();
         for (workload, other) in &latest {
             let deadline = SignedDuration::from_secs(Workload::named(workload).kind.deadline_seconds());
             let is_running = decision.restart.start_time < other.restart.start_time + deadline;
-            *running.entry(other.contract.name).or_default() += usize::from(is_running);
+            let counts_alone = is_running && !is_revoked && other.contract.name == decision.contract.name;
+            *running.entry(other.contract.name).or_default() += usize::from(counts_alone);
         }
         let count: usize = running.values().map(|count| (*count).max(1)).sum();
         let limit = self.diary.views[0].world.limits.at_once;

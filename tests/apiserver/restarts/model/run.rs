@@ -1,27 +1,21 @@
 //! Takes the steps of one seed, in a namespace of its own.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use covenant::process::clock;
-use harness::PATIENCE;
 use jiff::{SignedDuration, Timestamp};
-use serde_json::json;
+use serde_json::Value;
 
 use super::arrival::{ARRIVES, Arrival, Now};
 use super::diary::{Diary, SECOND, View};
 use super::fake_kubelet::FakeKubelet;
 use super::history::History;
 use super::leader::{self, Leader};
+use super::patience::{Patience, TICK};
 use super::scene::text;
 use super::steps::{Content, Step};
 use super::world::{Kind, Name, Setting, WORKLOADS, Workload, World};
-use super::{Stage, objects, promises};
-
-const TICK: Duration = Duration::from_millis(250);
-const PROBE_INTERVAL: Duration = Duration::from_secs(20);
-/// A wait ends after this time even if Pods keep starting, or the machine stays slow.
-const LONGEST_WAIT: Duration = Duration::from_mins(10);
+use super::{Model, Stage, objects, promises};
 
 /// The writes that no controller has seen yet.
 struct Unseen {
@@ -32,7 +26,7 @@ struct Unseen {
 
 pub struct Run<'a> {
     stage: &'a Stage,
-    pub namespace: String,
+    namespace: String,
     world: World,
     diary: Diary,
     unseen: Option<Unseen>,
@@ -41,24 +35,21 @@ pub struct Run<'a> {
     arrival: Arrival,
     leader: Option<Leader>,
     /// When each step so far began.
-    pub times: Vec<Timestamp>,
+    times: Vec<Timestamp>,
     /// How many restarts the oracle has checked.
-    pub restarts: usize,
+    restarts: usize,
 }
 
 impl<'a> Run<'a> {
-    pub fn new(stage: &'a Stage, seed: u64, world: World) -> Self {
-        let namespace = format!("seed-{seed}");
-        let created = stage
-            .cluster
-            .create(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}));
+    /// `namespace` is the run's namespace, as it was created.
+    pub fn new(stage: &'a Stage, namespace: &Value, world: World) -> Self {
         Self {
             stage,
-            namespace,
+            namespace: text(&namespace["metadata"]["name"]),
             world,
             diary: Diary::default(),
             unseen: None,
-            history: History::start(stage, &created),
+            history: History::start(stage, namespace),
             kubelet: FakeKubelet::default(),
             arrival: Arrival::default(),
             leader: None,
@@ -66,9 +57,12 @@ impl<'a> Run<'a> {
             restarts: 0,
         }
     }
+}
 
-    /// Creates the objects, and starts the Pods and a controller.
-    pub fn set_up(&mut self) {
+impl Model for Run<'_> {
+    type Step = Step;
+
+    fn set_up(&mut self) {
         let cluster = self.stage.cluster;
         let begun = clock::now();
         leader::install(self.stage, &self.namespace);
@@ -90,7 +84,7 @@ impl<'a> Run<'a> {
         self.pause(SECOND);
     }
 
-    pub fn take(&mut self, step: Step) {
+    fn take(&mut self, step: Step) {
         let cluster = self.stage.cluster;
         self.times.push(clock::now());
         match step {
@@ -129,6 +123,19 @@ impl<'a> Run<'a> {
         }
     }
 
+    fn summary(&self) -> String {
+        format!("{} restarts", self.restarts)
+    }
+
+    fn describe(&self) -> Vec<String> {
+        let mut lines = vec![format!("{:?}", self.world.limits)];
+        lines.extend(self.world.contracts.values().map(|contract| format!("{contract:?}")));
+        lines.extend(self.pods());
+        lines
+    }
+}
+
+impl Run<'_> {
     /// Takes a step that writes a Secret or a contract.
     fn write(&mut self, step: Step) {
         let cluster = self.stage.cluster;
@@ -273,37 +280,23 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Waits until `missing` names nothing more. The patience begins anew with each Pod that starts, and whenever the API
-    /// server answers slowly, because the controller's requests then time out.
+    /// Waits until `missing` names nothing more.
     fn wait(&mut self, missing: impl Fn(&Self) -> Option<String>) {
-        let begun = Instant::now();
-        let mut starts = self.kubelet.starts();
-        let mut patient_since = begun;
-        let mut probed = begun;
+        let mut patience = Patience::new(self.kubelet.starts());
         while let Some(what) = missing(self) {
-            if self.kubelet.starts() > starts {
-                starts = self.kubelet.starts();
-                patient_since = Instant::now();
-            }
-            if probed.elapsed() > PROBE_INTERVAL {
-                if !self.stage.answers_promptly() {
-                    patient_since = Instant::now();
-                }
-                probed = Instant::now();
-            }
-            if patient_since.elapsed() > PATIENCE || begun.elapsed() > LONGEST_WAIT {
+            if let Some(waited) = patience.used_up(self.stage, self.kubelet.starts()) {
                 if self.stale_status().is_none() && self.unseen.is_none() && !self.diary.views.is_empty() {
                     // Another broken promise may be the cause.
                     self.check();
                 }
-                panic!("{what}, after {} s", begun.elapsed().as_secs());
+                panic!("{what}, after {} s", waited.as_secs());
             }
             self.tick();
         }
     }
 
     /// Describes the running Pods, for a failure.
-    pub fn pods(&self) -> Vec<String> {
+    fn pods(&self) -> Vec<String> {
         let describe = |pod| match self.kubelet.reading(pod) {
             Some(reading) => {
                 let secrets: Vec<_> = reading.secrets.values().map(|it| (it.name, &it.values)).collect();

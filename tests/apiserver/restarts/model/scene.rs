@@ -14,6 +14,9 @@ pub struct Pod {
     pub name: String,
     pub workload: Name,
     pub revision: u64,
+    pub created: Timestamp,
+    /// The annotation with which Covenant has restarted the workload.
+    pub restarted_for: Option<Timestamp>,
     pub is_running: bool,
     pub is_terminating: bool,
 }
@@ -104,6 +107,8 @@ fn pod(object: &Value) -> Pod {
         name: text(&metadata["name"]),
         workload: Workload::named(&text(&metadata["labels"]["app"])).name,
         revision: revision(object),
+        created: time(&metadata["creationTimestamp"]).unwrap(),
+        restarted_for: time(&metadata["annotations"][SECRET_CHANGED_ANNOTATION]),
         is_running: status["phase"] == "Running"
             && status["containerStatuses"][0]["state"]["running"].is_object(),
         is_terminating: metadata["deletionTimestamp"].is_string(),
@@ -117,13 +122,14 @@ fn rollout(workload: &Workload, object: &Value) -> Rollout {
     };
     let [all, updated, available] = fields.map(|field| object["status"][field].as_i64().unwrap_or(0));
     let generation = object["metadata"]["generation"].as_i64().unwrap();
+    let desired = object["spec"]["replicas"].as_i64().unwrap_or(workload.replicas.into());
     let annotation = &object["spec"]["template"]["metadata"]["annotations"][SECRET_CHANGED_ANNOTATION];
     Rollout {
         generation,
         restarted_for: time(annotation),
         is_complete: object["status"]["observedGeneration"] == generation
             && all <= updated
-            && updated.min(available) >= workload.replicas.into(),
+            && updated.min(available) >= desired,
     }
 }
 

@@ -1,0 +1,13 @@
+//! A world whose Pods also fail for reasons of their own: full and dead nodes, slow starts, releases, scaling and a policy that
+//! refuses patches. Its checks look at what the Pods have read, and never at Covenant's status.
+//!
+//! - `world` has one Secret, one contract and three workloads, with their troubles. `draw` makes it and its steps from a seed.
+//! - `run` takes the steps, with the manifests in `objects`, and `fake_nodes`.
+//! - `outcomes` has the checks, and their exceptions.
+
+pub mod draw;
+mod fake_nodes;
+pub mod objects;
+mod outcomes;
+pub mod run;
+pub mod world;
