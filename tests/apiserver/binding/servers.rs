@@ -223,7 +223,8 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     // Make the server unresponsive and restart the controllers. The reason InstanceIdentityChanged must persist.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
-    lab.check();
+    lab.silent();
+    lab.check_invariants();
     lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     lab.until_reason(DATABASE, "spare", "InstanceIdentityChanged");
     // Restore the original address, where the original server still runs. All objects must recover.
