@@ -122,6 +122,10 @@ fn unusable(server: &str, error: &kube::Error) -> StartError {
         );
     }
     let what = format!("cannot make a client for {server}: {error}");
+    if what.contains("No CA certificates were loaded") {
+        let remedy = "install the system's CA certificates, or give the cluster a certificate-authority in the kubeconfig";
+        return StartError::configuration(what, remedy);
+    }
     StartError::configuration(what, "check certificate, key and token in the kubeconfig")
 }
 

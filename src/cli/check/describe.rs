@@ -12,6 +12,7 @@ use crate::rules;
 use crate::rules::field::FieldStep;
 use crate::rules::finding::{Severity, of_type};
 use crate::rules::id::RuleId;
+use crate::rules::scan::redact;
 
 /// Converts a validation finding about `object` into a report finding with a file position.
 pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -> Finding {
@@ -41,18 +42,22 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
         parts: vec![Part::at(&place, &problem, &finding.detail.remedy)],
-        hint: hint(finding, object.at(&path)),
+        hint: hint(finding, &path, object.at(&path)),
     }
 }
 
 /// A hint for an invalid value: the likely typo, or how to write the expected type.
-fn hint(finding: &rules::finding::Finding, value: Option<&Value>) -> Option<String> {
+fn hint(finding: &rules::finding::Finding, path: &[Cow<'_, str>], value: Option<&Value>) -> Option<String> {
     if let Some(lookalike) = value.and_then(Value::as_str).and_then(|text| text.chars().find_map(lookalike)) {
         return Some(lookalike.to_string());
     }
     let is_wanted = |type_| finding.detail == of_type(type_);
     let hint = if is_wanted("object") && value.and_then(Value::as_str).is_some_and(lacks_space) {
         "a space is missing after the colon"
+    } else if is_wanted("object")
+        && let Some(key) = bare_key(path, value)
+    {
+        return Some(format!("write it as - name: {key}"));
     } else if is_wanted("object") {
         "write it as lines of FIELD: VALUE"
     } else if is_wanted("array") {
@@ -63,4 +68,14 @@ fn hint(finding: &rules::finding::Finding, value: Option<&Value>) -> Option<Stri
         return None;
     };
     Some(hint.to_owned())
+}
+
+/// The item of `requiredKeys` at `path`, if it is only the name of a key.
+fn bare_key<'a>(path: &[Cow<'_, str>], value: Option<&'a Value>) -> Option<&'a str> {
+    let [_, list, _] = path else { return None };
+    let key = value?.as_str()?;
+    // Other text would need quotes in YAML, or is no key at all.
+    let is_plain =
+        key.starts_with(|first: char| first.is_ascii_alphabetic() || first == '.') && redact::key(key) == key;
+    (list == "requiredKeys" && is_plain).then_some(key)
 }

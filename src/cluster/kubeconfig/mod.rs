@@ -119,6 +119,10 @@ fn of_context<'a>(
     // This conversion reads the CA, whether it is inline or in a file.
     let loaded = ExecAuthCluster::try_from(cluster)?;
     config.root_cert = loaded.certificate_authority_data.as_deref().map(certificates).transpose()?;
+    // Without a list of CAs, kube loads those of the system even if it verifies nothing, and fails if there are none.
+    if config.accept_invalid_certs {
+        config.root_cert.get_or_insert_default();
+    }
     if let Some(plugin) = config.auth_info.exec.as_mut().filter(|plugin| plugin.provide_cluster_info) {
         plugin.cluster = Some(loaded);
     }

@@ -66,6 +66,17 @@ fn lookalike_characters_are_reported() {
 }
 
 #[test]
+fn a_bare_key_is_shown_as_an_item_with_a_name() {
+    for (item, expected) in
+        [("token", "→ write it as - name: token"), ("'a b'", "→ write it as lines of FIELD: VALUE")]
+    {
+        let (code, output) =
+            output(&[&contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{item}]}}"))]);
+        assert!(code == 1 && output.contains(expected), "{output}");
+    }
+}
+
+#[test]
 fn kustomize_generated_name_is_recognised() {
     let web = contract(
         "web",
