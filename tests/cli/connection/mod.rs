@@ -70,6 +70,56 @@ fn assert_failed(run: &Run, message: &str) {
 }
 
 #[test]
+fn the_systems_cas_are_needed_only_to_verify_the_server() {
+    let server = Server::start(healthy);
+    let folder = kubeconfig(&server, "");
+    let empty = folder.file("empty.crt", "").0.join("empty.crt");
+    let scan = |skips_verification: bool| {
+        let cluster = json!({"server": format!("https://{}", server.address), "insecure-skip-tls-verify": skips_verification});
+        let config = json!({"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+            "clusters": [{"name": "c", "cluster": cluster}]});
+        folder.file("kubeconfig", config.to_string());
+        covenant(&folder, &["scan", "--server"], &[("SSL_CERT_FILE", empty.to_str().unwrap())])
+    };
+    assert_scanned(&scan(true));
+    // Other systems ignore that variable.
+    if cfg!(target_os = "linux") {
+        assert_failed(&scan(false), "install the system's CA certificates");
+    }
+}
+
+/// The server refuses every request, so the controller never becomes ready.
+#[test]
+#[cfg(feature = "controller")]
+fn a_starting_controller_is_not_ready_at_its_first_answer() {
+    use std::process::Stdio;
+
+    use harness::health::{ask, free_port};
+
+    let server = Server::start(|_| Some(Reply::Error(500, None)));
+    let folder = kubeconfig(&server, &server.address.to_string());
+    // The window is short, so the test starts often, and asks without a pause.
+    for elects in [true, false].repeat(10) {
+        let port = free_port();
+        let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"))
+            .args([format!("--leader-elect={elects}"), format!("--metrics-listen=127.0.0.1:{port}")])
+            .arg("--kubeconfig")
+            .arg(folder.0.join("kubeconfig"))
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap();
+        let mut answer = None;
+        while answer.is_none() && controller.try_wait().unwrap().is_none() {
+            answer = ask(port, "/readyz");
+        }
+        controller.kill().unwrap();
+        controller.wait().unwrap();
+        assert_eq!(answer.map(|(code, _)| code), Some(503), "--leader-elect={elects}");
+    }
+}
+
+#[test]
 fn tool_waits_longer_than_the_controller() {
     let server = Server::start(|target| {
         if target.contains(PODS) {
