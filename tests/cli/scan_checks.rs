@@ -251,6 +251,23 @@ fn a_registry_without_credentials_is_no_login() {
 }
 
 #[test]
+fn a_login_with_a_field_that_is_not_text_is_reported() {
+    for (login, expected) in [
+        (json!({"username": "u", "password": ["CANARY"]}), "warning ImplausibleValue"),
+        (json!({"Username": 7, "password": "CANARY"}), "warning ImplausibleValue"),
+        (json!({"auth": "CANARY", "email": false}), "warning ImplausibleValue"),
+        (json!({"auth": {}}), "warning ImplausibleValue"),
+        (json!({"auth": "CANARY", "email": null, "expires": 7}), ""),
+    ] {
+        let config = json!({"auths": {"r.example.com": login}});
+        let mut pull = secret("pull", json!({".dockerconfigjson": config.to_string()}));
+        pull["type"] = json!("kubernetes.io/dockerconfigjson");
+        let objects = [pull, web(json!({"containers": [], "imagePullSecrets": [{"name": "pull"}]}))];
+        assert_eq!(found(&[], &objects), expected, "{login}");
+    }
+}
+
+#[test]
 fn an_external_secret_is_checked_whatever_it_fetches() {
     let template = |text: &str| json!({"template": {"data": {"TOKEN": text}}});
     let entry = json!({"secretKey": "a", "remoteRef": {"key": "a"}});

@@ -59,6 +59,8 @@ pub(crate) enum Implausible {
     NotText,
     /// A pull Secret names a registry without credentials. Only `covenant scan` reports this.
     NoLogin,
+    /// A login of a pull Secret has a field that should be text, and is not. Only `covenant scan` reports this.
+    MalformedLogin,
     /// An OpenSSH private key does not end in a line break. Only `covenant scan` reports this.
     TruncatedSshKey,
 }
@@ -75,6 +77,9 @@ impl Implausible {
             Self::EncodedTwice => "is encoded with base64 twice",
             Self::NotText => "is not UTF-8 text",
             Self::NoLogin => "names a registry, but has no login",
+            Self::MalformedLogin => {
+                "has a login whose username, password, email or auth is not text, so the kubelet cannot read it"
+            }
             Self::TruncatedSshKey => {
                 "is an OpenSSH private key without its last line break, which ssh refuses"
             }
@@ -101,6 +106,7 @@ impl Implausible {
             Self::NoLogin => {
                 "Docker may have kept the login in its credsStore; use kubectl create secret docker-registry"
             }
+            Self::MalformedLogin => "write each of them as a JSON string; in a Helm template, add | quote",
             Self::TruncatedSshKey => "in YAML, write | instead of |-; with kubectl, use --from-file",
             Self::Expired => "renew the certificate",
             Self::Mismatched => "store the matching key, and put the server's own certificate first",

@@ -1,11 +1,9 @@
 //! Matches the logins of a pull Secret with images, as the kubelet does.
 
-#![expect(clippy::zero_sized_map_values, reason = "JSON has the credentials in a map")]
-
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde_json::Value;
 
 use crate::rules::facts::SecretFacts;
 use crate::rules::scan::makers::matches;
@@ -27,15 +25,36 @@ struct DockerConfig {
     auths: BTreeMap<String, Login>,
 }
 
-/// Which credentials a registry's entry has. Their values are not copied. The kubelet ignores the case of these fields.
+/// Which credentials a registry's entry has. Their values are not kept. The kubelet ignores the case of these fields.
 #[derive(Deserialize)]
-struct Login(Option<BTreeMap<String, IgnoredAny>>);
+struct Login(Option<BTreeMap<String, Field>>);
+
+/// A field of a registry's entry.
+#[derive(Deserialize)]
+#[serde(from = "Value")]
+struct Field {
+    is_text_or_null: bool,
+}
+
+impl From<Value> for Field {
+    fn from(value: Value) -> Self {
+        Self { is_text_or_null: value.is_string() || value.is_null() }
+    }
+}
 
 impl Login {
     fn has_credentials(&self) -> bool {
         let mut fields = self.0.iter().flat_map(BTreeMap::keys);
         fields.any(|field| {
             ["auth", "password", "identitytoken", "registrytoken"].contains(&field.to_lowercase().as_str())
+        })
+    }
+
+    /// Whether a field that the kubelet decodes as text is something else. It ignores all other fields.
+    fn is_malformed(&self) -> bool {
+        self.0.iter().flatten().any(|(name, field)| {
+            !field.is_text_or_null
+                && ["username", "password", "email", "auth"].contains(&name.to_lowercase().as_str())
         })
     }
 }
@@ -59,6 +78,12 @@ fn logins(secret: &SecretFacts) -> Option<(&'static str, BTreeMap<String, Login>
 pub(super) fn key_without_login(secret: &SecretFacts) -> Option<&'static str> {
     let (key, logins) = logins(secret)?;
     (!logins.is_empty() && !logins.values().any(Login::has_credentials)).then_some(key)
+}
+
+/// The key of a pull Secret that the kubelet cannot decode, because a login has a field of the wrong type.
+pub(super) fn key_with_malformed_login(secret: &SecretFacts) -> Option<&'static str> {
+    let (key, logins) = logins(secret)?;
+    logins.values().any(Login::is_malformed).then_some(key)
 }
 
 impl Registry {

@@ -45,7 +45,9 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     };
     let mut suspicions: Vec<_> =
         secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?))).collect();
-    if let Some(key) = registry::key_without_login(secret) {
+    if let Some(key) = registry::key_with_malformed_login(secret) {
+        suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::MalformedLogin)));
+    } else if let Some(key) = registry::key_without_login(secret) {
         suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
     }
     if tls::has_mismatched_key(secret) {
