@@ -32,6 +32,9 @@ pub(crate) const LOGINS_CLOSED: &str = "The revocation has closed the logins and
 /// Opens every message and Event about a pending drop, for as long as the database may still exist.
 pub(crate) const DROP_PENDING: &str = "The data will be dropped; if the deletion was a mistake, follow \
     docs/postgresql-change.md#undo-a-deletion at once.";
+/// Follows the Tenant's name in the message of a Released Database that has never been ready.
+pub(crate) const NEVER_READY: &str =
+    "was deleted before its database was ready, so it cannot be handed back.";
 /// Opens the message of a Tenant whose fault may have been repaired, because a later check could not look.
 pub(crate) const LAST_SEEN: &str = "When last seen,";
 

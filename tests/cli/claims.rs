@@ -155,7 +155,7 @@ fn a_change_to_the_policy_delete_gets_a_note() {
     assert_eq!(
         results[0].2,
         [
-            "note spec.reclaimPolicy: Invalid value: \"Delete\": deleting the tenant \"shop/web\" will drop the database \"orders\" \
+            "note spec.reclaimPolicy: with Delete, deleting the tenant \"shop/web\" will drop the database \"orders\" \
           with all its data; if you did not mean that, set Retain again"
         ]
     );

@@ -69,20 +69,20 @@ fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
     not_found(target.kind, target.namespace.as_deref(), &target.name)
 }
 
-/// Lists all Databases, each with its Tenant.
-pub(super) fn all_databases(server: &Server) -> Result<Vec<Objects>, Failure> {
+/// Lists all Databases, each with its Tenant, and all Tenants.
+pub(super) fn all_databases(server: &Server) -> Result<(Vec<Objects>, Vec<Value>), Failure> {
     let list = |kind| server.list(kind, None).map_err(|failure| unreadable(kind, "list", None, failure));
     let databases = list(Kind::PostgreSQLDatabase)?;
-    let tenants: BTreeMap<Target, Value> = list(Kind::PostgreSQLTenant)?
-        .into_iter()
-        .map(|tenant| (Target::of(Kind::PostgreSQLTenant, &tenant), tenant))
-        .collect();
+    let tenants = list(Kind::PostgreSQLTenant)?;
+    let by_name: BTreeMap<Target, &Value> =
+        tenants.iter().map(|tenant| (Target::of(Kind::PostgreSQLTenant, tenant), tenant)).collect();
     let with_tenant = |database| {
         let objects = Objects::new(Kind::PostgreSQLDatabase, database);
-        let tenant = objects.peer_target().and_then(|target| tenants.get(&target).cloned());
+        let tenant = objects.peer_target().and_then(|target| by_name.get(&target).copied().cloned());
         Objects { peer: tenant.map_or(Peer::Absent, Peer::Found), ..objects }
     };
-    Ok(databases.into_iter().map(with_tenant).collect())
+    let databases = databases.into_iter().map(with_tenant).collect();
+    Ok((databases, tenants))
 }
 
 /// Lists the Tenants of all namespaces, to see which of them wait for `database`.

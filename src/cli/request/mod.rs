@@ -58,10 +58,10 @@ pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
 pub(super) fn hand_back(flags: &HandBackFlags) -> Result<Code, Failure> {
     let target = if flags.all { None } else { Some(database(&flags.target)?) };
     let server = Server::connect_for_writing(&flags.common.cluster)?;
-    match target {
-        Some(target) => run_one(&server, "hand-back", &target, &flags.common, HandBack::plan),
-        None => hand_back_all(&server, &flags.common),
-    }
+    let Some(target) = target else { return hand_back_all(&server, &flags.common) };
+    // The list only adds to the question, so the command does not need the permission.
+    let tenants = server.wait(api::all_tenants(server.client(), &target)).unwrap_or_default();
+    run_one(&server, "hand-back", &target, &flags.common, |objects| HandBack::plan(objects, &tenants))
 }
 
 fn database(words: &[String]) -> Result<Target, Failure> {
@@ -71,8 +71,9 @@ fn database(words: &[String]) -> Result<Target, Failure> {
 fn hand_back_all(server: &Server, flags: &CommonFlags) -> Result<Code, Failure> {
     let mut tasks = Vec::new();
     let mut has_refusal = false;
-    for objects in api::all_databases(server)? {
-        match hand_back::select(&objects) {
+    let (databases, tenants) = api::all_databases(server)?;
+    for objects in databases {
+        match hand_back::select(&objects, &tenants) {
             Selection::Chosen(plan) => tasks.push(Task::new(plan, objects)),
             Selection::Refused(why) => {
                 tell(format!("{}: {why}", objects.target));

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::texts::{DROP_PENDING, LAST_SEEN};
+use crate::api::texts::{DROP_PENDING, LAST_SEEN, NEVER_READY};
 use crate::api::{Kind, names, raw};
 use crate::cli::json::{annotation, text_at};
 use crate::format::shell::quote;
@@ -54,7 +54,7 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// The step for a message whose reason alone would suggest a harmful one.
+/// The step for a message whose reason alone would suggest a harmful or useless one.
 pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
     if message.starts_with(DROP_PENDING) {
         Some(
@@ -65,6 +65,8 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
         Some(
             "remove the cause of the failed check, which the message names; the next check shows what is left to do",
         )
+    } else if message.contains(NEVER_READY) {
+        Some("delete it to free its names; that drops nothing on the server")
     } else {
         None
     }
@@ -72,20 +74,29 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
 
 /// The warning for a deletion that will drop the data, and that the controller has not reported yet.
 pub(super) fn unreported_drop(kind: Kind, object: &Value) -> Option<Problem> {
-    let is_delete = |pointer| text_at(object, pointer) == ReclaimPolicy::Delete.as_str();
-    let has = |pointer| object.pointer(pointer).is_some();
     let drops = if kind == Kind::PostgreSQLDatabase {
-        is_delete("/spec/reclaimPolicy")
-            && (is_delete("/status/release/policy") || !has("/status/release/policy"))
-            && (has("/status/attempt") || has("/status/identity"))
-            && annotation(object, names::ABANDON_ANNOTATION).is_none()
+        is_dropped_on_deletion(object)
     } else {
-        is_delete("/status/reclaimPolicy")
+        text_at(object, "/status/reclaimPolicy") == ReclaimPolicy::Delete.as_str()
     };
     if !drops {
         return None;
     }
     Some(Problem { faults: vec![DROP_PENDING.to_owned()], remedy: None, ..waiting_deletion(object)? })
+}
+
+/// Whether the controller drops the data of `database` once that is deleted.
+fn is_dropped_on_deletion(database: &Value) -> bool {
+    let delete = ReclaimPolicy::Delete.as_str();
+    let is_asked_for = text_at(database, "/spec/reclaimPolicy") == delete;
+    // The deletion of the Tenant freezes the policy. A later Delete in the spec does not count.
+    let is_frozen_otherwise =
+        database.pointer("/status/release/policy").is_some_and(|policy| policy != delete);
+    // Without either record, Covenant has nothing on the server.
+    let has_data =
+        database.pointer("/status/attempt").is_some() || database.pointer("/status/identity").is_some();
+    let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
+    is_asked_for && has_data && !is_frozen_otherwise && !is_abandoned
 }
 
 /// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.

@@ -165,7 +165,7 @@ impl Details {
 }
 
 /// Whether both refer to each other. After a restore, the names match and the UIDs do not.
-fn are_bound(tenant: &Value, database: &Value) -> bool {
+pub(super) fn are_bound(tenant: &Value, database: &Value) -> bool {
     text_at(database, "/spec/tenantRef/uid") == text_at(tenant, "/metadata/uid")
         && text_at(tenant, "/status/databaseRef/uid") == text_at(database, "/metadata/uid")
 }

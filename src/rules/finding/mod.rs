@@ -281,7 +281,7 @@ impl Finding {
         // Preallocate: growing the string would cost more than formatting it.
         let mut body = String::with_capacity(256);
         body.push_str(&self.opening());
-        if !self.detail.is_empty() {
+        if !body.is_empty() && !self.detail.is_empty() {
             body.push_str(": ");
         }
         if self.in_body {
@@ -302,6 +302,10 @@ impl Finding {
 
     /// The start of the message: the error type and the value, such as `Invalid value: "x"`.
     fn opening(&self) -> String {
+        // This rule tells the consequence of a valid value. An error type would read as a refusal.
+        if self.rule == RuleId::DatabasePolicyDelete {
+            return String::new();
+        }
         let words = self.fault.words();
         self.shown.render().map_or_else(|| words.to_owned(), |value| [words, ": ", &value].concat())
     }

@@ -137,7 +137,7 @@ fn drop_warning(before: &EffectiveDatabase<'_>, after: &EffectiveDatabase<'_>) -
     }
     let tenant = before.tenant.or(after.tenant)?;
     let summary = format!(
-        "deleting the tenant {} will drop the database {} with all its data",
+        "with Delete, deleting the tenant {} will drop the database {} with all its data",
         quote(&format!("{}/{}", tenant.namespace?, tenant.name?)),
         quote(after.database?)
     );
@@ -153,14 +153,17 @@ fn refused_binding(detail: impl Into<Message>) -> Finding {
 
 /// Validates an update that sets `spec.tenantRef`. These checks apply to every user, regardless of permissions.
 fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dyn World) -> Option<Finding> {
-    let is_in = |parent: Option<&Value>| {
+    let is_recorded_in = |parent: Option<&Value>| {
         let record = raw::object(parent, "tenantRef");
         raw::text(record, "uid") == tenant.uid
             && raw::text(record, "name") == tenant.name
             && raw::text(record, "namespace") == tenant.namespace
     };
-    if stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty() {
-        if is_in(stored::status(old)) {
+    // The status still records a binding that was never released, so `spec.tenantRef` was removed without admission. Any other
+    // Tenant would get the data without a re-opening.
+    let is_still_bound = stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty();
+    if is_still_bound {
+        if is_recorded_in(stored::status(old)) {
             return None;
         }
         let text = "may only be restored to the value recorded in status.tenantRef; the database is released from there";
@@ -171,7 +174,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
     }
     // Skip the Tenant lookup if `world` may be incomplete. Also skip it if the update restores the `tenantRef` from the
     // Database's status: that is allowed even after the Tenant is deleted.
-    if !world.knows_absence() || is_in(stored::release(old)) || is_in(stored::status(old)) {
+    if !world.knows_absence() || is_recorded_in(stored::release(old)) || is_recorded_in(stored::status(old)) {
         return None;
     }
     let uid = tenant.uid?;
@@ -181,6 +184,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
             Some(refused_binding(Message::new("cannot be set to a tenant that is being deleted", "")))
         }
         Some(live) if asks_for(live, stored::name(object)) => None,
+        // The Tenant does not exist or asks for another Database. One answer for both reveals nothing about other namespaces.
         _ => {
             let field = FieldPath::dotted("spec.tenantRef.uid");
             Some(Finding::not_found(RuleId::DatabaseBinding, field, Shown::text(uid)))

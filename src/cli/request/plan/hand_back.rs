@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, Peer, has_hand_back_request, phase, readiness_note, require_released, tenant_uid, uid, unmet,
-    with_cause,
+    Objects, Peer, Target, has_hand_back_request, phase, readiness_note, require_released, tenant_uid, uid,
+    unmet, with_cause,
 };
 use super::request::{Plan, Progress};
+use super::waiting::{titles, waiting_for};
 use crate::api::conditions::DatabaseCondition::Ready;
 use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
 use crate::api::phases::TenantPhase;
@@ -24,6 +25,8 @@ pub(crate) struct HandBack {
     tenant_uid: String,
     is_annotated: bool,
     removals: u32,
+    /// The other Tenants that wait for the Database, as during a move.
+    passed_over: Vec<Target>,
 }
 
 /// What `--all` does with one Database.
@@ -37,9 +40,9 @@ pub(crate) enum Selection {
     Unconcerned,
 }
 
-pub(crate) fn select(objects: &Objects) -> Selection {
+pub(crate) fn select(objects: &Objects, tenants: &[Value]) -> Selection {
     let database = &objects.object;
-    let why = match HandBack::plan(objects) {
+    let why = match HandBack::plan(objects, tenants) {
         Ok(plan) => return Selection::Chosen(plan),
         Err(why) => why,
     };
@@ -58,12 +61,18 @@ pub(crate) fn select(objects: &Objects) -> Selection {
 }
 
 impl HandBack {
-    /// Plans the request, or says why it cannot apply. A hand-back that has begun is waited for again.
-    pub(crate) fn plan(objects: &Objects) -> Result<Self, String> {
+    /// Plans the request, or says why it cannot apply. A hand-back that has begun is waited for again. `tenants` are
+    /// all Tenants of the cluster, or none if they could not be listed.
+    pub(crate) fn plan(objects: &Objects, tenants: &[Value]) -> Result<Self, String> {
         let database = &objects.object;
         let title = objects.peer_title();
         let status: PostgreSQLDatabaseStatus = stored(database);
-        let plan = |tenant| Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0 };
+        let plan = |tenant| {
+            let recipient = objects.peer_target();
+            let mut passed_over = waiting_for(&objects.target, tenants);
+            passed_over.retain(|other| Some(other) != recipient.as_ref());
+            Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0, passed_over }
+        };
         if status.hand_back_pending == Some(true)
             && let Some(tenant) = objects.served_tenant()
         {
@@ -115,9 +124,17 @@ impl HandBack {
 impl Plan for HandBack {
     fn effect(&self, objects: &Objects) -> String {
         let name = text_at(&objects.object, "/spec/database");
-        format!(
+        let effect = format!(
             "this gives the database {name:?}, with its data and password, to the new {}.",
             objects.peer_title()
+        );
+        if self.passed_over.is_empty() {
+            return effect;
+        }
+        format!(
+            "{effect} Also waiting for it, and left without it: {}. If the database is being moved, do not hand it back; see \
+             docs/postgresql-change.md#move-it-to-another-namespace",
+            titles(&self.passed_over)
         )
     }
 

@@ -139,8 +139,8 @@ fn only_a_released_database_is_handed_on() {
     ] {
         let objects = objects(Database, &format!("{RELEASED} {edits}"));
         assert!(verdict(Reopen::plan(&objects, None, None)).contains(reopen), "{edits}");
-        assert!(verdict(HandBack::plan(&objects)).contains(hand_back), "{edits}");
-        let selection = match hand_back::select(&objects) {
+        assert!(verdict(HandBack::plan(&objects, &[])).contains(hand_back), "{edits}");
+        let selection = match hand_back::select(&objects, &[]) {
             Selection::Chosen(_) => "chosen",
             Selection::Refused(_) => "refused",
             Selection::Skipped(_) => "skipped",
@@ -258,7 +258,12 @@ fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
         (format!("{bound} pgt.status.phase=Pending pgt.ready=Conflict"), "Pending"),
         (bound.to_owned(), "Complete"),
     ] {
-        assert_progress(HandBack::plan(&objects(Database, RELEASED)).unwrap(), Database, &versions, expected);
+        assert_progress(
+            HandBack::plan(&objects(Database, RELEASED), &[]).unwrap(),
+            Database,
+            &versions,
+            expected,
+        );
     }
 }
 
@@ -268,7 +273,7 @@ fn a_hand_back_promises_a_login_only_if_the_tenant_is_ready() {
     for (edits, promises) in
         [("", true), ("pgt.status.phase=Provisioning pgt.ready=DatabaseNotAccessible", false)]
     {
-        let mut plan = HandBack::plan(&objects(Database, RELEASED)).unwrap();
+        let mut plan = HandBack::plan(&objects(Database, RELEASED), &[]).unwrap();
         let progress = format!("{:?}", plan.observe(&objects(Database, &format!("{bound} {edits}"))));
         assert!(progress.starts_with("Complete"), "{progress}");
         assert_eq!(progress.contains("Pods can log in"), promises, "{progress}");

@@ -75,12 +75,11 @@ impl Stop {
             PgErrorKind::PasswordRefused => {
                 let remedy = match &database.credential {
                     // For an imported database, tell the user to correct the stored password: Covenant never changes it.
-                    Some(location) if location.mount != CLUSTER_MOUNT => format!(
-                        "Put the right one into {}/{} in OpenBao; it is retried automatically",
-                        location.mount, location.path
-                    ),
+                    Some(location) if location.mount != CLUSTER_MOUNT => {
+                        format!("Put the right one into {}/{} in OpenBao", location.mount, location.path)
+                    }
                     Some(location) => format!(
-                        "Put the right one into Secret {}/{}; it is retried automatically",
+                        "Put the right one into Secret {}/{}",
                         names::CREDENTIALS_NAMESPACE,
                         location.path
                     ),
@@ -88,7 +87,10 @@ impl Stop {
                         return Self::Failed(DatabaseReason::CredentialRefused, text);
                     }
                 };
-                let text = format!("{text}. The role's password was changed, or has expired. {remedy}");
+                let text = format!(
+                    "{text}. The stored password is wrong, or the role's password was changed, or has expired. {remedy}; look for a \
+                     trailing line break. It is retried automatically"
+                );
                 Self::Failed(DatabaseReason::CredentialRefused, text)
             }
             PgErrorKind::LoginNotAllowed => Self::Failed(

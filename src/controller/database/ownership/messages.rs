@@ -76,18 +76,19 @@ impl Ownership {
             "the comment on the role {name} names the PostgreSQLDatabase with the UID {uid}, {finding}. Another team or cluster \
              may use these names: check whose data the database has.{} If the data is for this one, an administrator takes over \
              its roles (needs the verb reopen): kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={}{otherwise}",
-            self.reopening_warning(claimant),
+            self.password_warning(claimant),
             claimant.name,
             shell::quote(uid),
         ))
     }
 
-    /// Any team may bind a free Database next, so taking over one with a twin counts as a re-opening.
-    const fn reopening_warning(&self, claimant: &Claimant<'_>) -> &'static str {
+    /// What a take-over does to the former team's password. Any team may bind a free Database next, so taking over one with a
+    /// twin counts as a re-opening.
+    const fn password_warning(&self, claimant: &Claimant<'_>) -> &'static str {
         if claimant.is_free && self.twin.is_disputed() {
             " A take-over closes both logins and sets a new password, because any team may bind it next."
         } else {
-            ""
+            " After a take-over, the former team's password stays valid until it is revoked."
         }
     }
 

@@ -46,8 +46,10 @@ fn only_a_change_to_delete_on_a_bound_database_gets_a_warning() {
     let objects = [instance("postgres"), existing("shop", "legacy")];
     let free = database("legacy", "a", "a");
     let bound = bound_to(free.clone(), "shop");
+    let warning = "warning spec.reclaimPolicy: with Delete, deleting the tenant \"shop/shop\" will drop the database \"a\" with \
+                   all its data; if you did not mean that, set Retain again";
     for (object, from, to, expected) in [
-        (&bound, "Retain", "Delete", &["warning spec.reclaimPolicy: Invalid value"][..]),
+        (&bound, "Retain", "Delete", &[warning][..]),
         (&bound, "Delete", "Delete", &[]),
         (&bound, "Delete", "Retain", &[]),
         (&free, "Retain", "Delete", &[]),

@@ -5,6 +5,7 @@ use super::{Conflict, database, tenant};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::TenantRef;
+use crate::api::texts::NEVER_READY;
 use crate::controller::database::objects::{Database, REVOKED};
 
 /// The message of a Released Database that is about to get `status`. `is_awaited` is true if a new Tenant of the same name is
@@ -20,8 +21,8 @@ pub(crate) fn released(
     let former = tenant(former);
     if database.was_never_ready() && (is_awaited || database.has_provisioning_record()) {
         return format!(
-            "{former} was deleted before its database was ready, so it cannot be handed back. Deleting this object drops \
-             nothing on the server. To free the names: kubectl delete pgdb {name}"
+            "{former} {NEVER_READY} Deleting this object drops nothing on the server. To free the names: \
+             kubectl delete pgdb {name}"
         );
     }
     let revoke = format!(" To lock the former team out: {}", Request::Revoke.on_database(name));

@@ -1,0 +1,193 @@
+//! What the commands and messages say before an administrator takes a step that is hard to undo.
+
+use harness::lab::{DATABASE, TENANT};
+use harness::world::{World, majors, new_database};
+use serde_json::json;
+
+use super::user::{GROUP, User};
+
+const DROP: &str = "The data will be dropped";
+
+fn world(id: &str) -> World {
+    World::new(id, *majors().last().unwrap())
+}
+
+fn set_policy_delete(world: &World, database: &str) {
+    world.lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.lab.until(TENANT, "shop", "the policy is Delete", |it| it["status"]["reclaimPolicy"] == "Delete");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
+    let world = world("former-team");
+    let lab = &world.lab;
+    let former = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+    lab.delete(DATABASE, &database);
+    lab.until_gone(DATABASE, &database);
+
+    let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
+    lab.create(TENANT, "other", &json!({"provision": names}));
+    lab.until_reason(TENANT, "other", "ProvisioningFailed");
+    let database = world.database_of("other");
+    let offer = world.until_says(DATABASE, &database, "former-uid");
+    assert!(offer.contains("the former team's password stays valid until it is revoked"), "{offer}");
+
+    lab.follow(&offer, "former-uid");
+    lab.until_reason(TENANT, "other", "Ready");
+    assert!(world.logs_in(&former));
+    lab.run_command(&format!("covenant revoke pgdb/{database}"));
+    assert!(!world.logs_in(&former));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
+    let world = world("comes-back");
+    let lab = &world.lab;
+    let admin = User::new(&world, "covenant-resource-admin");
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+    // The recipient names the Database too, and is no rival of itself.
+    lab.claimant("shop", &database);
+    let dry_run = format!("hand-back pgdb/{database} --dry-run");
+    let alone = admin.output(&dry_run);
+    assert!(alone.code == 0 && !alone.out.contains("Also waiting"), "{}{}", alone.out, alone.err);
+
+    lab.claimant("moved", &database);
+    let named = format!("left without it: PostgreSQLTenant {}/moved. If", lab.namespace);
+    admin.run(&dry_run, 0, &named);
+    admin.run("hand-back --all --dry-run", 0, &named);
+    admin.run(&format!("hand-back pgdb/{database}"), 2, &named);
+
+    lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+        "metadata": {"name": "without-list"},
+        "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get", "patch", "reopen"]}]}));
+    let unlisted = User::new(&world, "without-list").output(&dry_run);
+    assert_eq!((unlisted.code, unlisted.out), (0, alone.out), "{}", unlisted.err);
+}
+
+#[test]
+#[ignore = "slow"]
+fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
+    let world = world("abandoned");
+    let lab = &world.lab;
+    let [team, admin] =
+        ["covenant-tenant-viewer", "covenant-resource-admin"].map(|role| User::new(&world, role));
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    set_policy_delete(&world, &database);
+    world.kill();
+    lab.delete(TENANT, "shop");
+    let warns = |user: &User| {
+        let report = user.output(&format!("status pgt/shop -n {}", lab.namespace)).out;
+        assert!(report.contains("the deletion waits for the controller"), "{report}");
+        report.contains(DROP)
+    };
+    assert!(warns(&admin));
+
+    world.ask(DATABASE, &database, "abandon", "true");
+    assert!(!warns(&admin));
+    assert!(warns(&team), "without the Database, the warning must stay");
+
+    // The controller may have stored the warning before it went down.
+    let generation = lab.get(TENANT, "shop")["metadata"]["generation"].clone();
+    let condition = |type_: &str, status: &str, reason: &str| {
+        json!({"type": type_, "status": status, "reason": reason, "observedGeneration": generation,
+            "message": format!("{DROP}; if the deletion was a mistake, follow docs/postgresql-change.md#undo-a-deletion at once. It waits."),
+            "lastTransitionTime": "2026-01-01T00:00:00Z"})
+    };
+    lab.patch_status(TENANT, "shop", &json!({"conditions": [condition("Ready", "False", "Releasing")]}));
+    assert!(!warns(&admin) && warns(&team));
+
+    // Once the drop has begun, the annotation may have come too late.
+    lab.patch_status(
+        DATABASE,
+        &database,
+        &json!({"conditions": [condition("DropStarted", "True", "Deleting")]}),
+    );
+    assert!(warns(&admin));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_whose_tenant_lost_its_finalizer_is_handed_back_despite_the_policy_delete() {
+    let world = world("forced");
+    let lab = &world.lab;
+    let secret = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    set_policy_delete(&world, &database);
+    world.kill();
+    lab.delete(TENANT, "shop");
+    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.until_gone(TENANT, "shop");
+    world.start();
+    let released = lab.until_reason(DATABASE, &database, "Released");
+    assert_eq!(released["spec"]["reclaimPolicy"], "Delete");
+
+    lab.create(TENANT, "shop", &new_database());
+    lab.run_command(&format!("covenant hand-back pgdb/{database}"));
+    assert!(world.secret("shop") == secret && world.logs_in(&secret));
+}
+
+mod nightly {
+    use harness::Finished as _;
+
+    use super::{DATABASE, TENANT, User, json, new_database, world};
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_refused_import_gets_the_hint_on_line_breaks() {
+        let world = world("line-break");
+        let lab = &world.lab;
+        world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'CANARY'");
+        world.sql("postgres", "CREATE DATABASE old OWNER old");
+        let store = |password: &str| {
+            let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
+            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
+            {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old", "namespace": "covenant-credentials"},
+                "stringData": {"username": "old", "password": password}}]});
+            lab.plane().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+        };
+        store("CANARY\n");
+        let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
+        "credentialRef": {"mount": "kubernetes", "path": "old"}});
+        lab.create(DATABASE, "old", &spec);
+        let message =
+            world.until_says(DATABASE, "old", "Put the right one into Secret covenant-credentials/old");
+        assert!(
+            message.contains("look for a trailing line break") && !message.contains("CANARY"),
+            "{message}"
+        );
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_database_that_cannot_be_handed_back_is_not_offered_for_that() {
+        let world = world("never-ready");
+        let lab = &world.lab;
+        let admin = User::new(&world, "covenant-resource-admin");
+        let mut spec = new_database();
+        spec["provision"]["locale"] = json!("en_UK.UTF-8");
+        lab.create(TENANT, "shop", &spec);
+        lab.until_reason(TENANT, "shop", "ProvisioningFailed");
+        let database = world.database_of("shop");
+        lab.delete(TENANT, "shop");
+        lab.until_gone(TENANT, "shop");
+        lab.create(TENANT, "shop", &new_database());
+        world.until_says(DATABASE, &database, "cannot be handed back");
+
+        for format in ["text", "json"] {
+            let report = admin.output(&format!("status pgdb/{database} -o {format}")).out;
+            assert!(
+                report.contains("kubectl delete pgdb") && !report.contains("covenant hand-back"),
+                "{report}"
+            );
+        }
+    }
+}
