@@ -91,6 +91,8 @@ pub(crate) fn contracts(
     let mut is_first_list = true;
     let triggers = events.flat_map(move |event| {
         let queued = contracts.follow(&event, &mut listed);
+        // A contract of the first list may have a running restart, which counts against the limit. So no restart begins until
+        // that list is complete, and each of its contracts has been read.
         if is_first_list {
             if let Some(contract) = &queued {
                 contracts.pods.slots.expect(contract);
@@ -100,20 +102,30 @@ pub(crate) fn contracts(
                 contracts.pods.slots.listed();
             }
         }
+        // The first list has every contract, and must not delay one that a user has just edited.
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
-        let dependent = |it: &ObjectName| {
-            contracts.references.contracts(&it.namespace, Referent::new(CONTRACT, &it.name))
-        };
-        let others = match &event {
-            Event::Delete(object) => dependent(&key(object)),
-            // After a relist, enqueue every contract that depends on another contract. Deletions while the watch was down
-            // produce no events.
-            Event::InitDone => contracts.references.contracts_of_kind(CONTRACT),
-            _ => queued.as_ref().map(dependent).unwrap_or_default(),
-        };
+        let others = dependents(&contracts.references, &event, queued.as_ref());
         stream::iter(queued.into_iter().chain(others).map(move |contract| (contract, priority)))
     });
     triggers.boxed()
+}
+
+/// The contracts that depend on the contract that `event` has deleted or `changed`.
+fn dependents(
+    references: &References,
+    event: &Event<Metadata>,
+    changed: Option<&ObjectName>,
+) -> Vec<ObjectName> {
+    let of = |contract: &ObjectName| {
+        references.contracts(&contract.namespace, Referent::new(CONTRACT, &contract.name))
+    };
+    match event {
+        Event::Delete(object) => of(&key(object)),
+        // After a relist, enqueue every contract that depends on another contract. Deletions while the watch was down produce
+        // no events.
+        Event::InitDone => references.contracts_of_kind(CONTRACT),
+        _ => changed.map(of).unwrap_or_default(),
+    }
 }
 
 /// Watches the objects that install injection and the sync guard, and yields the contracts that depend on a changed one.

@@ -83,6 +83,8 @@ impl StandIns {
         }
     }
 
+    /// Replaces each expression of the ApplicationSet in `text` with its stand-in. Expressions for Helm's `tpl` have the same
+    /// braces, and stay. Returns `None` if `text` has no expression.
     fn replaced(&mut self, text: &str) -> Option<String> {
         if !text.contains("{{") {
             return None;
@@ -91,12 +93,15 @@ impl StandIns {
         let has_template = is_for_helm(text);
         let mut result = String::new();
         let mut rest = text;
+        // Past the limit the caller discards the values, so the rest need not be replaced.
         while self.expressions.len() <= MAX_EXPRESSIONS
             && let Some((before, inside)) = rest.split_once("{{")
         {
             let (words, after) = syntax::words(inside);
+            // The whole expression, with its braces.
             let expression = rest.get(before.len()..rest.len() - after.len())?;
             result.push_str(before);
+            // `else` and `end` do not show whose they are. Beside an expression for Helm, they probably close its block.
             let continues_template = has_template && matches!(words.as_slice(), ["else" | "end"]);
             if let [word] = words.as_slice()
                 && word.starts_with('`')

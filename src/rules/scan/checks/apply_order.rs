@@ -18,38 +18,58 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     scope.rows.iter().filter_map(|row| check_secret(scope, row)).collect()
 }
 
+/// Reports the first workload that cannot start because of when the Secret's makers are applied or deleted.
 fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
-    let facts = scope.facts;
-    let is_declared = facts.settings.made_elsewhere.iter().any(|it| it.covers(row.secret));
-    if is_declared || facts.is_presumed(row.secret) {
-        return None;
-    }
-    let mut makers = facts.own_makers(row.secret);
-    let first = *makers.iter().find(|maker| maker.role != Role::Merges)?;
-    makers.extend(&row.ineffective);
-    let blocks_pod =
-        |used: &&Use| !used.optional && matches!(used.way, Way::Variable | Way::Volume | Way::SubPath);
-    let mut users = row.users.iter().filter(|(_, uses)| uses.iter().any(blocks_pod));
-    let finding = users.find_map(|(user, uses)| {
-        let copies = facts.order.temporary_copies(row.secret).iter().filter(|copy| may_serve(copy, uses));
-        let creators = makers.iter().copied().chain(copies).filter(|maker| maker.role != Role::Merges);
-        let pairs: Vec<_> =
-            creators.map(|maker| Pair::new(scope, &user.object, maker)).collect::<Option<_>>()?;
-        if pairs.iter().all(Pair::is_too_late) {
-            Some(pairs.first()?.too_late(row))
-        } else if pairs.iter().all(Pair::is_deleted) {
-            Some(pairs.first()?.deleted(row))
-        } else {
-            None
-        }
-    })?;
-    let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
-    let is_made_by_other_root = others
-        .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other));
-    if is_made_by_other_root {
+    let mut creators = scope.facts.own_makers(row.secret);
+    creators.retain(|maker| maker.role != Role::Merges);
+    let first = *creators.first()?;
+    // A maker that another one overrules in the end may still provide the Secret in time.
+    creators.extend(row.ineffective.iter().filter(|maker| maker.role != Role::Merges));
+    let finding =
+        row.users.iter().find_map(|(user, uses)| check_user(scope, row, &user.object, uses, &creators))?;
+    if may_come_from_elsewhere(scope, row) {
         return None;
     }
     Some(finding.about(row.secret, None).related_to(Some(&first.object)))
+}
+
+/// Whether something outside this root may make the Secret. Nothing orders that, so the Secret may be there in time.
+fn may_come_from_elsewhere(scope: &Scope<'_>, row: &Row<'_>) -> bool {
+    let is_declared = scope.facts.settings.made_elsewhere.iter().any(|it| it.covers(row.secret));
+    let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
+    is_declared
+        || scope.facts.is_presumed(row.secret)
+        || others
+            .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other))
+}
+
+/// Reports `user` if all `creators` of the Secret come too late for it, or if all are deleted too early.
+fn check_user(
+    scope: &Scope<'_>,
+    row: &Row<'_>,
+    user: &ObjectRef,
+    uses: &[&Use],
+    creators: &[&Maker],
+) -> Option<Finding> {
+    let blocks_pod =
+        |used: &&Use| !used.optional && matches!(used.way, Way::Variable | Way::Volume | Way::SubPath);
+    if !uses.iter().any(blocks_pod) {
+        return None;
+    }
+    let copies = scope.facts.order.temporary_copies(row.secret).iter();
+    let copies = copies.filter(|copy| copy.role != Role::Merges && may_serve(copy, uses));
+    let mut pairs = Vec::new();
+    for maker in creators.iter().copied().chain(copies) {
+        // One maker that nothing orders is enough to clear the workload.
+        pairs.push(Pair::new(scope, user, maker)?);
+    }
+    if pairs.iter().all(Pair::is_too_late) {
+        Some(pairs.first()?.too_late(row))
+    } else if pairs.iter().all(Pair::is_deleted) {
+        Some(pairs.first()?.deleted(row))
+    } else {
+        None
+    }
 }
 
 /// Whether a hook's copy of a Secret may have all the keys without which a Pod does not start.
