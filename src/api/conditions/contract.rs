@@ -95,7 +95,7 @@ ready_reasons! {
         /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
         /// of an existing Secret change.
         TypeMismatch: Degraded
-            => "correct spec.secretRef.type; or save the Secret's values, delete it, and create it with that type",
+            => "correct spec.secretRef.type; or create a second Secret with that type, and use that one",
         /// ExternalSecretReady True: the ExternalSecret reports Ready for its current generation and produces this
         /// Secret.
         ExternalSecretReady: Healthy,
@@ -238,8 +238,8 @@ closed_words! {
         /// variable.
         MountFails => "correct the volumes and volumeMounts of the pod template",
         /// The workload pulls images with the Secret, but the kubelet ignores a pull Secret of this type.
-        NotAPullSecret => "save the Secret's values, delete it, and create it with the type kubernetes.io/dockerconfigjson; \
-            an ExternalSecret sets that in spec.target.template.type",
+        NotAPullSecret => "create a second Secret with the type kubernetes.io/dockerconfigjson, and use that one; \
+            an ExternalSecret sets the type in spec.target.template.type",
         /// The workload's Pods do not get the variables that the contract should inject (`injection.mode: EnvVars`). Either
         /// the webhook rejects the Pods, or the API server does not send them to the webhook. The message says why, and what
         /// to change.

@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use super::facts::{Fact, InputFacts, SHORTEST};
+use super::origin::Origin;
 use super::report::Part;
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::api::secret_contract::EffectiveContract;
@@ -30,29 +31,12 @@ const FORBIDDEN: &str = "ask for permission to read it, or apply the contract, a
 /// The remedy when an ExternalSecret has an API version that Covenant is not configured to read.
 const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
 
+/// The caveat of a remedy that changes a Secret's type.
+const TYPE_IS_FIXED: &str = "a stored Secret cannot change its type, so add a second Secret instead";
+
 /// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
 const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
                       the contract follows it";
-
-/// Where the values of a contract's Secret were read.
-pub enum Origin {
-    /// In the input, or nowhere.
-    Input,
-    /// In the cluster.
-    Cluster,
-    /// In the cluster, where the Secret's ExternalSecret cannot update them.
-    Frozen { advice: String },
-}
-
-impl Origin {
-    /// How to get a change into a Secret that is not updated. Empty for any other Secret.
-    fn advice(&self) -> &str {
-        match self {
-            Self::Frozen { advice } => advice,
-            Self::Input | Self::Cluster => "",
-        }
-    }
-}
 
 /// A contract's manifest and the input objects that it can refer to.
 #[derive(Clone, Copy)]
@@ -280,13 +264,20 @@ impl<'a> ContractSource<'a> {
         for key in &report.missing_keys {
             // If the Secret has a similarly named key that the contract does not list, suggest that it is a typo.
             let undeclared = present.iter().map(|(key, _)| *key).filter(|key| rule_of(key).is_none());
-            let similar = if key.len() >= SHORTEST { suggestion::nearest(key, undeclared) } else { None };
+            let may_be_typo = key.len() >= SHORTEST && place_of(key).is_none();
+            let similar = if may_be_typo { suggestion::nearest(key, undeclared) } else { None };
             let remedy = if let Some(similar) = similar
                 && let Some(place) = place_of(similar)
             {
                 let similar = quote_bounded(similar);
                 let remedy = format!("is {similar} meant, {place}? Give it the same name in both places");
                 join_texts(&remedy, frozen)
+            } else if may_be_typo && let Some(similar) = self.origin.similar_key(key, self.contract) {
+                let similar = quote_bounded(similar);
+                join_texts(
+                    &format!("is {similar} meant, which the Secret has? Then correct this rule"),
+                    frozen,
+                )
             } else if !frozen.is_empty() {
                 frozen.to_owned()
             } else if is_delivered {
@@ -310,14 +301,18 @@ impl<'a> ContractSource<'a> {
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
             let place = match self.origin {
                 Origin::Input => place_of(&found.key).map(|place| format!("the value is {place}")),
-                Origin::Cluster => Some("the value is in the cluster".to_owned()),
-                Origin::Frozen { advice } => Some(advice.clone()),
+                Origin::Cluster | Origin::Orphaned { .. } => Some("the value is in the cluster".to_owned()),
+                Origin::Frozen { advice, .. } => Some(advice.clone()),
             };
             add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);
         let of_type = report.type_mismatch.iter().map(|mismatch| {
-            let remedy = format!("set the type in the {target}, or correct this rule; a stored Secret must be deleted to change its type, so save its values first");
+            let remedy = if frozen.is_empty() {
+                format!("set the type in the {target}, or correct this rule; {TYPE_IS_FIXED}")
+            } else {
+                join_texts("correct this rule, if it is wrong", frozen)
+            };
             Part::at(&self.field(&["secretRef", "type"]), mismatch, &remedy)
         });
         of_type.chain(parts.into_iter().map(|(_, part)| part)).collect()

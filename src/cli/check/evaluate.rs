@@ -6,18 +6,21 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::commit::{self, Commit};
-use super::contract_source::{ContractSource, Origin};
+use super::contract_source::ContractSource;
 use super::facts::{key, lacks_required_key, referred};
 use super::injection::InputContracts;
 use super::inventory::Inventory;
+use super::origin::Origin;
 use super::report::{CheckReason, Entry, Finding, Report, Verdict};
 use super::{affected, describe, lookup, stored, undeclared};
+use crate::api::conditions::ContractReason::TargetMissing;
 use crate::api::conditions::WorkloadFindingReason::KeyNotInSecret;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, crd, raw};
 use crate::cli::input::object::Object;
 use crate::cli::secret;
 use crate::cli::server::Server;
+use crate::go::quote::quote_bounded;
 use crate::rules;
 use crate::rules::facts::{ContractFacts, Lookup};
 use crate::rules::finding::{Findings, Holder, Severity};
@@ -180,6 +183,7 @@ impl Evaluator {
         };
         super::state::describe(entry, &report, source, self.strict);
         entry.findings.extend(still_encrypted(source));
+        entry.findings.extend(may_not_be_written(source));
     }
 
     fn report(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> state::Report {
@@ -194,8 +198,7 @@ impl Evaluator {
         if let Some(server) = &self.server {
             let mut stored = server.facts(namespace, contract, installation);
             if !is_in_input {
-                let advice = self.commit.apply(given, contract, namespace, &mut facts, &mut stored);
-                *origin = advice.map_or(Origin::Cluster, |advice| Origin::Frozen { advice });
+                *origin = self.commit.apply(given, contract, namespace, &mut facts, &mut stored);
             }
             if self.is_preview && lacks_required_key(contract, &facts) {
                 stored.secret = Lookup::NotInInput;
@@ -278,6 +281,19 @@ fn still_encrypted(source: ContractSource<'_>) -> Option<Finding> {
     Some(
         Finding::new(Severity::Note, CheckReason::StillEncrypted.as_str(), &message, remedy).in_place(&place),
     )
+}
+
+/// Warns that it depends on the operator's version whether the contract's Secret is written. `check` cannot see that version.
+fn may_not_be_written(source: ContractSource<'_>) -> Option<Finding> {
+    let Origin::Orphaned { maker } = source.origin else { return None };
+    let message = format!(
+        "since v0.18.1, the External Secrets Operator does not write Secret {}: {maker} has creationPolicy Orphan, and \
+         has made its only sync. Older versions do write it",
+        quote_bounded(source.contract.secret_name?)
+    );
+    let remedy = "have the Secret made by a new ExternalSecret, with another name";
+    let place = source.object.place_of(["spec", "secretRef", "name"]);
+    Some(Finding::new(Severity::Warning, TargetMissing.as_str(), &message, remedy).in_place(&place))
 }
 
 /// Copies `spec.tenantRef` from the cluster's version of a Database. The controller sets that field, so applying a manifest

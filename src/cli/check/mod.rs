@@ -19,6 +19,7 @@ mod facts;
 mod injection;
 mod inventory;
 mod lookup;
+mod origin;
 pub mod output;
 pub mod report;
 mod state;

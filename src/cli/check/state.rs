@@ -1,6 +1,7 @@
 //! Copies the result of a contract's evaluation into its report entry.
 
-use super::contract_source::{ContractSource, Origin};
+use super::contract_source::ContractSource;
+use super::origin::Origin;
 use super::report::{Condition, Entry, Finding, Part, Violation, WorkloadFinding};
 use crate::api::conditions::{ConditionStatus, ContractCondition, ContractReason};
 use crate::rules::finding::Severity;
@@ -19,7 +20,7 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
             let severity = if counts { Severity::Error } else { Severity::Warning };
             let parts = source.problems(*condition, verdict, report);
             let finding = match (condition, source.origin) {
-                (ContractCondition::KeysValid, Origin::Frozen { advice }) => {
+                (ContractCondition::KeysValid, Origin::Frozen { advice, .. }) => {
                     Finding::new(severity, reason, &verdict.text.summary, advice)
                 }
                 _ => Finding::new(severity, reason, &message, ""),

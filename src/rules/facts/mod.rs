@@ -108,7 +108,7 @@ pub struct ContractFacts {
     pub produced_keys: Option<BTreeSet<String>>,
     /// Whether `produced_keys` has `ca.crt` for a Certificate, although its issuer has returned no CA certificate so far.
     pub may_lack_ca: bool,
-    /// Whether the Secret may exist without some of `produced_keys`: it cannot be read, and its maker never updates it.
+    /// Whether the Secret may not get all of `produced_keys`, because its maker may never write it again.
     pub may_keep_old_keys: bool,
     /// The `type` of a Secret that another object will create, such as `kubernetes.io/tls` for a cert-manager Certificate.
     /// `None` if the type is not known.

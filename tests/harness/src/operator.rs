@@ -2,8 +2,8 @@
 //! used. Otherwise a fake operator runs in the test process.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use covenant::cluster::objects;
@@ -16,10 +16,22 @@ use crate::environment::Command;
 use crate::installation::shipped;
 use crate::lab::Lab;
 use crate::vault::Vault;
-use crate::{Cluster, Finished as _, admin_client, wait_until};
+use crate::{Cluster, Finished as _, admin_client, repository, wait_until};
 
 pub fn real() -> Option<PathBuf> {
     std::env::var_os("COVENANT_TEST_ESO").map(|folder| std::path::absolute(folder).unwrap())
+}
+
+/// The folder in `COVENANT_TEST_ESO`. Without that variable, the operator is built below `cache`, once for all tests.
+pub fn real_or_built(cache: &Path) -> PathBuf {
+    static BUILT: OnceLock<PathBuf> = OnceLock::new();
+    let build = || {
+        let folder = cache.join("external-secrets");
+        let script = repository().join("tests/assets/external-secrets/build");
+        assert!(Command::downloading(script).arg(&folder).status().unwrap().success());
+        folder
+    };
+    real().unwrap_or_else(|| BUILT.get_or_init(build).clone())
 }
 
 /// Installs the operator's CRDs and a ClusterSecretStore. The real operator gets `manifests/openbao/store.yaml`; the fake

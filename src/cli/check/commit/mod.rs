@@ -16,9 +16,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use self::fields::Schemas;
-use self::frozen::{Frozen, UpdatePolicy};
-use super::facts::{InputFacts, lacks_required_key};
+use self::frozen::{PATCH_ANNOTATION, UpdatePolicy};
+use super::facts::InputFacts;
 use super::inventory::Inventory;
+use super::origin::Origin;
 use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::input::object::{Object, Place};
@@ -28,9 +29,6 @@ use crate::rules::scan::ObjectRef;
 use crate::rules::scan::collect::definitions::changes_maker;
 use crate::rules::scan::makers::{Maker, Makers, Role};
 use crate::rules::scan::unknown::is_unknown;
-
-/// The annotation of a Secret with which the Sealed Secrets operator keeps the keys that a SealedSecret does not have.
-const PATCH_ANNOTATION: &str = "sealedsecrets.bitnami.com/patch";
 
 /// What applying a maker does to its Secret.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -51,8 +49,8 @@ enum Effect {
 enum Fate {
     /// What the cluster shows now still holds.
     Kept,
-    /// The Secret stays as it is, because its ExternalSecret cannot update it.
-    Frozen(Frozen),
+    /// The Secret stays as it is, because its maker cannot update it.
+    Frozen { advice: String, keys: Vec<String> },
     /// The Secret will not exist. If it exists now, `deleted_by` names the maker whose operator deletes it.
     Missing { deleted_by: Option<String> },
     /// A maker may write the Secret, so its values are unknown.
@@ -64,7 +62,6 @@ struct Compared {
     effect: Effect,
     /// The name of the Secret that the manifest makes.
     secret: Option<String>,
-    /// Set for an ExternalSecret that is in the cluster.
     update_policy: Option<UpdatePolicy>,
     place: Place,
 }
@@ -94,13 +91,9 @@ impl Commit {
             let plural = uncompared::plural(&reference.kind);
             let stored =
                 server.read(&reference.api_version, &plural, Some(&reference.namespace), &reference.name);
-            let mut update_policy = None;
             match &stored {
                 Lookup::Found(stored) => {
                     commit.before.insert(&reference, Maker::of_object(stored, &reference));
-                    if reference.kind == "ExternalSecret" {
-                        update_policy = Some(UpdatePolicy::new(&object.value, stored));
-                    }
                 }
                 Lookup::Forbidden | Lookup::Failed(_) => drop(unread.insert(plural)),
                 _ => {}
@@ -111,7 +104,7 @@ impl Commit {
                     .into_iter()
                     .next()
                     .map(|maker| maker.secret),
-                update_policy,
+                update_policy: UpdatePolicy::new(&reference.kind, &object.value, &stored),
                 place: object.place.clone(),
             };
             if compared.effect == Effect::Ignored {
@@ -138,7 +131,7 @@ impl Commit {
     /// which does not have the Secret's values, and `stored` are those in the cluster. This changes both, and the caller then
     /// fills the gaps of `facts` from `stored`.
     ///
-    /// If the Secret's ExternalSecret cannot update it, returns the advice for a rule that the Secret breaks.
+    /// Returns where the Secret's values will come from.
     pub fn apply(
         &self,
         given: &InputFacts,
@@ -146,7 +139,7 @@ impl Commit {
         namespace: &str,
         facts: &mut ContractFacts,
         stored: &mut ContractFacts,
-    ) -> Option<String> {
+    ) -> Origin {
         let makers = given.makers(namespace, contract.secret_name.unwrap_or_default());
         if let Lookup::Found(secret) = &stored.secret {
             self.correct_predicted_keys(facts, &makers, namespace, secret);
@@ -156,12 +149,15 @@ impl Commit {
         {
             facts.may_keep_old_keys = policy.rules_out_updates();
         }
-        let mut advice_for_rules = None;
-        match self.fate(&makers, namespace, &stored.secret) {
+        let mut origin = Origin::Cluster;
+        match self.fate(&makers, contract, namespace, &stored.secret) {
             Fate::Kept => {}
-            Fate::Frozen(frozen) => {
-                advice_for_rules = Some(frozen.advice(lacks_required_key(contract, facts)));
+            // The Secret stays unreadable, so that the result says why its keys are in doubt.
+            Fate::Written if facts.may_keep_old_keys && facts.produced_keys.is_some() => {}
+            Fate::Frozen { advice, keys } => {
+                origin = Origin::Frozen { advice, keys };
                 facts.produced_keys = None;
+                facts.sealed_keys = None;
             }
             Fate::Missing { deleted_by } => {
                 stored.secret = Lookup::Absent;
@@ -169,6 +165,13 @@ impl Commit {
                 facts.made_by = None;
             }
             Fate::Written => {
+                if matches!(stored.secret, Lookup::Found(_) | Lookup::Absent)
+                    && let Some((maker, policy)) = self.only_maker(&makers)
+                    && policy.has_orphaned()
+                {
+                    origin = Origin::Orphaned { maker: maker.to_string() };
+                    facts.may_keep_old_keys = true;
+                }
                 stored.secret = Lookup::NotInInput;
                 let lacks_external_secret = matches!(stored.external_secret, Some(Lookup::Absent));
                 if lacks_external_secret && may_create_external_secret(&makers) {
@@ -180,7 +183,7 @@ impl Commit {
         if self.is_external_secret_unchanged(contract, &makers) {
             facts.external_secret = stored.external_secret.take();
         }
-        advice_for_rules
+        origin
     }
 
     /// Corrects the keys that `facts` predict from the manifests with what `secret`, the Secret in the cluster, shows.
@@ -194,8 +197,7 @@ impl Commit {
         if let Some(keys) = &mut facts.produced_keys {
             keys.extend(self.foreign_keys(makers, namespace, secret));
         }
-        let is_patched = secret.annotations.get(PATCH_ANNOTATION).is_some_and(|it| it.expose() == b"true");
-        if is_patched
+        if frozen::is_annotated(secret, PATCH_ANNOTATION)
             && let Some(keys) = &mut facts.sealed_keys
             && makers.iter().any(|maker| maker.object.kind == "SealedSecret")
         {
@@ -206,7 +208,13 @@ impl Commit {
     }
 
     /// Decides what `makers`, the Secret's makers in the input, do to `stored`, the Secret in the cluster.
-    fn fate(&self, makers: &[&Maker], namespace: &str, stored: &Lookup<SecretFacts>) -> Fate {
+    fn fate(
+        &self,
+        makers: &[&Maker],
+        contract: &EffectiveContract<'_>,
+        namespace: &str,
+        stored: &Lookup<SecretFacts>,
+    ) -> Fate {
         let has_effect = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
         // A maker that only merges its keys into a Secret cannot create that Secret.
         let has_creator = makers.iter().any(|maker| maker.role != Role::Merges);
@@ -219,9 +227,9 @@ impl Commit {
                 return Fate::Missing { deleted_by: Some(owner.to_string()) };
             }
             if let Some((maker, policy)) = self.update_policy(makers, namespace)
-                && let Some(frozen) = policy.freezes(maker, secret)
+                && let Some(advice) = policy.freezes(maker, secret, contract)
             {
-                return Fate::Frozen(frozen);
+                return Fate::Frozen { advice, keys: secret.data.keys().cloned().collect() };
             }
         }
         if matches!(stored, Lookup::Absent) {
@@ -245,19 +253,23 @@ impl Commit {
         })
     }
 
-    /// The Secret's only maker and its policy, if that maker is an ExternalSecret that already makes the Secret.
+    /// The Secret's only maker and its policy, if it has one.
+    fn only_maker<'a>(&self, makers: &[&'a Maker]) -> Option<(&'a ObjectRef, &UpdatePolicy)> {
+        let [Maker { object, .. }] = makers else { return None };
+        Some((object, self.compared.get(object)?.update_policy.as_ref()?))
+    }
+
+    /// Like [`Self::only_maker`], but not for an ExternalSecret that has named another Secret so far. Its operator writes the
+    /// new one as at a first sync.
     fn update_policy<'a>(
         &self,
         makers: &[&'a Maker],
         namespace: &str,
     ) -> Option<(&'a ObjectRef, &UpdatePolicy)> {
-        let [Maker { object, secret, .. }] = makers else { return None };
-        // The operator does write a Secret that the ExternalSecret did not name before.
-        if self.before.of_secret(namespace, secret).iter().all(|old| old.object != *object) {
-            return None;
-        }
-        let policy = self.compared.get(object)?.update_policy.as_ref()?;
-        Some((object, policy))
+        let (object, policy) = self.only_maker(makers)?;
+        let before = self.before.of_secret(namespace, &makers.first()?.secret);
+        let is_same_secret = before.iter().any(|old| old.object == *object);
+        (is_same_secret || policy.is_new_sealed_secret()).then_some((object, policy))
     }
 
     /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.

@@ -125,6 +125,10 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("use an issuer that does, or do not require the key");
     }
+    if has_all && facts.may_keep_old_keys && matches!(secret, Lookup::NotInInput) {
+        let summary = format!("Secret \"{name}\" is {made}, which syncs only once and may not write it");
+        return Verdict::unknown(ContractReason::NotInInput, summary).advising("values are not checked");
+    }
     if has_all && facts.may_keep_old_keys {
         let summary = format!(
             "Secret \"{name}\" is {made}, which does not update it. The Secret cannot be read, and may lack a key \

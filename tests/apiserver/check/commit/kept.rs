@@ -11,7 +11,7 @@ const ITEM: [&str; 2] = ["onepassword.com/v1", "OnePasswordItem"];
 
 /// The text report of a check that fails.
 #[track_caller]
-fn failure(input: &[&Value]) -> String {
+pub(super) fn failure(input: &[&Value]) -> String {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": input}).to_string();
     let run = covenant(cluster().kubeconfig(), &["check", "--server", "-"], &list);
     assert_eq!(run.code, 1, "{}{}", run.out, run.err);
@@ -23,13 +23,13 @@ fn impossible(team: &Team, key: &str) -> Value {
     with(&team.contract(key), "requiredKeys", json!([{"name": key, "pattern": "^never$"}]))
 }
 
-fn external(team: &Team, keys: &[&str], policy: &Value) -> Value {
+pub(super) fn external(team: &Team, keys: &[&str], policy: &Value) -> Value {
     let mut spec = policy.clone();
     spec["data"] = keys.iter().map(|key| json!({"secretKey": key, "remoteRef": {"key": key}})).collect();
     team.object(EXTERNAL, "web", spec)
 }
 
-fn record_sync(team: &Team) {
+pub(super) fn record_sync(team: &Team) {
     let status = json!({"status": {"syncedResourceVersion": "1-a"}});
     cluster().patch("externalsecret", &team.namespace, "web/status", &status);
 }
@@ -132,11 +132,10 @@ fn a_key_does_not_reach_the_secret_of_an_external_secret_that_never_syncs_again(
         expect("Unknown", &[&grown, &contract]);
 
         team.secret(&["token"]);
-        let cause = format!("has {setting}. First apply the changed ExternalSecret without this rule");
+        let cause = format!("has {setting}. Do not delete it");
         for report in [expect("False", &[&grown, &contract]), failure(&[&grown, &contract])] {
             assert!(report.contains(&cause), "{report}");
         }
-        // A new Secret would lack a misspelt key as well, so deleting this one would only lose its values.
         let misspelt = team.contract("mial");
         for report in [expect("False", &[&grown, &misspelt]), failure(&[&grown, &misspelt])] {
             assert!(report.contains("Do not delete it") && !report.contains("and delete it"), "{report}");
@@ -144,7 +143,7 @@ fn a_key_does_not_reach_the_secret_of_an_external_secret_that_never_syncs_again(
         expect("Unknown", &[&external(&team, &["token", "mail"], &json!({})), &contract]);
         expect_as(&team.reader(), "Unknown", &[&grown, &contract]);
 
-        // The steps of the advice. The test writes the Secret that the operator would create again.
+        // The manual's last resort. The test writes the Secret that the operator would create again.
         expect("True", &[&grown, &team.contract("token")]);
         cluster().patch("externalsecret", &team.namespace, "web", &json!({"spec": grown["spec"]}));
         team.secret(&["token", "mail"]);

@@ -1,8 +1,10 @@
 //! `covenant check --server` evaluates the cluster as it will be after the input is applied.
 //!
-//! No operator runs. The makers' CRDs are stand-ins, and the tests write the Secrets that the operators would.
+//! Except at night, no operator runs. The makers' CRDs are stand-ins, and the tests write the Secrets that the operators would.
 
+mod frozen;
 mod kept;
+mod nightly;
 
 use std::path::{Path, PathBuf};
 

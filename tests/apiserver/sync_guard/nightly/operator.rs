@@ -1,28 +1,18 @@
 //! Tests the guard with the real External Secrets Operator and a real Vault.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use harness::contracts::until;
 use harness::controller::Controller;
 use harness::environment::Command;
-use harness::operator::{Operator, real};
+use harness::operator::{Operator, real_or_built};
 use harness::vault::{IN_MEMORY, Vault};
 use harness::{Finished as _, cluster, eventually_or};
 use serde_json::{Value, json};
 
 use crate::sync_guard::{LABEL, Team, unwrapped};
-
-/// The folder in `COVENANT_TEST_ESO`. Without that variable, the operator is built.
-fn operator_folder() -> PathBuf {
-    real().unwrap_or_else(|| {
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("external-secrets");
-        let build = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/external-secrets/build");
-        assert!(Command::downloading(build).arg(&folder).status().unwrap().success());
-        folder
-    })
-}
 
 fn create_store(team: &Team, vault: &Vault) {
     let token = vault.post("auth/token/create", &json!({"policies": ["covenant-reader"]}));
@@ -36,7 +26,7 @@ fn create_store(team: &Team, vault: &Vault) {
 #[test]
 #[ignore = "slow"]
 fn the_good_value_stays_until_the_vault_or_the_contract_is_corrected() {
-    let folder = operator_folder();
+    let folder = real_or_built(Path::new(env!("CARGO_TARGET_TMPDIR")));
     let team = Team::new();
     cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
     cluster().wait_for_definitions();
