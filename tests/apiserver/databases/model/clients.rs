@@ -208,6 +208,8 @@ impl Clients {
     ) -> Result<Client, tokio_postgres::Error> {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.port).user(user).password(password).dbname(database);
+        // Only the controller is to wait for an absent standby.
+        config.options("-c synchronous_commit=local");
         let (client, connection) = self.runtime.block_on(config.connect(NoTls))?;
         self.runtime.spawn(connection);
         Ok(client)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::state::{Stage, State};
-use super::steps::{Access, Action, ExtraFault, Name, Sharing, Step};
+use super::steps::{Access, Action, Annotation, ExtraFault, Name, Outage, Sharing, Step};
 use super::{STEPS, draw, seeds, step_count};
 
 /// Describes a step without its numbers and flags. A drop and a re-opening count as other kinds while the twin is in use.
@@ -91,6 +91,20 @@ fn kind_with_faults(step: Step, before: &State) -> Option<String> {
     }
 }
 
+/// Describes a step that takes access away while the standby is absent.
+fn kind_without_standby(step: Step, before: &State) -> Option<String> {
+    if before.outage != Some(Outage::StandbyAway) {
+        return None;
+    }
+    let kind = match step {
+        Step::On(_, Action::Request(annotation, _)) if annotation.revokes() => "a revocation",
+        Step::On(_, Action::Request(Annotation::DatabaseRotate, _)) => "a new password",
+        Step::Share(_) => "the end of a grant",
+        _ => return None,
+    };
+    Some(format!("{kind} without the standby"))
+}
+
 fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String> {
     let mut kinds = BTreeSet::new();
     for seed in seeds {
@@ -102,6 +116,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
             kinds.extend(kind_when_refused(step, &before));
             kinds.extend(kind_with_grant(step, &before, &state));
             kinds.extend(kind_with_faults(step, &before));
+            kinds.extend(kind_without_standby(step, &before));
             state.settle();
         }
     }

@@ -3,6 +3,7 @@
 use harness::lab::{DATABASE, INSTANCE, Narrowing, uid};
 use harness::world::backup::CREDENTIALS;
 use harness::world::instance_spec;
+use harness::world::synchronous::require_standby;
 use harness::{Finished as _, eventually};
 use serde_json::json;
 
@@ -29,6 +30,7 @@ impl Run<'_> {
                 });
             }
             Outage::SlowServer { at_change } => self.wire.stall(at_change),
+            Outage::StandbyAway => require_standby(&world.server, "gone"),
             Outage::RolesLocked => {
                 let (session, roles) =
                     (self.clients.superuser_session("postgres"), self.clients.catalog().roles);
@@ -63,6 +65,7 @@ impl Run<'_> {
                 }
             }
             Outage::SlowServer { .. } => self.wire.resume(),
+            Outage::StandbyAway => require_standby(&world.server, ""),
             Outage::RolesLocked => self.lock = None,
             Outage::Privilege => self.sql(&format!("ALTER ROLE {} CREATEDB", world.server.administrator)),
             Outage::Controller => {}

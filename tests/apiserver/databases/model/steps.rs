@@ -171,6 +171,8 @@ pub enum Outage {
     SlowServer {
         at_change: u32,
     },
+    /// The server's synchronous standby is away, so each of the controller's commits waits until it is cancelled.
+    StandbyAway,
     /// An administrator's open transaction locks the teams' roles.
     RolesLocked,
     /// Covenant's admin role loses `CREATEDB`.

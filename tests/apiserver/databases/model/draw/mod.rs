@@ -2,6 +2,7 @@
 //! steps that advance its lifecycle, and towards requests that meet an obstacle. Even a short run therefore reaches the late
 //! stages.
 
+mod absences;
 mod grants;
 mod overlaps;
 mod rollbacks;
@@ -28,7 +29,8 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
                 Step::RestoreOlder { with_status: random.coin() }
             }
             None if is_over => {
-                return overlaps::insert(seed, &successors::insert(seed, &grants::insert(seed, &steps)));
+                let steps = successors::insert(seed, &grants::insert(seed, &steps));
+                return absences::insert(seed, overlaps::insert(seed, &steps));
             }
             None => next(&state, &mut random),
         };

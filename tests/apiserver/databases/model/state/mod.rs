@@ -81,6 +81,7 @@ impl State {
             None
             | Some(
                 Outage::Store { .. }
+                | Outage::StandbyAway
                 | Outage::Privilege
                 | Outage::Webhook
                 | Outage::DeletionsRefused
