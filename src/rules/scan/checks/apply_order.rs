@@ -48,16 +48,16 @@ fn check_user(
     scope: &Scope<'_>,
     row: &Row<'_>,
     user: &ObjectRef,
-    uses: &[&Use],
+    references: &[&Use],
     creators: &[&Maker],
 ) -> Option<Finding> {
     let blocks_pod =
         |used: &&Use| !used.optional && matches!(used.way, Way::Variable | Way::Volume | Way::SubPath);
-    if !uses.iter().any(blocks_pod) {
+    if !references.iter().any(blocks_pod) {
         return None;
     }
     let copies = scope.facts.order.temporary_copies(row.secret).iter();
-    let copies = copies.filter(|copy| copy.role != Role::Merges && may_serve(copy, uses));
+    let copies = copies.filter(|copy| copy.role != Role::Merges && may_serve(copy, references));
     let mut pairs = Vec::new();
     for maker in creators.iter().copied().chain(copies) {
         // One maker that nothing orders is enough to clear the workload.
