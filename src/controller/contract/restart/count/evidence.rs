@@ -70,7 +70,8 @@ impl Evidence {
             return;
         }
         let created = metadata.creation_timestamp;
-        let revision = metadata.labels.template_hash.as_ref().or(metadata.labels.revision_hash.as_ref());
+        let revision =
+            metadata.labels.template_hash.as_ref().or(metadata.labels.controller_revision.as_ref());
         keep_least(&mut self.first_created, created);
         if Some(created) > self.last_created {
             self.last_created = Some(created);

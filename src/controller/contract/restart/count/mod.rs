@@ -77,7 +77,7 @@ struct Labels {
     template_hash: Option<String>,
     /// What StatefulSets and DaemonSets set instead.
     #[serde(rename = "controller-revision-hash")]
-    revision_hash: Option<String>,
+    controller_revision: Option<String>,
     #[serde(rename = "rollouts-pod-template-hash")]
     argo_template_hash: Option<String>,
 }
