@@ -79,7 +79,7 @@ ready_reasons! {
         ServerNotObserved: Progressing => "wait a moment; if this persists, check that the controller is running",
         /// True: Covenant has reached and identified the server, and has the required privileges there.
         Ready: Healthy,
-        /// False: the Secret with the administrator's credential does not exist, or lacks a key that the Instance names.
+        /// False: the Secret with the administrator's credential is missing or unreadable, or lacks a key that the Instance names.
         CredentialNotFound: Progressing
             => "create the Secret, or correct spec.adminCredentialRef, as the message says",
         /// False: the server does not accept the administrator's name and password.

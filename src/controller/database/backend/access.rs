@@ -50,7 +50,13 @@ impl Access {
                 }
                 Err(not_found(text))
             }
-            _ => Err(not_found(format!("{description} cannot be read now"))),
+            Lookup::Forbidden => Err(not_found(format!(
+                "{description} cannot be read: the controller may not get it; apply manifests/rbac"
+            ))),
+            Lookup::Failed(failure) => Err(not_found(format!("{description} cannot be read now: {failure}"))),
+            Lookup::NotServed | Lookup::NotInInput => {
+                Err(not_found(format!("{description} cannot be read now")))
+            }
         }
     }
 
