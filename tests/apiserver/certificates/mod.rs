@@ -10,6 +10,7 @@ mod crashes;
 mod drift;
 mod emergency;
 mod external;
+mod injection;
 mod nightly;
 mod secret_source;
 mod trust;

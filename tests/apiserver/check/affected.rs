@@ -7,7 +7,7 @@ use harness::program::{Run, covenant};
 use harness::{Finished as _, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
-fn deployment(key: &str) -> String {
+pub(super) fn deployment(key: &str) -> String {
     let variable = json!({"name": "PASSWORD", "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}});
     let labels = json!({"app": "web"});
     json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
@@ -18,7 +18,7 @@ fn deployment(key: &str) -> String {
 
 /// Creates a namespace with a Secret, a Deployment and a satisfied contract, all named `web`, plus an unrelated contract.
 /// Returns the namespace's name.
-fn application() -> String {
+pub(super) fn application() -> String {
     let namespace = namespace("affected");
     apply(&secret(&namespace, "web", &json!({"user": "shop", "password": "CANARY-stored-value"})));
     apply(&deployment("password").replacen(

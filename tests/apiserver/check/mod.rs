@@ -3,3 +3,4 @@
 mod affected;
 mod caller;
 mod commit;
+mod refused_reads;

@@ -11,6 +11,7 @@ mod grants;
 mod model;
 mod provisioning;
 mod readiness;
+mod refused_reads;
 mod requests;
 mod restores;
 mod revocation;

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{Application, FUTURE, LONG_AGO};
 
 /// Creates a Secret and a contract of the same name, which restarts one Deployment and ignores the key `salt`.
-fn create_contract(cluster: &Cluster, namespace: &str, name: &str, deployment: &str) {
+pub(super) fn create_contract(cluster: &Cluster, namespace: &str, name: &str, deployment: &str) {
     let metadata = json!({"name": name, "namespace": namespace});
     cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata,
         "stringData": {"password": "first", "salt": "first"}}));
@@ -30,7 +30,7 @@ fn write(cluster: &Cluster, namespace: &str, name: &str, patch: &Value) -> Value
 }
 
 /// A patch whose restart waits for no delay.
-fn revocation() -> Value {
+pub(super) fn revocation() -> Value {
     json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: LONG_AGO}}, "stringData": {"password": "second"}})
 }
 
@@ -39,7 +39,7 @@ fn label(value: &str) -> Value {
 }
 
 /// Replaces the Pod of the Deployment `web` by an old one with this spec.
-fn roll_out(app: &Application, pod: &Value) {
+pub(super) fn roll_out(app: &Application, pod: &Value) {
     app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"template": {"spec": pod}}}));
     app.fake_kubelet(LONG_AGO);
     app.kubectl("rollout status deployment/web").success();

@@ -8,6 +8,8 @@ mod keys;
 mod managed;
 mod model;
 mod order;
+mod refusals;
+mod several;
 mod unwell;
 
 use std::sync::Arc;

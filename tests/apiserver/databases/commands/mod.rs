@@ -4,6 +4,7 @@
 mod advice;
 mod cautions;
 mod passwords;
+mod refused_reads;
 mod released;
 mod slow_admission;
 mod status;

@@ -7,6 +7,7 @@ mod gate;
 mod lag;
 mod points;
 mod proxy;
+mod reads;
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -21,6 +22,7 @@ use proxy::Proxy;
 
 pub use gate::Gate;
 pub use points::{Request, point};
+pub use reads::{Round, names_a_refusal, refuse_each_read};
 
 /// A failure that the proxy injects into one request.
 #[derive(Clone)]

@@ -1,0 +1,48 @@
+//! Refuses each read of `covenant reopen --for` in turn.
+
+use harness::fault::{Rig, names_a_refusal, refuse_each_read};
+use harness::lab::{DATABASE, TENANT};
+use harness::program::covenant;
+use harness::world::fixtures::world;
+use harness::world::new_database;
+
+#[test]
+#[ignore = "slow"]
+fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
+    let world = world("refused-reopen");
+    let lab = &world.lab;
+    let rig = Rig::for_user(lab.plane(), "covenant-resource-admin");
+    let mut owner = "shop".to_owned();
+    world.tenant(&owner, &new_database());
+    let database = world.database_of(&owner);
+    let holder = || lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"].clone();
+    refuse_each_read(&rig, |round| {
+        world.release(&owner);
+        let wanted = format!("wanted-{}", round.number);
+        let (target, recipient) = (format!("pgdb/{database}"), format!("{}/{wanted}", lab.namespace));
+        let reopen = || covenant(&rig.kubeconfig, &["reopen", &target, "--for", &recipient, "--yes"], "");
+        for tenant in [&wanted, "rival"] {
+            lab.claimant(tenant, &database);
+        }
+
+        round.begin();
+        let run = reopen();
+        let says_why = run.err.contains("rival would be able to take it") || names_a_refusal(&run.err);
+        assert!(run.code != 0 && says_why, "{round}: {}{}", run.out, run.err);
+        assert_eq!(holder(), owner, "{round}");
+
+        lab.delete(TENANT, "rival");
+        lab.until_gone(TENANT, "rival");
+        let mut run = reopen();
+        round.allow();
+        if run.code != 0 {
+            assert!(!round.is_recorded() && names_a_refusal(&run.err), "{round}: {}{}", run.out, run.err);
+            assert_eq!(holder(), owner, "{round}");
+            run = reopen();
+        }
+        assert!(run.code == 0 && run.out.contains("it is bound to"), "{round}: {}{}", run.out, run.err);
+        assert_eq!(holder(), wanted, "{round}");
+        lab.until_reason(TENANT, &wanted, "Ready");
+        owner = wanted;
+    });
+}

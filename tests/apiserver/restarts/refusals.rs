@@ -1,0 +1,73 @@
+//! Tests restarts while the API server refuses one of the controller's requests.
+
+use harness::contracts::condition;
+use harness::controller::Controller;
+use harness::fault::{Fault, Rig, refuse_each_read};
+use harness::lab::uid;
+use harness::{wait_until, wait_until_or};
+use serde_json::{Value, json};
+
+use super::{Application, LONG_AGO};
+
+#[test]
+#[ignore = "slow"]
+fn one_change_causes_one_restart_when_each_read_is_refused() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.control(&app.flags()).kill();
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let contract = || app.cluster.get("sctr", &app.namespace, "web");
+    let status = || contract()["status"].to_string();
+    let patch_secret = |patch: Value| app.cluster.patch("secret", &app.namespace, "web", &patch);
+    refuse_each_read(&rig, |round| {
+        let before = contract();
+        let old_pods: Vec<Value> = app.cluster.list("pods", &app.namespace);
+        patch_secret(json!({"stringData": {"password": format!("round-{}", round.number)}}));
+        let controller = round.start_controller(app.cluster, &app.flags());
+        let is_done = || {
+            let contract = contract();
+            let pods = app.cluster.list("pods", &app.namespace);
+            if pods.iter().any(|pod| pod["status"]["phase"] == "Pending") {
+                app.fake_kubelet(LONG_AGO);
+            }
+            let is_current = condition(&contract, "PodsCurrent").is_some_and(|(status, _)| status == "True");
+            if !is_current || contract["status"] == before["status"] {
+                return false;
+            }
+            let is_old = |pod| old_pods.iter().any(|old| uid(old) == uid(pod));
+            assert!(!pods.iter().any(is_old), "{round}: an old Pod runs: {}", contract["status"]);
+            true
+        };
+        round.until_done_or_explained(&controller, status, is_done);
+
+        round.allow();
+        // After a refusal, the controller tries again only after minutes, or after a change.
+        app.touch(&round.number.to_string());
+        wait_until_or(&format!("{round}: the restart completes"), is_done, status);
+        assert_eq!(app.generation(), round.number + 2, "{round}");
+        controller.kill();
+    });
+}
+
+/// A restart without its record would not count against `--restarts-at-once`, and nobody would follow it.
+#[test]
+#[ignore = "slow"]
+fn a_restart_waits_until_its_record_is_stored() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    app.touch("1");
+    let conflicts = rig.on(usize::MAX, Fault::Answer(409), |write| {
+        write.body["status"]["workloads"][0]["restart"]["state"] == "Running"
+    });
+    app.set("password", "second");
+    // The second attempt shows that the reconcile of the first is over.
+    wait_until("the record is tried again", || rig.hits(conflicts) >= 2 || app.generation() != 1);
+    assert_eq!(app.generation(), 1, "the restart has no record");
+
+    rig.clear();
+    app.until_generation(2);
+    let contract = app.cluster.get("sctr", &app.namespace, "web");
+    assert_eq!(contract["status"]["workloads"][0]["restart"]["state"], "Running");
+}

@@ -1,0 +1,76 @@
+//! Tests the rules that differ only with two of a kind: namespaces, references to a Secret, or containers.
+
+use harness::controller::Controller;
+use harness::{Finished as _, eventually};
+use serde_json::json;
+
+use super::guards::{create_contract, revocation, roll_out};
+use super::{Application, FUTURE, LONG_AGO};
+
+#[test]
+#[ignore = "slow"]
+fn the_limit_on_restarts_spans_the_watched_namespaces() {
+    let [first, second] = [Application::new(true), Application::new(true)];
+    first.allow_restarts();
+    second.allow_restarts();
+    let more = ["--restarts-at-once=1", "--watch-namespace", &second.namespace];
+    let _controller = Controller::start(&first.namespace, &[&first.flags()[..], &more].concat());
+    first.touch("1");
+    second.touch("1");
+
+    // This rollout runs until the test starts its Pod.
+    first.write(&revocation());
+    first.until_generation(2);
+    let workload = second.write(&revocation())["workloads"][0].take();
+    assert_eq!(workload["reason"], "RestartPending", "{workload}");
+    assert_eq!(second.generation(), 1);
+
+    first.fake_kubelet(FUTURE);
+    second.until_generation(2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let required = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
+    let optional = json!({"name": "SALT", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "salt", "optional": true}}});
+    roll_out(
+        &app,
+        &json!({"containers": [{"name": "web", "image": "web", "envFrom": required, "env": [optional]}]}),
+    );
+    create_contract(app.cluster, &app.namespace, "mail", "web");
+    let _controller = app.control(&app.flags());
+
+    app.kubectl("delete secret mail").success();
+    app.write(&revocation());
+    let decided = app.cluster.wait_for("sctr", &app.namespace, "web", |contract| {
+        contract["status"]["workloads"][0]["reason"] != "RestartPending"
+    });
+    let workload = &decided["status"]["workloads"][0];
+    assert_eq!(workload["reason"], "RestartBlocked", "{workload}");
+    assert!(workload["message"].to_string().contains("mail"), "{workload}");
+    assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
+    let app = Application::new(false);
+    let container = |name| json!({"name": name, "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]});
+    roll_out(&app, &json!({"containers": [container("web"), container("worker")]}));
+    let pod =
+        eventually("only the new Pod is left", || match &app.cluster.list("pods", &app.namespace)[..] {
+            [pod] => pod["metadata"]["name"].as_str().map(str::to_owned),
+            _ => None,
+        });
+    let running = |name, time| json!({"name": name, "state": {"running": {"startedAt": time}}});
+    let status =
+        json!({"status": {"containerStatuses": [running("web", LONG_AGO), running("worker", FUTURE)]}});
+    app.cluster.patch("pod", &app.namespace, &format!("{pod}/status"), &status);
+    let _controller = app.control(&app.flags());
+
+    let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
+    assert_eq!(workload["reason"], "PodsOutdated", "{workload}");
+}
