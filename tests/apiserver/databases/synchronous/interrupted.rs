@@ -42,7 +42,8 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
     world.ask(DATABASE, &database, "rotate", "1");
     let pid = until_waiting(&world);
     let (retry, held) = mpsc::channel();
-    wire.hold("ALTER ROLE", held);
+    // Hold the next attempt before its transaction begins. The server would end an idle one, with another error.
+    wire.hold("NOT pg_is_in_recovery()", held);
 
     // The commit takes effect, and its connection breaks.
     world.sql("postgres", &format!("SELECT pg_terminate_backend({pid})"));
