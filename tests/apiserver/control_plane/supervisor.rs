@@ -51,7 +51,7 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
         commands
             .any(|variables| String::from_utf8_lossy(&variables).contains(&format!("KUBECONFIG={folder}/")))
     };
-    wait_until("the watch runs", || watch());
+    wait_until("the watch runs", watch);
     assert_eq!(processes_in(Path::new(&folder)).len(), 3, "etcd, kube-apiserver, kube-controller-manager");
     holder.kill().unwrap();
     holder.wait().unwrap();

@@ -95,7 +95,7 @@ fn missing_permissions_name_the_role_to_bind() {
     // Now imitate an installation that grants access to Secrets per namespace. Reading the credential store must fail until
     // the RoleBindings exist.
     let account = format!("{}:covenant-controller", team.namespace);
-    User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
+    let _ = User::new(&format!("system:serviceaccount:{account}")).with_cluster_role("covenant-controller");
     let store = CredentialStore::new(client.clone());
     let read = || team.runtime.block_on(store.read("nobody"));
     let error = read().unwrap_err();

@@ -83,7 +83,7 @@ fn controller_detects_that_the_policy_does_not_cover_it() {
     assert_eq!(team.runtime.block_on(check_guard(&team.client)), Ok(()));
     let client = team.account("renamed");
     let name = format!("system:serviceaccount:{}:renamed", team.namespace);
-    User::new(&name).with_cluster_role("covenant-controller");
+    let _ = User::new(&name).with_cluster_role("covenant-controller");
     let error = team.runtime.block_on(check_guard(&client)).unwrap_err();
     assert!(error.to_string().contains("covenant-secrets is not in force"), "{error}");
     assert!(

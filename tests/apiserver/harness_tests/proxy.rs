@@ -20,7 +20,7 @@ use tokio::task::block_in_place;
 fn rig(name: &str) -> Rig {
     let account = json!({"name": "rig", "namespace": "covenant-system"});
     cluster().create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}));
-    User::new("system:serviceaccount:covenant-system:rig").with_cluster_role("cluster-admin");
+    let _ = User::new("system:serviceaccount:covenant-system:rig").with_cluster_role("cluster-admin");
     Rig::start(cluster(), "rig", name)
 }
 

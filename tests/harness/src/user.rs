@@ -15,12 +15,14 @@ impl User {
     }
 
     /// Grants this user RBAC rules in one namespace, and waits until they take effect.
+    #[must_use]
     pub fn with_rules(self, namespace: &str, rules: &Value) -> Self {
         grant(namespace, &[(&self.name, rules.clone())]);
         self
     }
 
     /// Grants this user RBAC rules cluster-wide, and waits until they take effect.
+    #[must_use]
     pub fn with_cluster_rules(self, rules: &Value) -> Self {
         let role = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
@@ -32,6 +34,7 @@ impl User {
     }
 
     /// Binds this user to an existing ClusterRole, and waits until the binding takes effect.
+    #[must_use]
     pub fn with_cluster_role(self, role: &str) -> Self {
         let binding = json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",

@@ -10,7 +10,7 @@ use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
 use harness::world::wired::{killer, wired_world_on};
 use harness::world::{World, majors};
-use harness::{eventually_or, wait_until_or};
+use harness::{eventually_or, wait_until, wait_until_or};
 use serde_json::Value;
 
 /// The SQL statements at which to inject a fault, each with the number of matches to skip first.
@@ -145,7 +145,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
     let is_over = || wire.is_over() || world.server.log().contains("idle-in-transaction timeout");
-    wait_until_or("its transaction is rolled back", || is_over(), String::new);
+    wait_until("its transaction is rolled back", is_over);
     assert!(owner["username"] == "shop" && world.logs_in(&owner));
 }
 

@@ -63,6 +63,7 @@ impl ClusterGuard {
     }
 
     /// Keeps the cluster from being reused. A test needs this only if it bypasses the API server, such as by writing to etcd.
+    #[must_use]
     pub fn disposable(mut self) -> Self {
         self.baseline = None;
         self

@@ -176,6 +176,7 @@ impl Outcome {
     }
 
     /// Truncates every list to the maximum length that a contract's status allows.
+    #[must_use]
     pub fn cut_as_in_a_status(mut self) -> Self {
         self.missing_keys.truncate(MAX_LIST_LENGTH);
         self.violations.truncate(MAX_LIST_LENGTH);
