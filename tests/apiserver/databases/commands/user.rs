@@ -43,8 +43,9 @@ impl User {
 
     /// Runs a command on a terminal, and types `answer`.
     pub fn answer(&self, line: &str, answer: &str) -> Run {
-        let arguments = ["-qec", &format!("{} {line}", binary("covenant").display()), "/dev/null"];
-        run(Command::new("script").args(arguments).env("KUBECONFIG", &self.0), &format!("{answer}\n"))
+        let mut script = Command::new("script");
+        script.args(script_arguments(line)).env("KUBECONFIG", &self.0);
+        run(&mut script, &format!("{answer}\n"))
     }
 
     pub fn start(&self, line: &str) -> Started {
@@ -53,8 +54,10 @@ impl User {
 
     /// Starts a command on a terminal, where it waits for [`Started::answer`].
     pub fn start_on_terminal(&self, line: &str) -> Started {
-        let script = format!("exec script -qec '{} {line}' /dev/null >&2", binary("covenant").display());
-        self.spawn("sh", &["-c", &script], Stdio::piped())
+        let arguments = script_arguments(line);
+        let mut words = vec!["-c", r#"exec script "$@" >&2"#, "sh"];
+        words.extend(arguments.iter().map(String::as_str));
+        self.spawn("sh", &words, Stdio::piped())
     }
 
     fn spawn(&self, program: impl AsRef<OsStr>, arguments: &[&str], stdin: Stdio) -> Started {
@@ -63,6 +66,18 @@ impl User {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         Started { stderr: BufReader::new(child.stderr.take().unwrap()), child, output: String::new() }
     }
+}
+
+/// The arguments with which `script` runs `covenant` on a pseudo-terminal, and returns its exit code.
+fn script_arguments(line: &str) -> Vec<String> {
+    let command = format!("'{}' {line}", binary("covenant").display());
+    // The `script` of macOS has no `-c`, and takes the command after the file.
+    let arguments: &[&str] = if cfg!(target_os = "macos") {
+        &["-q", "/dev/null", "sh", "-c", &command]
+    } else {
+        &["-qec", &command, "/dev/null"]
+    };
+    arguments.iter().map(ToString::to_string).collect()
 }
 
 /// A running command. Its own timeout keeps a test from hanging.
