@@ -1,7 +1,7 @@
 //! Servers with synchronous replication whose standby is away. Each commit then takes Covenant ten seconds.
 
+mod failures;
 mod interrupted;
-mod nightly;
 mod replica;
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Further cases, each of which waits for several commits.
+//! Tests with a real standby that stops or is promoted, and with cancel requests that get lost.
 
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::wait_until;
