@@ -117,16 +117,19 @@ SELECT ", bytes!("rolname"), ", ", bytes!("comment"), ",
 /// In the query, `datconnlimit = -2` is how PostgreSQL marks a database whose drop was interrupted. `tenant` is the line of
 /// [`record_tenant`]. A team's comment must not make this query fail, so it is read as bytes, and only up to a size.
 /// `owned` are the role's databases, if `$1` is missing.
+///
+/// Nearly all memberships are the administrator's. So for `member = r.oid` the planner expects nearly all rows, and scans them
+/// for each role. For a range it uses the index.
 pub const FIND: &str = concat!("
 SELECT r.oid::int8, ", bytes!("shobj_description(r.oid, 'pg_authid')"), ", r.rolcanlogin, coalesce(r.rolvaliduntil < now(), false),
        r.rolsuper OR r.rolreplication OR r.rolbypassrls,
        d.oid::int8, ", bytes!("pg_get_userbyid(d.datdba)"), ", ", bytes!("shobj_description(d.datdba, 'pg_authid')"), ", d.datallowconn,
        coalesce(has_database_privilege('public', d.oid, 'CONNECT'), false), d.datistemplate, d.datconnlimit = -2,
-       nullif(r.rolconnlimit, -1), EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) = $2),
+       nullif(r.rolconnlimit, -1), coalesce(groups.has_owner, false),
        d.datconnlimit >= 0 AS has_connection_limit,
        (r.rolsuper OR r.rolreplication AND current_setting('server_version_num')::int4 < 160000)
            AND current_setting('is_superuser') = 'off' AS needs_superuser,
-       EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid AND pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest,
+       coalesce(groups.is_guest, false) AS is_guest,
        (SELECT substring(encode(", bytes!("description"), ", 'escape')
                          FROM '(?n)^covenant-tenant:([a-z0-9-]+/[a-z0-9.-]+)$')::varchar(317)::text
           FROM pg_shdescription
@@ -135,6 +138,9 @@ SELECT r.oid::int8, ", bytes!("shobj_description(r.oid, 'pg_authid')"), ", r.rol
   FROM (VALUES (1, $1, $2), (2, $3, $3), (3, '', $4), (4, '', $5), (5, '', $6)) AS wanted (place, database, role)
   LEFT JOIN pg_roles r ON r.rolname = wanted.role
   LEFT JOIN pg_database d ON d.datname = wanted.database
+  LEFT JOIN LATERAL (SELECT bool_or(pg_get_userbyid(roleid) = $2) AS has_owner,
+                            bool_or(pg_get_userbyid(roleid) ~ '-(readers|writers)$') AS is_guest
+                       FROM pg_auth_members WHERE member BETWEEN r.oid AND r.oid) AS groups ON true
   LEFT JOIN LATERAL (SELECT array_agg(oid::int8) AS oids, array_agg(", bytes!("datname"), ") AS names
                        FROM pg_database WHERE place = 1 AND d.oid IS NULL AND datdba = r.oid) AS owned ON true
  ORDER BY place");
