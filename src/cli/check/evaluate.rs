@@ -55,16 +55,18 @@ pub fn run(
     }
     let is_preview = affected.is_some();
     let affected = affected.unwrap_or_default();
-    let mut of_facts = undeclared::warnings(&inventory, &affected);
+    let mut changed_values = Vec::new();
     if is_preview && let Some(server) = &server {
-        of_facts.extend(affected::changed_values(server, &inventory));
+        changed_values = affected::changed_values(server, &inventory);
     }
     let suggests_affected = !is_preview && inventory.facts.iter().next().is_some();
     let injecting = InputContracts::new(&inventory);
     let entries = std::mem::take(&mut inventory.entries);
     // Free each object after evaluating it, to limit peak memory.
     let mut objects = std::mem::take(&mut inventory.objects);
-    let mut evaluator = Evaluator { inventory, claims, injecting, server, commit, now, strict, is_preview };
+    let contracted = undeclared::Contracted::default();
+    let mut evaluator =
+        Evaluator { inventory, claims, contracted, injecting, server, commit, now, strict, is_preview };
     let mut results = Vec::new();
     for (index, (mut entry, fact)) in entries.into_iter().enumerate() {
         if let Some((kind, object)) = objects.remove(&index) {
@@ -84,7 +86,8 @@ pub fn run(
         evaluator.contract(&mut entry, object, None, &shape);
         results.push(entry);
     }
-    results.extend(of_facts);
+    results.extend(evaluator.contracted.warnings(&evaluator.inventory.facts));
+    results.extend(changed_values);
     let mut report = Report::new(results, evaluator.inventory.skipped);
     report.suggests_affected = suggests_affected;
     (report, evaluator.inventory.diagnostics)
@@ -94,6 +97,7 @@ struct Evaluator {
     inventory: Inventory,
     /// The PostgreSQL Instances, Databases and Tenants from the cluster and the input. The input's version wins.
     claims: Objects,
+    contracted: undeclared::Contracted,
     injecting: InputContracts,
     server: Option<Server>,
     commit: Commit,
@@ -147,7 +151,7 @@ impl Evaluator {
     ///
     /// `shape` holds the spec's validation errors, all of which affect Ready. This includes errors that the previous version
     /// already had, although the webhook admits an update with those. `stored` is the version that `object` replaces.
-    fn contract(&self, entry: &mut Entry, object: &Object, stored: Option<&Value>, shape: &Findings) {
+    fn contract(&mut self, entry: &mut Entry, object: &Object, stored: Option<&Value>, shape: &Findings) {
         let contract = &EffectiveContract::of_object(&object.value);
         let namespace = self.inventory.namespace_of(object);
         let mut owners = Vec::new();
@@ -184,6 +188,7 @@ impl Evaluator {
         super::state::describe(entry, &report, source, self.strict);
         entry.findings.extend(still_encrypted(source));
         entry.findings.extend(may_not_be_written(source));
+        self.contracted.add(contract, namespace, origin);
     }
 
     fn report(&self, contract: &EffectiveContract<'_>, facts: &ContractFacts) -> state::Report {
@@ -291,7 +296,7 @@ fn may_not_be_written(source: ContractSource<'_>) -> Option<Finding> {
          has made its only sync. Older versions do write it",
         quote_bounded(source.contract.secret_name?)
     );
-    let remedy = "have the Secret made by a new ExternalSecret, with another name";
+    let remedy = "keep the Secret's former name, or have it made by an ExternalSecret of another name, which draws generated values again";
     let place = source.object.place_of(["spec", "secretRef", "name"]);
     Some(Finding::new(Severity::Warning, TargetMissing.as_str(), &message, remedy).in_place(&place))
 }

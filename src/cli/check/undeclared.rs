@@ -3,12 +3,11 @@
 //! A contract checks only the workloads in its `workloadRefs`. Another workload may need a key that the same Secret lacks.
 //! That workload's Pods cannot start, but the contract stays Ready.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::facts::{Fact, Key, key};
-use super::inventory::Inventory;
+use super::facts::{InputFacts, Key, key};
+use super::origin::Origin;
 use super::report::{Entry, Finding};
-use crate::api::Kind;
 use crate::api::conditions::WorkloadFindingReason::KeyNotInSecret;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::input::object::Object;
@@ -17,57 +16,74 @@ use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{ObjectRef, User, Way};
 
-/// Returns a warning for each key that a workload needs but the Secret lacks. Only Secrets with a contract, in the input or
-/// in `affected`, are checked. Workloads in the contract's `workloadRefs` are skipped, because the contract checks them.
-pub fn warnings(inventory: &Inventory, affected: &[Object]) -> Vec<Entry> {
-    let given = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
-    let mut secrets: HashSet<(&str, &str)> = HashSet::new();
-    // The (workload, Secret name) pairs that some contract already covers through `workloadRefs`.
-    let mut declared: HashSet<(Key, &str)> = HashSet::new();
-    for object in given.map(|(_, object)| object).chain(affected) {
-        let contract = EffectiveContract::of_object(&object.value);
-        let namespace = inventory.namespace_of(object);
-        let Some(secret) = contract.secret_name else { continue };
-        secrets.insert((namespace, secret));
-        let workloads = contract.workloads.iter();
-        declared.extend(
-            workloads.filter_map(|workload| {
-                Some((key(workload.kind?.as_str(), namespace, workload.name?), secret))
-            }),
-        );
-    }
-    let entry = |(namespace, Fact { object, .. }): (&str, &Fact)| {
-        if secrets.is_empty() {
-            return None;
+/// The Secrets that have a contract, and the workloads that those contracts list.
+#[derive(Default)]
+pub struct Contracted {
+    /// Where each Secret's values were read, by its namespace and name.
+    secrets: HashMap<(String, String), Origin>,
+    /// The (workload, Secret name) pairs that some contract already covers through `workloadRefs`.
+    declared: HashSet<(Key, String)>,
+}
+
+impl Contracted {
+    /// Records a contract that was evaluated, and the `origin` of its Secret.
+    pub fn add(&mut self, contract: &EffectiveContract<'_>, namespace: &str, origin: Origin) {
+        let Some(secret) = contract.secret_name else { return };
+        let known = self.secrets.entry((namespace.to_owned(), secret.to_owned())).or_insert(Origin::Input);
+        if matches!(origin, Origin::Frozen { .. }) {
+            *known = origin;
         }
-        let user = User::of_object(&object.value, &ObjectRef::new(&object.value, namespace, 0))?;
-        let own = key(object.kind(), namespace, object.name()?);
+        self.declared.extend(contract.workloads.iter().filter_map(|workload| {
+            Some((key(workload.kind?.as_str(), namespace, workload.name?), secret.to_owned()))
+        }));
+    }
+
+    /// Returns a warning for each key that a workload needs but a recorded Secret lacks. Workloads in the contract's
+    /// `workloadRefs` are skipped, because the contract checks them.
+    pub fn warnings(&self, facts: &InputFacts) -> Vec<Entry> {
+        if self.secrets.is_empty() {
+            return Vec::new();
+        }
+        facts.iter().filter_map(|(namespace, fact)| self.entry(facts, namespace, &fact.object)).collect()
+    }
+
+    fn entry(&self, facts: &InputFacts, namespace: &str, workload: &Object) -> Option<Entry> {
+        let user = User::of_object(&workload.value, &ObjectRef::new(&workload.value, namespace, 0))?;
+        let own = key(workload.kind(), namespace, workload.name()?);
         // Ignore `subPath` mounts: a Pod starts even if that key is missing.
         let required = user.uses.iter().filter(|used| !used.optional && used.way != Way::SubPath);
-        let required = required.filter_map(|used| Some((used.secret.name.as_str(), used.key.as_deref()?)));
-        let is_missing = |(secret, key): &(&str, &str)| {
-            secrets.contains(&(namespace, secret))
-                && !declared.contains(&(own.clone(), secret))
-                && inventory.facts.keys_of_secret(namespace, secret).is_some_and(|keys| !keys.contains(*key))
-        };
-        let missing: BTreeSet<(&str, &str)> = required.filter(is_missing).collect();
-        let findings: Vec<Finding> =
-            missing.into_iter().map(|(secret, key)| warning(object, secret, key)).collect();
+        let required: BTreeSet<(&str, &str)> =
+            required.filter_map(|used| Some((used.secret.name.as_str(), used.key.as_deref()?))).collect();
+        let mut findings = Vec::new();
+        for (secret, key) in required {
+            let Some(origin) = self.secrets.get(&(namespace.to_owned(), secret.to_owned())) else { continue };
+            let is_missing = match origin {
+                // A key that its maker's manifest gains never arrives.
+                Origin::Frozen { keys, .. } => !keys.iter().any(|present| present == key),
+                _ => facts.keys_of_secret(namespace, secret).is_some_and(|keys| !keys.contains(key)),
+            };
+            if is_missing && !self.declared.contains(&(own.clone(), secret.to_owned())) {
+                findings.push(warning(workload, secret, key, origin));
+            }
+        }
         if findings.is_empty() {
             return None;
         }
-        Some(Entry::of_object(object, namespace, findings))
-    };
-    inventory.facts.iter().filter_map(entry).collect()
+        Some(Entry::of_object(workload, namespace, findings))
+    }
 }
 
-fn warning(workload: &Object, secret: &str, key: &str) -> Finding {
+fn warning(workload: &Object, secret: &str, key: &str, origin: &Origin) -> Finding {
     let key = quote_bounded(key);
     let secret = quote_bounded(secret);
     let message =
         format!("its Pods cannot start: they need the key {key}, which Secret {secret} does not have");
-    let remedy =
-        "add the key or correct the reference, and add this workload to spec.workloadRefs of the contract";
+    let remedy = match origin {
+        Origin::Frozen { advice, .. } => advice,
+        _ => {
+            "add the key or correct the reference, and add this workload to spec.workloadRefs of the contract"
+        }
+    };
     let place = workload.place_of(WorkloadFacts::pod_spec_path(workload.kind()));
     Finding::new(Severity::Warning, KeyNotInSecret.as_str(), &message, remedy).in_place(&place)
 }

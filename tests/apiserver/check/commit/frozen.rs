@@ -190,3 +190,20 @@ fn a_sealed_secret_adds_no_key_to_an_immutable_secret() {
     expect("Unknown", &[&grown, &team.contract("token")]);
     expect_as(&team.reader(), "Unknown", &[&grown, &contract]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_workload_that_the_contract_does_not_list_is_warned_of_a_key_that_never_arrives() {
+    let once = json!({"refreshPolicy": "CreatedOnce"});
+    let team = synced(&once);
+    let report = |key: &str| {
+        let variable = json!({"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "web", "key": key}}});
+        let template = json!({"spec": {"containers": [{"name": "web", "image": "web", "env": [variable]}]}});
+        let workload = team.object(["apps/v1", "Deployment"], "web", json!({"template": template}));
+        expect("True", &[&external(&team, &["token", "new"], &once), &team.contract("token"), &workload])
+    };
+
+    let warned = report("new");
+    assert!(warned.contains("KeyNotInSecret") && warned.contains(SECOND), "{warned}");
+    assert!(!report("token").contains("KeyNotInSecret"));
+}
