@@ -15,7 +15,7 @@ use kube::{Api, ResourceExt as _};
 use super::activity::Activity;
 use super::binding::Object;
 use super::controller::Shared;
-use super::objects::{Metadata, Resource};
+use super::objects::{Metadata, Resource, SecretVersion};
 use super::store::Store;
 use crate::api::{Kind, names, raw};
 use crate::cluster::watch;
@@ -97,13 +97,17 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();
     while let Some(event) = events.next().await {
         match &event {
-            Event::Apply(secret) | Event::Delete(secret) => {
-                let owners = secret.owner_references().iter();
-                let owners = owners.filter(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
-                // Find the Secret's Tenant by label as well as by owner reference. A Secret that the External Secrets
-                // Operator wrote has no owner reference to the Tenant.
-                let label = secret.labels().get(names::TENANT_UID_LABEL);
-                for uid in owners.map(|owner| &owner.uid).chain(label).collect::<BTreeSet<_>>() {
+            Event::Apply(secret) => {
+                let version = SecretVersion {
+                    uid: secret.uid().unwrap_or_default(),
+                    resource_version: secret.resource_version().unwrap_or_default(),
+                };
+                for uid in tenant_uids(secret) {
+                    shared.update(|store| store.record_secret(uid, &version));
+                }
+            }
+            Event::Delete(secret) => {
+                for uid in tenant_uids(secret) {
                     shared.update(|store| store.invalidate_delivery(uid));
                 }
             }
@@ -113,6 +117,14 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         }
         shared.track(|activity| track_secret(activity, &event));
     }
+}
+
+/// Finds a Secret's Tenant by label as well as by owner reference. A Secret that the External Secrets Operator wrote has no
+/// owner reference to the Tenant.
+fn tenant_uids(secret: &PartialObjectMeta<DynamicObject>) -> BTreeSet<&String> {
+    let owners =
+        secret.owner_references().iter().filter(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
+    owners.map(|owner| &owner.uid).chain(secret.labels().get(names::TENANT_UID_LABEL)).collect()
 }
 
 fn track_secret(activity: &Activity, event: &Event<PartialObjectMeta<DynamicObject>>) {

@@ -27,7 +27,7 @@ pub(super) fn rows() -> Vec<Row> {
         pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
                     connections, logins included, without the control plane's share; at most 38 API requests each; the \
                     controller uses at most 0.3 times the API server's CPU time, and for each Tenant 1.25 times that at 100; a \
-                    Tenant of another namespace Ready within a twentieth of the time; never more than two connections",
+                    Tenant of another namespace Ready within a twentieth of the time; never more than three connections",
         check: many,
     }]
 }
@@ -37,7 +37,7 @@ const TENANTS: usize = 1_000;
 /// with the batch size.
 const FEW: usize = 100;
 const MAX_REQUESTS_EACH: f64 = 38.0;
-/// The number of concurrent `psql` clients. It is also the limit on the controller's connections to PostgreSQL.
+/// The number of concurrent `psql` clients. The controller works with as many connections, and has one more to test logins.
 const CONNECTIONS: usize = 2;
 /// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
 /// cost per Tenant.
@@ -210,7 +210,10 @@ fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
     );
     let is_cheap =
         requests_each <= MAX_REQUESTS_EACH && controller_cpu <= api_server_cpu.mul_f64(0.3) && growth <= 1.25;
-    Outcome::of(own_ratio <= 1.75 && is_cheap && waited <= time / 20 && connections <= CONNECTIONS, figure)
+    Outcome::of(
+        own_ratio <= 1.75 && is_cheap && waited <= time / 20 && connections <= CONNECTIONS + 1,
+        figure,
+    )
 }
 
 /// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.

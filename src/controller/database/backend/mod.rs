@@ -41,17 +41,12 @@ use kube::Client;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-pub use self::change::{Change, ChangeKind, Report};
 use self::pool::Pool;
 use super::binding::{Delivery, Observation, WantedSecret};
 use super::credentials::CredentialStore;
 use super::delivery::{self, Withdrawn};
-#[doc(hidden)]
-pub use super::duties::Scope;
 use super::duties::{self, ClusterView, DropCause, Duties, Server, TestedLogins};
-#[doc(hidden)]
-pub use super::grants::GuestList;
-use super::objects::{Database, Instance, Metadata, Tenant};
+use super::objects::{Database, Instance, Metadata, SecretVersion, Tenant};
 use super::postgres::Transactions;
 use super::server::{Endpoint, ServerInfo};
 use crate::api::conditions::InstanceReason;
@@ -59,6 +54,12 @@ use crate::cluster::fence::Fence;
 use crate::cluster::request::RequestError;
 use crate::process::clock;
 use crate::rules::Installation;
+
+pub use self::change::{Change, ChangeKind, Report};
+#[doc(hidden)]
+pub use super::duties::Scope;
+#[doc(hidden)]
+pub use super::grants::GuestList;
 
 /// The operations of a reconcile on PostgreSQL servers, stored credentials and Tenants' Secrets.
 #[async_trait]
@@ -95,6 +96,12 @@ pub trait Backend: Send + Sync + 'static {
         job: &Job,
         is_verified: bool,
     ) -> Report<Result<Option<Delivery>, RequestError>>;
+
+    /// The version of the Secret that the last [`Self::deliver`] for this Database has made, if it wrote that Secret itself.
+    #[doc(hidden)]
+    fn take_written_secret(&self, _database_uid: &str) -> Option<SecretVersion> {
+        None
+    }
 
     /// Whether a Secret that Covenant would not overwrite has the name that a new Tenant wants. The default is for a backend
     /// that delivers no Secrets.
@@ -208,6 +215,8 @@ pub struct PostgresBackend {
     pools: Mutex<HashMap<String, Arc<Pool>>>,
     /// The logins that may be delivered, by the UID of their Database.
     tested: Mutex<HashMap<String, TestedLogins>>,
+    /// The results for [`Backend::take_written_secret`], by the UID of the Database.
+    written: Mutex<HashMap<String, SecretVersion>>,
     /// The transactions that the preparation for guests waits for, by the UID of the Database.
     preparations: Mutex<HashMap<String, Transactions>>,
     /// Set once a check has found the admission policy that limits which Secrets this controller may write.
@@ -225,6 +234,7 @@ impl PostgresBackend {
             installation: Arc::default(),
             pools: Mutex::default(),
             tested: Mutex::default(),
+            written: Mutex::default(),
             preparations: Mutex::default(),
             guarded: OnceCell::new(),
         }
@@ -272,6 +282,10 @@ impl Backend for PostgresBackend {
         Report { result, changes }
     }
 
+    fn take_written_secret(&self, database_uid: &str) -> Option<SecretVersion> {
+        self.written.lock().remove(database_uid)
+    }
+
     async fn is_secret_name_taken(&self, wanted: &WantedSecret) -> Result<bool, RequestError> {
         delivery::is_name_taken(&self.client, wanted).await
     }
@@ -286,6 +300,7 @@ impl Backend for PostgresBackend {
 
     fn forget(&self, uid: &str) {
         self.tested.lock().remove(uid);
+        self.written.lock().remove(uid);
         self.preparations.lock().remove(uid);
     }
 }

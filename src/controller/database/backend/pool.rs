@@ -1,20 +1,22 @@
-//! A connection pool for one PostgreSQL server. At most two connections are open at a time, whichever roles they use.
+//! A connection pool for one PostgreSQL server. Two connections work at a time, whichever roles they use. A third, the
+//! *spare*, lets one of them test a login without giving up its administrator's session.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::Unusable;
 use super::access::Access;
 use crate::cluster::fair::{FairSemaphore, Permit};
 use crate::controller::database::objects::Instance;
 use crate::controller::database::ownership;
-use crate::controller::database::postgres::{Login, PgError, Session};
+use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 use crate::controller::database::server::ServerInfo;
 
-/// The most connections to a server at once.
+/// The most connections to a server at once, without the spare.
 const MAX_CONNECTIONS: usize = 2;
 /// The name of the queue in which server inspections wait for a connection. All other queues are named after namespaces. The
 /// slash ensures that this name cannot collide with them.
@@ -25,6 +27,7 @@ const SLOW_WRITE: Duration = Duration::from_secs(1);
 /// The connections to one server. They are handed out round-robin between the namespaces that are waiting.
 pub(super) struct Pool {
     permits: FairSemaphore,
+    spare: Semaphore,
     state: Mutex<State>,
 }
 
@@ -34,8 +37,9 @@ struct State {
     idle: Vec<AdminSession>,
     /// How often the sessions were discarded. One that was opened before the last time is not used again.
     epoch: u64,
-    /// The number of [`Connection`]s, each of which may have one session.
-    in_use: usize,
+    /// Whether a connection limit has refused a login since the last inspection. The spare is then not used, because it could
+    /// take the place that the administrator needs.
+    is_crowded: bool,
     /// The endpoint and administrator credentials that were last read for this server.
     access: Option<Arc<Access>>,
     /// The UID of the Instance that was last inspected.
@@ -66,15 +70,19 @@ pub(super) struct Connection<'a> {
     pub(super) access: Arc<Access>,
     administrator: Option<AdminSession>,
     other: Option<Session>,
-    /// Whether [`Self::log_in`] has given up the administrator's session.
-    has_logged_in: bool,
-    // Keep this field last, so that the permit is released after the sessions are dropped.
+    /// Held while `other` is open beside `administrator`.
+    spare: Option<SemaphorePermit<'a>>,
+    // Keep the permits last, so that they are released after the sessions are dropped.
     permit: Option<Permit<'a>>,
 }
 
 impl Default for Pool {
     fn default() -> Self {
-        Self { permits: FairSemaphore::new(MAX_CONNECTIONS), state: Mutex::default() }
+        Self {
+            permits: FairSemaphore::new(MAX_CONNECTIONS),
+            spare: Semaphore::new(1),
+            state: Mutex::default(),
+        }
     }
 }
 
@@ -103,17 +111,8 @@ impl Pool {
     }
 
     fn with_permit<'a>(&'a self, permit: Permit<'a>, access: Arc<Access>) -> Connection<'a> {
-        let mut state = self.state.lock();
-        state.in_use += 1;
-        let administrator = state.idle.pop();
-        Connection {
-            pool: self,
-            access,
-            administrator,
-            other: None,
-            has_logged_in: false,
-            permit: Some(permit),
-        }
+        let administrator = self.state.lock().idle.pop();
+        Connection { pool: self, access, administrator, other: None, spare: None, permit: Some(permit) }
     }
 
     /// Records the result of an inspection.
@@ -129,6 +128,7 @@ impl Pool {
         let silence = result.as_ref().err().filter(|unusable| !unusable.can_end_access());
         state.error = silence.map(|unusable| unusable.message.clone());
         let Ok(info) = result else { return };
+        state.is_crowded = false;
         state.marked_uids = ownership::marked_uids(info);
         if info.started_at != state.started_at {
             state.started_at.clone_from(&info.started_at);
@@ -165,12 +165,7 @@ impl Pool {
 impl Connection<'_> {
     /// Returns the administrator's session. Reconnects if it is closed or discarded, or if the endpoint or credentials have changed.
     pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
-        if let Some(other) = self.other.take() {
-            other.close().await;
-        }
-        if std::mem::take(&mut self.has_logged_in) {
-            self.administrator = self.pool.state.lock().idle.pop();
-        }
+        self.log_out().await;
         let epoch = self.pool.state.lock().epoch;
         let admin = match self.administrator.take() {
             Some(admin)
@@ -182,8 +177,7 @@ impl Connection<'_> {
                 self.administrator = outdated;
                 self.close().await;
                 let access = self.access.clone();
-                let session =
-                    Session::open(&access.endpoint, &access.administrator(&access.database)).await?;
+                let session = self.open(&access.administrator(&access.database)).await?;
                 AdminSession { session, access, epoch }
             }
         };
@@ -227,33 +221,62 @@ impl Connection<'_> {
         }
     }
 
-    /// Closes the open session.
+    /// Closes the open sessions.
     pub(super) async fn close(&mut self) {
-        let administrator = self.administrator.take().map(|admin| admin.session);
-        for session in [administrator, self.other.take()].into_iter().flatten() {
-            session.close().await;
+        self.log_out().await;
+        if let Some(admin) = self.administrator.take() {
+            admin.session.close().await;
         }
     }
 
-    /// Replaces the current session with one of `login`, so that only one connection is in use.
+    /// Closes the session that [`Self::log_in`] opened.
+    pub(super) async fn log_out(&mut self) {
+        if let Some(other) = self.other.take() {
+            other.close().await;
+        }
+        self.spare = None;
+    }
+
+    /// Opens a session of `login`. It uses the spare if that is free, and otherwise replaces the administrator's session, which
+    /// then costs the server another login.
     pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
-        self.has_logged_in = true;
-        {
-            // Keep the administrator's session if there is room, or each tested login would cost the server a second one.
-            let mut state = self.pool.state.lock();
-            if state.in_use + state.idle.len() < MAX_CONNECTIONS {
-                state.idle.extend(self.administrator.take());
+        self.log_out().await;
+        let pool = self.pool;
+        let may_use_spare =
+            self.administrator.is_some() && login.user != self.access.user && !pool.state.lock().is_crowded;
+        if may_use_spare && let Ok(spare) = pool.spare.try_acquire() {
+            match self.open(login).await {
+                // The spare itself may be one connection too many, so this answer does not count.
+                Err(error) if is_too_many(&error) => {}
+                Err(error) => return Err(error),
+                Ok(session) => {
+                    self.spare = Some(spare);
+                    return Ok(self.other.insert(session));
+                }
             }
         }
         self.close().await;
-        Ok(self.other.insert(Session::open(&self.access.endpoint, login).await?))
+        let session = self.open(login).await?;
+        Ok(self.other.insert(session))
     }
+
+    async fn open(&self, login: &Login<'_>) -> Result<Session, PgError> {
+        let opened = Session::open(&self.access.endpoint, login).await;
+        if opened.as_ref().is_err_and(is_too_many) {
+            self.pool.state.lock().is_crowded = true;
+        }
+        opened
+    }
+}
+
+/// Whether the server has answered with SQLSTATE 53300.
+fn is_too_many(error: &PgError) -> bool {
+    matches!(error.kind, PgErrorKind::Full | PgErrorKind::ConnectionLimit)
 }
 
 impl Drop for Connection<'_> {
     fn drop(&mut self) {
         let mut state = self.pool.state.lock();
-        state.in_use -= 1;
         state.idle.extend(self.administrator.take().filter(|admin| !admin.session.is_closed()));
     }
 }

@@ -45,7 +45,7 @@ impl Worker<'_> {
         if let Some(database) = self.shared_database() {
             let result =
                 connection.log_in(&Login { user, password: password.expose(), database }).await.map(drop);
-            connection.close().await;
+            connection.log_out().await;
             // The server checks the privilege to connect before a database's connection limit.
             if let Some(error) = result.err().filter(|error| !error.is_connection_limit()) {
                 return refusal(&error, database, &self.database.login_role)

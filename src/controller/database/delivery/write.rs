@@ -9,6 +9,7 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
+use crate::controller::database::objects::SecretVersion;
 use crate::rules::facts::Lookup;
 
 /// Why a Tenant's Secret could not be delivered.
@@ -47,13 +48,14 @@ pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), Del
     sync(client, delivery, true).await.map(drop)
 }
 
-/// Like [`deliver`], but also returns what had to be written. Unless `may_replace_login` is set, a Secret with
+/// Like [`deliver`], but also returns what had to be written, and the version that the write has made.
+/// Unless `may_replace_login` is set, a Secret with
 /// another login is kept.
 pub(crate) async fn sync(
     client: &Client,
     delivery: &Delivery<'_>,
     may_replace_login: bool,
-) -> Result<Written, DeliveryError> {
+) -> Result<(Written, Option<SecretVersion>), DeliveryError> {
     write(client, delivery, may_replace_login, false).await
 }
 
@@ -67,14 +69,14 @@ async fn write(
     delivery: &Delivery<'_>,
     may_replace_login: bool,
     dry_run: bool,
-) -> Result<Written, DeliveryError> {
+) -> Result<(Written, Option<SecretVersion>), DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
     let orphaned_by = delivery.orphaned_by(client, found.as_ref().and_then(Origin::of_secret)).await?;
     let delivery = &delivery.succeeding(orphaned_by.as_deref());
     let written = match (delivery.step(found.as_ref(), &data), &found) {
-        (SecretStep::Keep, _) => return Ok(Written::Nothing),
+        (SecretStep::Keep, _) => return Ok((Written::Nothing, None)),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (SecretStep::Wait, _) => {
             let text = format!("{place} is being deleted, and a finalizer on it is blocking that");
@@ -100,7 +102,10 @@ async fn write(
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
     if delivery.step(Some(&stored), &data) == SecretStep::Keep {
         let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
-        return Ok(if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) });
+        let written = if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) };
+        let version =
+            SecretVersion { uid: stored.uid.clone(), resource_version: stored.resource_version.clone() };
+        return Ok((written, Some(version)));
     }
     Err(DeliveryError::Refused(format!(
         "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"

@@ -23,6 +23,13 @@ use crate::api::{Kind, names};
 use crate::controller::ObjectName;
 use crate::controller::database::server::Locale;
 
+/// Identifies one version of a Tenant's Secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SecretVersion {
+    pub(crate) uid: String,
+    pub(crate) resource_version: String,
+}
+
 /// The kinds of object that the database controller watches and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Resource {

@@ -58,6 +58,7 @@ impl Reconcile<'_> {
             }
             (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
                 let Some(job) = job else { return Break(()) };
+                shared.store.lock().begin_delivery(&job.database);
                 let delivery = backend.deliver(&tenant, &job, is_verified);
                 let report = tokio::select! {
                     biased;
@@ -70,6 +71,8 @@ impl Reconcile<'_> {
                     self.error = Some(error);
                     Some(Delivery::Unknown)
                 });
+                let written = backend.take_written_secret(&job.database.metadata.uid);
+                shared.update(|store| store.end_delivery(&job.database, written));
                 let result = DeliveryResult::new(&tenant, epoch, delivery);
                 shared.update(|store| store.record_delivery(&job.database, &result));
                 self.attempts.delivery = Some(result);

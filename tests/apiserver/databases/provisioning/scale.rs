@@ -129,7 +129,7 @@ mod nightly {
             }
             is_over.store(true, Ordering::Relaxed);
         });
-        assert!((1..=2).contains(&most.into_inner()), "two connections at most");
+        assert!((1..=3).contains(&most.into_inner()), "three connections at most");
         for number in 0..5 {
             world.lab.until_reason(TENANT, &format!("slow{number}"), "Ready");
             let late = world.lab.get(TENANT, &format!("dead{number}"));

@@ -40,6 +40,11 @@ impl Gate {
         Fault::Hold(self.0.clone())
     }
 
+    /// Like [`Self::fault`], but holds the response, so that the sender gets facts that are out of date.
+    pub fn fault_after_the_answer(&self) -> Fault {
+        Fault::HoldAnswer(self.0.clone())
+    }
+
     /// Waits until a request is being held.
     #[track_caller]
     pub fn until_holding(&self) {

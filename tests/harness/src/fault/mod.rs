@@ -39,6 +39,8 @@ pub enum Fault {
     Delay(Duration),
     /// The request is forwarded when the test opens the [`Gate`] that made this fault.
     Hold(Arc<gate::Held>),
+    /// The API server handles the request, and the response is passed on when the test opens the [`Gate`].
+    HoldAnswer(Arc<gate::Held>),
     /// The proxy does not forward the request, and returns an API error with this HTTP status code.
     Answer(u16),
     /// Like `Answer`, but with a custom error message.
@@ -254,7 +256,7 @@ impl Rig {
 
     /// Whether the proxy keeps anything from the process under test: by a paused watch, a partition or a closed [`Gate`].
     pub fn is_holding(&self) -> bool {
-        let is_closed_gate = |rule: &Rule| matches!(&rule.fault, Fault::Hold(held) if held.is_closed());
+        let is_closed_gate = |rule: &Rule| matches!(&rule.fault, Fault::Hold(held) | Fault::HoldAnswer(held) if held.is_closed());
         let has_closed_gate = self.plan.lock().expect("the plan").rules.iter().any(is_closed_gate);
         has_closed_gate || self.is_cut() || !self.held.borrow().is_empty()
     }

@@ -159,7 +159,7 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
             change(&mut value);
             body = Bytes::from(value.to_string());
         }
-        Some(Fault::LoseReply | Fault::KillAfter(_)) | None => {}
+        Some(Fault::LoseReply | Fault::KillAfter(_) | Fault::HoldAnswer(_)) | None => {}
     }
     let mut onward = hyper::Request::new(Body::from(body.to_vec()));
     *onward.method_mut() = parts.method;
@@ -188,6 +188,10 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
         Some(Fault::KillAfter(kill)) => {
             run(&kill).await;
             Err(Broken)
+        }
+        Some(Fault::HoldAnswer(held)) => {
+            held.wait(&body).await;
+            Ok(passed(response, target, shared))
         }
         _ => Ok(passed(response, target, shared)),
     }

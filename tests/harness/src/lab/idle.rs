@@ -80,17 +80,29 @@ impl Lab {
         if running.is_empty() || !work.is_empty() {
             return work;
         }
+        work.extend(self.unseen_changes());
+        // A whole reconcile may have come and gone since the objects were listed.
+        work.extend(queued());
+        if self.requests() != requests {
+            work.push("sending requests".to_owned());
+        }
+        work
+    }
+
+    /// Whether the controllers' watches have handled every stored change, also while a reconcile is held.
+    pub fn has_seen_every_change(&self) -> bool {
+        self.unseen_changes().is_empty()
+    }
+
+    fn unseen_changes(&self) -> Vec<String> {
+        let running = controllers::activities(&self.rig.kubeconfig);
+        let mut work = Vec::new();
         let stored = self.watched_objects();
         for watched in running.iter().map(|activity| activity.watched()) {
             let unseen = stored.iter().filter(|(uid, (_, version))| watched.get(*uid) != Some(version));
             work.extend(unseen.map(|(_, (title, _))| format!("not seen: the last change of {title}")));
             let deleted = watched.keys().filter(|uid| !stored.contains_key(*uid));
             work.extend(deleted.map(|uid| format!("not seen: the deletion of {uid}")));
-        }
-        // A whole reconcile may have come and gone since the objects were listed.
-        work.extend(queued());
-        if self.requests() != requests {
-            work.push("sending requests".to_owned());
         }
         work
     }

@@ -1,0 +1,137 @@
+//! Tests that a new Tenant costs the API server and PostgreSQL only what its guards need.
+
+use std::sync::{Arc, mpsc};
+
+use harness::fault::{Fault, Gate, Request};
+use harness::lab::{INSTANCE, TENANT};
+use harness::world::fixtures::world;
+use harness::world::wired::wired_world;
+use harness::world::{World, majors, new_database};
+use harness::{postgresql, wait_until};
+use serde_json::json;
+
+const SECRET: &str = "main-shop-postgresql";
+
+/// A world whose server has these `settings`.
+fn world_with(id: &str, major: u32, settings: &str) -> World {
+    let world = World::without_instance(id, postgresql::start(major, settings));
+    world.instance("main", &world.server);
+    world.lab.until_reason(INSTANCE, "main", "Ready");
+    world
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_echo_of_a_delivery_causes_no_read() {
+    let world = world("echo");
+    let lab = &world.lab;
+    let reads_of_secret = |name: &'static str| {
+        lab.rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), move |read| {
+            read.resource() == ["secrets", name]
+        })
+    };
+    // Without its watch, the controller gets the echo only after the delivery.
+    lab.rig.hold("secrets");
+    let reads = reads_of_secret(SECRET);
+    world.tenant("shop", &new_database());
+    lab.quiet();
+    let without_echo = lab.rig.hits(reads);
+    lab.rig.release("secrets");
+    lab.quiet();
+    assert_eq!(lab.rig.hits(reads), without_echo);
+
+    let reads = reads_of_secret("main-next-postgresql");
+    world.tenant("next", &new_database());
+    lab.quiet();
+    assert_eq!(lab.rig.hits(reads), without_echo);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
+    let world = world("early-edit");
+    let (lab, cluster) = (&world.lab, world.lab.plane());
+    let delivered = world.tenant("shop", &new_database());
+    lab.quiet();
+    // This delivery has read the Secret and found it in order by the time that the gate is opened.
+    let gate = Gate::default();
+    let is_read = |read: &Request| read.resource() == ["secrets", SECRET];
+    lab.rig.on_reads(1, gate.fault_after_the_answer(), is_read);
+    cluster.patch(
+        "secret",
+        &lab.namespace,
+        SECRET,
+        &json!({"metadata": {"annotations": {"note": "harmless"}}}),
+    );
+    gate.until_holding();
+
+    cluster.patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}));
+    wait_until("the edit is seen", || lab.has_seen_every_change());
+    gate.open();
+
+    lab.quiet();
+    assert!(world.secret("shop") == delivered);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_administrator_stays_connected_while_logins_are_tested() {
+    let (world, wire) = wired_world("spare");
+    // A neighbour keeps one of the two connections busy, so the other has no idle one to borrow.
+    let (_release, held) = mpsc::channel();
+    wire.hold("CREATE DATABASE", held);
+    world.lab.create(TENANT, "neighbour", &new_database());
+    wait_until("the statement is held", || wire.is_over());
+    world.tenant("first", &new_database());
+    let query = format!(
+        "SELECT pid FROM pg_stat_activity WHERE application_name = 'covenant' AND usename = '{}' ORDER BY 1",
+        world.server.administrator
+    );
+    let sessions = world.sql("postgres", &query);
+    assert_eq!(sessions.lines().count(), 2);
+
+    world.tenant("second", &new_database());
+
+    assert_eq!(world.sql("postgres", &query), sessions);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_server_with_room_for_one_connection_still_provisions_and_revokes() {
+    let settings = "max_connections = 3\nsuperuser_reserved_connections = 2";
+    let world = world_with("crowded", *majors().last().unwrap(), settings);
+
+    let first = world.tenant("shop", &new_database());
+    let tenant = world.lab.get(TENANT, "shop");
+    assert!(!tenant.to_string().contains("connection limit"), "{:#}", tenant["status"]);
+    world.ask(TENANT, "shop", "revoke", "1");
+    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+
+    // The controller's session would take the place of the test's.
+    world.kill();
+    wait_until("the new password works", || world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&first));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
+    for major in majors() {
+        let settings = "session_preload_libraries = auto_explain\nauto_explain.log_min_duration = 0";
+        let world = world_with("lookup", major, settings);
+        let roles = format!(
+            "DO $$BEGIN FOR n IN 1..3000 LOOP EXECUTE format('CREATE ROLE r%s ROLE {}', n); END LOOP; END$$; ANALYZE",
+            world.server.administrator
+        );
+        world.sql("postgres", &roles);
+
+        world.tenant("shop", &new_database());
+
+        let log = world.server.log();
+        let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains("AS wanted (place")).collect();
+        assert!(!plans.is_empty());
+        for plan in plans {
+            assert!(!plan.contains("Seq Scan on pg_auth"), "PostgreSQL {major}: {plan}");
+        }
+    }
+}
