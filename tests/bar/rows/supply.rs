@@ -102,8 +102,9 @@ fn read(name: &str) -> String {
 fn locked(wrong: &mut Vec<String>) -> usize {
     let lock = read("Cargo.lock");
     let packages: Vec<&str> = lock.split("[[package]]\n").skip(1).collect();
-    let others: Vec<&&str> =
-        packages.iter().filter(|package| !package.starts_with("name = \"covenant\"\n")).collect();
+    let members = ["name = \"covenant\"\n", "name = \"harness\"\nversion = \"0.0.0\"\ndependencies"];
+    let is_ours = |package: &str| members.iter().any(|member| package.starts_with(member));
+    let others: Vec<&&str> = packages.iter().filter(|package| !is_ours(package)).collect();
     for package in &others {
         if !package.contains("\nchecksum = \"") || !package.contains("\nsource = \"registry+") {
             wrong.push(format!("no checksum: {}", package.lines().next().unwrap_or_default()));
