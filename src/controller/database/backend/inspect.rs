@@ -65,10 +65,11 @@ impl PostgresBackend {
 }
 
 async fn server_info(connection: &mut Connection<'_>, instance: &Instance) -> Result<ServerInfo, Unusable> {
+    // A second session could stay idle for days, while a firewall forgets it or the endpoint moves to another server.
+    connection.drop_idle_sessions();
     // Reconnect, because an open session would hide an expired certificate, a changed password or changed settings.
-    connection.close().await;
     let session =
-        connection.administrator().await.map_err(|error| login_failed(error, instance.spec.endpoint.port))?;
+        connection.reconnect().await.map_err(|error| login_failed(error, instance.spec.endpoint.port))?;
     let mut info = session.server_info().await.map_err(query_failed)?;
     let errors = server_faults(&info);
     let Some(&(reason, _)) = errors.first() else {

@@ -1,12 +1,13 @@
-//! A connection pool for one PostgreSQL server. Two connections work at a time, whichever roles they use. A third, the
-//! *spare*, lets one of them test a login without giving up its administrator's session.
+//! A connection pool for one PostgreSQL server. Two callers work at a time, each with one session.
+//!
+//! While a caller tests a login, its administrator's session is idle in the pool, where the other caller can use it. An idle
+//! session is closed only to make room for a new one, so nobody waits for a third session.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::Unusable;
 use super::access::Access;
@@ -16,8 +17,10 @@ use crate::controller::database::ownership;
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 use crate::controller::database::server::ServerInfo;
 
-/// The most connections to a server at once, without the spare.
+/// The most [`Connection`]s to a server at once.
 const MAX_CONNECTIONS: usize = 2;
+/// The most sessions at once, including idle ones. The third is never opened as the administrator, or on a crowded server.
+const MAX_SESSIONS: usize = 3;
 /// The name of the queue in which server inspections wait for a connection. All other queues are named after namespaces. The
 /// slash ensures that this name cannot collide with them.
 const INSPECTIONS: &str = "/inspections";
@@ -27,18 +30,18 @@ const SLOW_WRITE: Duration = Duration::from_secs(1);
 /// The connections to one server. They are handed out round-robin between the namespaces that are waiting.
 pub(super) struct Pool {
     permits: FairSemaphore,
-    spare: Semaphore,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
     /// The administrator's sessions that are not in use.
-    idle: Vec<AdminSession>,
+    idle: Vec<PooledSession>,
     /// How often the sessions were discarded. One that was opened before the last time is not used again.
     epoch: u64,
-    /// Whether a connection limit has refused a login since the last inspection. The spare is then not used, because it could
-    /// take the place that the administrator needs.
+    /// The original of every session's [`Slot`].
+    slots: Slot,
+    /// Whether a connection limit has refused a login since the last inspection.
     is_crowded: bool,
     /// The endpoint and administrator credentials that were last read for this server.
     access: Option<Arc<Access>>,
@@ -57,32 +60,45 @@ struct State {
     orphaned_uids: HashSet<String>,
 }
 
-struct AdminSession {
+/// Counts a session, from before its login until it is closed. Each session holds a clone, so an abandoned login stops
+/// counting too.
+#[derive(Clone, Default)]
+struct Slot(Arc<()>);
+
+impl Slot {
+    fn taken(&self) -> usize {
+        Arc::strong_count(&self.0) - 1
+    }
+}
+
+struct PooledSession {
     session: Session,
     access: Arc<Access>,
     /// The pool's epoch when this session was opened.
     epoch: u64,
+    slot: Slot,
+}
+
+impl PooledSession {
+    async fn close(self) {
+        self.session.close().await;
+        drop(self.slot);
+    }
 }
 
 /// A permit for one connection to the server, and the session that currently uses it.
 pub(super) struct Connection<'a> {
     pool: &'a Pool,
     pub(super) access: Arc<Access>,
-    administrator: Option<AdminSession>,
-    other: Option<Session>,
-    /// Held while `other` is open beside `administrator`.
-    spare: Option<SemaphorePermit<'a>>,
-    // Keep the permits last, so that they are released after the sessions are dropped.
+    administrator: Option<PooledSession>,
+    other: Option<PooledSession>,
+    // Keep this field last, so that the permit is released after the sessions are dropped.
     permit: Option<Permit<'a>>,
 }
 
 impl Default for Pool {
     fn default() -> Self {
-        Self {
-            permits: FairSemaphore::new(MAX_CONNECTIONS),
-            spare: Semaphore::new(1),
-            state: Mutex::default(),
-        }
+        Self { permits: FairSemaphore::new(MAX_CONNECTIONS), state: Mutex::default() }
     }
 }
 
@@ -112,7 +128,22 @@ impl Pool {
 
     fn with_permit<'a>(&'a self, permit: Permit<'a>, access: Arc<Access>) -> Connection<'a> {
         let administrator = self.state.lock().idle.pop();
-        Connection { pool: self, access, administrator, other: None, spare: None, permit: Some(permit) }
+        Connection { pool: self, access, administrator, other: None, permit: Some(permit) }
+    }
+
+    /// Takes a slot for a new session, after closing as many idle ones as `limit` requires. There are always enough of those,
+    /// because the caller has no session, and the other [`Connection`] has at most one.
+    async fn make_room(&self, limit: usize) -> Slot {
+        loop {
+            let surplus = {
+                let mut state = self.state.lock();
+                let is_full = state.slots.taken() >= limit;
+                let surplus = if is_full { state.idle.pop() } else { None };
+                let Some(surplus) = surplus else { return state.slots.clone() };
+                surplus
+            };
+            surplus.close().await;
+        }
     }
 
     /// Records the result of an inspection.
@@ -167,21 +198,30 @@ impl Connection<'_> {
     pub(super) async fn administrator(&mut self) -> Result<&Session, PgError> {
         self.log_out().await;
         let epoch = self.pool.state.lock().epoch;
-        let admin = match self.administrator.take() {
+        let kept = self.administrator.take().or_else(|| self.pool.state.lock().idle.pop());
+        match kept {
             Some(admin)
                 if !admin.session.is_closed() && admin.access == self.access && admin.epoch == epoch =>
             {
-                admin
+                Ok(&self.administrator.insert(admin).session)
             }
             outdated => {
                 self.administrator = outdated;
-                self.close().await;
-                let access = self.access.clone();
-                let session = self.open(&access.administrator(&access.database)).await?;
-                AdminSession { session, access, epoch }
+                self.reconnect().await
             }
-        };
+        }
+    }
+
+    /// Replaces the current session with a new one of the administrator.
+    pub(super) async fn reconnect(&mut self) -> Result<&Session, PgError> {
+        self.close().await;
+        let admin = self.open(&self.access.administrator(&self.access.database)).await?;
         Ok(&self.administrator.insert(admin).session)
+    }
+
+    /// Drops the sessions that nobody uses.
+    pub(super) fn drop_idle_sessions(&self) {
+        self.pool.state.lock().idle.clear();
     }
 
     /// Makes every user of the pool reconnect at its next call of [`Self::administrator`].
@@ -198,8 +238,8 @@ impl Connection<'_> {
     }
 
     /// The session that [`Self::log_in`] opened, if it is still open.
-    pub(super) const fn login_session(&self) -> Option<&Session> {
-        self.other.as_ref()
+    pub(super) fn login_session(&self) -> Option<&Session> {
+        self.other.as_ref().map(|other| &other.session)
     }
 
     /// Lets others use this connection while `work` runs, and then waits for it again in the queue of `namespace`.
@@ -221,11 +261,11 @@ impl Connection<'_> {
         }
     }
 
-    /// Closes the open sessions.
+    /// Closes the current session.
     pub(super) async fn close(&mut self) {
         self.log_out().await;
         if let Some(admin) = self.administrator.take() {
-            admin.session.close().await;
+            admin.close().await;
         }
     }
 
@@ -234,38 +274,43 @@ impl Connection<'_> {
         if let Some(other) = self.other.take() {
             other.close().await;
         }
-        self.spare = None;
     }
 
-    /// Opens a session of `login`. It uses the spare if that is free, and otherwise replaces the administrator's session, which
-    /// then costs the server another login.
+    /// Opens a session of `login`. The administrator's session goes back to the pool.
     pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.log_out().await;
-        let pool = self.pool;
-        let may_use_spare =
-            self.administrator.is_some() && login.user != self.access.user && !pool.state.lock().is_crowded;
-        if may_use_spare && let Ok(spare) = pool.spare.try_acquire() {
-            match self.open(login).await {
-                // The spare itself may be one connection too many, so this answer does not count.
-                Err(error) if is_too_many(&error) => {}
-                Err(error) => return Err(error),
-                Ok(session) => {
-                    self.spare = Some(spare);
-                    return Ok(self.other.insert(session));
-                }
-            }
-        }
-        self.close().await;
-        let session = self.open(login).await?;
-        Ok(self.other.insert(session))
+        self.return_administrator();
+        let other = self.open(login).await?;
+        Ok(&self.other.insert(other).session)
     }
 
-    async fn open(&self, login: &Login<'_>) -> Result<Session, PgError> {
-        let opened = Session::open(&self.access.endpoint, login).await;
-        if opened.as_ref().is_err_and(is_too_many) {
-            self.pool.state.lock().is_crowded = true;
+    fn return_administrator(&mut self) {
+        let admin = self.administrator.take().filter(|admin| !admin.session.is_closed());
+        self.pool.state.lock().idle.extend(admin);
+    }
+
+    /// Logs in. A third session, even the other caller's, may be the one too many for the server. So a connection limit
+    /// counts only if it also refuses a login without a third.
+    ///
+    /// A second session is not given up for that. On a full server another client would take its place, and a revocation
+    /// could not get it back.
+    async fn open(&self, login: &Login<'_>) -> Result<PooledSession, PgError> {
+        let is_crowded = self.pool.state.lock().is_crowded;
+        if !is_crowded {
+            let limit = if login.user == self.access.user { MAX_CONNECTIONS } else { MAX_SESSIONS };
+            match self.open_within(limit, login).await {
+                Err(error) if is_too_many(&error) => self.pool.state.lock().is_crowded = true,
+                opened => return opened,
+            }
         }
-        opened
+        self.open_within(MAX_CONNECTIONS, login).await
+    }
+
+    async fn open_within(&self, limit: usize, login: &Login<'_>) -> Result<PooledSession, PgError> {
+        let slot = self.pool.make_room(limit).await;
+        let epoch = self.pool.state.lock().epoch;
+        let session = Session::open(&self.access.endpoint, login).await?;
+        Ok(PooledSession { session, access: self.access.clone(), epoch, slot })
     }
 }
 
@@ -276,7 +321,6 @@ fn is_too_many(error: &PgError) -> bool {
 
 impl Drop for Connection<'_> {
     fn drop(&mut self) {
-        let mut state = self.pool.state.lock();
-        state.idle.extend(self.administrator.take().filter(|admin| !admin.session.is_closed()));
+        self.return_administrator();
     }
 }

@@ -39,6 +39,8 @@ impl Worker<'_> {
         let verification = self.configure_database(connection, &stored.credential, ownership, check).await?;
         let identity = Some(ownership.identity.clone());
         if stored.credential.evidence != identity {
+            // While this session is open, another Tenant's login would cost the administrator a session.
+            connection.log_out().await;
             let credential = Credential { evidence: identity.clone(), ..stored.credential.clone() };
             *stored = self.store(stored, credential).await?;
         }

@@ -1,11 +1,10 @@
 //! Tests that a new Tenant costs the API server and PostgreSQL only what its guards need.
 
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 use harness::fault::{Fault, Gate, Request};
-use harness::lab::{INSTANCE, TENANT};
+use harness::lab::INSTANCE;
 use harness::world::fixtures::world;
-use harness::world::wired::wired_world;
 use harness::world::{World, majors, new_database};
 use harness::{postgresql, wait_until};
 use serde_json::json;
@@ -71,46 +70,6 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
 
     lab.quiet();
     assert!(world.secret("shop") == delivered);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_administrator_stays_connected_while_logins_are_tested() {
-    let (world, wire) = wired_world("spare");
-    // A neighbour keeps one of the two connections busy, so the other has no idle one to borrow.
-    let (_release, held) = mpsc::channel();
-    wire.hold("CREATE DATABASE", held);
-    world.lab.create(TENANT, "neighbour", &new_database());
-    wait_until("the statement is held", || wire.is_over());
-    world.tenant("first", &new_database());
-    let query = format!(
-        "SELECT pid FROM pg_stat_activity WHERE application_name = 'covenant' AND usename = '{}' ORDER BY 1",
-        world.server.administrator
-    );
-    let sessions = world.sql("postgres", &query);
-    assert_eq!(sessions.lines().count(), 2);
-
-    world.tenant("second", &new_database());
-
-    assert_eq!(world.sql("postgres", &query), sessions);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_server_with_room_for_one_connection_still_provisions_and_revokes() {
-    let settings = "max_connections = 3\nsuperuser_reserved_connections = 2";
-    let world = world_with("crowded", *majors().last().unwrap(), settings);
-
-    let first = world.tenant("shop", &new_database());
-    let tenant = world.lab.get(TENANT, "shop");
-    assert!(!tenant.to_string().contains("connection limit"), "{:#}", tenant["status"]);
-    world.ask(TENANT, "shop", "revoke", "1");
-    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-
-    // The controller's session would take the place of the test's.
-    world.kill();
-    wait_until("the new password works", || world.logs_in(&world.secret("shop")));
-    assert!(!world.logs_in(&first));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Tests of creating a database and its role, with the settings that were asked for.
 
 mod configuration;
+mod connections;
 mod cost;
 mod crashes;
 mod foreign_tables;

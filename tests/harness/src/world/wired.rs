@@ -13,10 +13,15 @@ use crate::wait_until;
 
 /// Creates a test environment whose controllers reach PostgreSQL through the fault-injecting proxy `Wire`.
 pub fn wired_world_on(id: &str, major: u32) -> (Arc<World>, Wire) {
-    let server = plain_server(major);
-    let wire = Wire::start(server.port);
-    let world = Arc::new(World::without_instance(id, server));
+    let world = Arc::new(World::without_instance(id, plain_server(major)));
+    let wire = wired_instance(&world);
+    (world, wire)
+}
+
+/// Creates the Instance `main` for a `Wire` in front of the world's server, and waits until it is Ready.
+pub fn wired_instance(world: &World) -> Wire {
     let server = &world.server;
+    let wire = Wire::start(server.port);
     world.admin_secret(
         "main",
         &json!({"username": server.administrator, "password": server.administrator_password}),
@@ -25,7 +30,7 @@ pub fn wired_world_on(id: &str, major: u32) -> (Arc<World>, Wire) {
     spec["endpoint"]["sslMode"] = "disable".into();
     world.lab.create(INSTANCE, "main", &spec);
     world.lab.until_reason(INSTANCE, "main", "Ready");
-    (world, wire)
+    wire
 }
 
 pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
