@@ -280,8 +280,20 @@ impl Connection<'_> {
     pub(super) async fn log_in(&mut self, login: &Login<'_>) -> Result<&Session, PgError> {
         self.log_out().await;
         self.return_administrator();
-        let other = self.open(login).await?;
-        Ok(&self.other.insert(other).session)
+        let opened = self.open(login).await;
+        if opened.as_ref().is_err_and(|error| error.kind == PgErrorKind::TimedOut || is_too_many(error)) {
+            self.end_abandoned_logins(login).await;
+        }
+        Ok(&self.other.insert(opened?).session)
+    }
+
+    /// Keeps the retries of a hanging login from filling the server. Errors are ignored, because the next login that hangs or
+    /// finds the server full tries again.
+    async fn end_abandoned_logins(&mut self, failed: &Login<'_>) {
+        if let Ok(session) = self.administrator().await {
+            let _ = session.end_abandoned_logins(failed).await;
+        }
+        self.return_administrator();
     }
 
     fn return_administrator(&mut self) {

@@ -12,6 +12,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_postgres::config::SslNegotiation;
 use tokio_postgres::error::Severity;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{AsyncMessage, CancelToken, Client, Config, Connection, Transaction};
 
 use super::stream::{Connected, Stream};
@@ -90,6 +91,20 @@ impl Session {
             is_abandoned: AtomicBool::new(false),
             warnings,
         })
+    }
+
+    /// Ends the server's processes for the `failed` login, and for earlier ones that have timed out. A process that hangs in a
+    /// login trigger does not notice that its client is gone, and has not sent the key for a cancel request yet.
+    pub(crate) async fn end_abandoned_logins(&self, failed: &Login<'_>) -> Result<(), PgError> {
+        let client = self.client.lock().await;
+        let seconds = LOGIN.as_secs_f64();
+        let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+            [(&failed.user, Type::TEXT), (&failed.database, Type::TEXT), (&seconds, Type::FLOAT8)];
+        let work = async {
+            client.query_typed(statements::END_ABANDONED_LOGINS, &parameters).await?;
+            Ok(())
+        };
+        self.within(SHORT, "cannot end the logins that have timed out", work).await
     }
 
     /// Whether the connection has ended. All calls on a closed session fail.

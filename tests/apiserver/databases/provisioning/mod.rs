@@ -1,5 +1,6 @@
 //! Tests of creating a database and its role, with the settings that were asked for.
 
+mod abandoned_logins;
 mod configuration;
 mod connections;
 mod cost;

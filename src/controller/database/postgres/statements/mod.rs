@@ -14,10 +14,14 @@ macro_rules! bytes {
 
 mod blockers;
 pub mod grants;
+mod sessions;
 
 use postgres_protocol::escape::{escape_identifier as name, escape_literal as text};
 
 pub use self::blockers::{DROP_BLOCKERS, ROLE_DEPENDENCIES};
+pub use self::sessions::{
+    CLIENTS_OF_ROLE, END_ABANDONED_LOGINS, END_SESSIONS, END_SESSIONS_OF_ROLES, END_STANDBY_WAITS,
+};
 use crate::controller::database::server::{Locale, drop_name, foreign_relations, twin_name};
 
 /// The startup options of every session. They override settings on the role or database.
@@ -53,13 +57,6 @@ SELECT current_setting('server_version'), current_setting('server_version_num'):
 pub const ORIGIN: &str = "
 SELECT extract(epoch FROM pg_postmaster_start_time())::text,
        NOT pg_is_in_recovery() AND NOT current_setting('transaction_read_only')::bool, pg_backend_pid()";
-
-/// Terminates the administrator's sessions from Covenant that wait for a synchronous standby, if their statement began more
-/// than `$1` seconds ago. Returns each process ID, and whether that process has ended.
-pub const END_STANDBY_WAITS: &str = "
-SELECT pid, pg_terminate_backend(pid, 3000) FROM pg_stat_activity
- WHERE usename = session_user AND application_name = 'covenant' AND wait_event = 'SyncRep'
-   AND query_start < now() - make_interval(secs => $1)";
 
 /// Whether `template1` has an outdated collation version, which makes CREATE DATABASE fail. Needs PostgreSQL 15 or later.
 pub const IS_TEMPLATE_OUTDATED: &str = "
@@ -144,28 +141,6 @@ SELECT r.oid::int8, ", bytes!("shobj_description(r.oid, 'pg_authid')"), ", r.rol
   LEFT JOIN LATERAL (SELECT array_agg(oid::int8) AS oids, array_agg(", bytes!("datname"), ") AS names
                        FROM pg_database WHERE place = 1 AND d.oid IS NULL AND datdba = r.oid) AS owned ON true
  ORDER BY place");
-
-/// Terminates the sessions in the database with the OID `$1`. Skips sessions that the connected role may not terminate.
-pub const END_SESSIONS: &str = "
-SELECT count(pg_terminate_backend(pid))
-  FROM pg_stat_activity JOIN pg_roles AS others ON others.oid = usesysid
- WHERE datid = $1::oid AND pid <> pg_backend_pid()
-   AND (NOT others.rolsuper OR (SELECT rolsuper FROM pg_roles WHERE rolname = current_user))
-   AND (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))";
-
-/// Terminates and counts the sessions of the roles `$1`. If `$2` is false, skips roles that have LOGIN.
-pub const END_SESSIONS_OF_ROLES: &str = "
-SELECT count(pg_terminate_backend(pid, 1000))
-  FROM pg_stat_activity JOIN pg_roles AS roles ON roles.oid = usesysid
- WHERE rolname = ANY ($1) AND ($2 OR NOT rolcanlogin)";
-
-/// Lists the addresses of the clients connected as the role `$1`. Omits background workers and pg_cron's local connections,
-/// because they need no password.
-pub const CLIENTS_OF_ROLE: &str = "
-SELECT DISTINCT coalesce(host(client_addr), 'the server itself') FROM pg_stat_activity
- WHERE usename = $1 AND coalesce(backend_type IN ('client backend', 'walsender'), true)
-   AND NOT (application_name = 'pg_cron' AND coalesce(client_addr IN ('127.0.0.1', '::1', inet_server_addr()), client_addr IS NULL))
- ORDER BY 1";
 
 /// Reads the connection limit, the password expiry and the REPLICATION attribute of the role `$1`. These come from the role
 /// that logged in, even after `SET role`.
