@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
-use crate::figures::{cpu, memory, mib, millis, percentile};
+use crate::figures::{cpu, memory, mib, millis, percentile, with_idle_share};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 
@@ -27,8 +27,9 @@ pub(super) fn rows() -> Vec<Row> {
         name: "contracts",
         id: "H3",
         class: Class::Medium,
-        pass_line: "10,000 contracts beside 50,000 Secrets of others: controller <= 80 MiB; 50 changes of Secrets a second: \
-                    <= half of the API server's CPU time, median until the status <= 5 times that of the write to the Secret",
+        pass_line: "10,000 contracts beside 50,000 Secrets of others: controller <= 80 MiB; 20 changes of Secrets a second, \
+                    with half of the cores idle: <= half of the API server's CPU time, median until the status <= 3 times that \
+                    of the write to the Secret",
         check: many,
     }]
 }
@@ -38,8 +39,10 @@ const NAMESPACES: usize = 10;
 const CONTRACTS: usize = 1_000;
 const FOREIGN: usize = 5_000;
 const USERS: usize = 16;
-const CHANGES: usize = 3_000;
-const EVERY: Duration = Duration::from_millis(20);
+const CHANGES: usize = 1_200;
+/// At this rate, half of two cores stay idle. On busier cores, the delay is mostly the wait for CPU time.
+const EVERY: Duration = Duration::from_millis(50);
+const MAX_DELAY_RATIO: f64 = 3.0;
 /// A generous timeout, so that a slow machine still produces a measurement.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
@@ -163,7 +166,7 @@ fn many(_: &Rig) -> Outcome {
             let listed = begun.elapsed();
             let (cpu_before, api_server_before) = (cpu(pid), cpu(api_server));
             let buckets = ["0.1", "+Inf"].map(|bound| (bound, dequeued(port, bound)));
-            let (mut writes, mut latencies) = cluster.wait(latencies(cluster));
+            let ((mut writes, mut latencies), idle) = with_idle_share(|| cluster.wait(latencies(cluster)));
             let used = cpu(pid).saturating_sub(cpu_before);
             let cpu_ratio = used.div_duration_f64(cpu(api_server).saturating_sub(api_server_before));
             let [prompt, queued] = buckets.map(|(bound, before)| dequeued(port, bound) - before);
@@ -174,15 +177,16 @@ fn many(_: &Rig) -> Outcome {
             let (now, most) = (mib(memory(pid, "VmRSS")), mib(memory(pid, "VmHWM")));
             let figure = format!(
                 "{now:.0} MiB, {most:.0} at most; all validated in {:.0} s; {validated} changes: {:.1} ms of CPU each, \
-                 {cpu_ratio:.2} times the API server's; delay p50 {:.0} ms, {delay_ratio:.1} times that of the write; \
-                 p99 {:.0} ms; {prompt} of {queued} reconciles queued <= 100 ms",
+                 {cpu_ratio:.2} times the API server's; delay p50 {:.1} ms, {delay_ratio:.2} times that of the write; \
+                 p99 {:.0} ms; {prompt} of {queued} reconciles queued <= 100 ms; {:.0} % of the cores idle",
                 listed.as_secs_f64(),
                 millis(used / u32::try_from(CHANGES).unwrap()),
                 millis(percentile(&latencies, 0.5)),
                 millis(p99),
+                idle * 100.0,
             );
-            let holds = most <= 80.0 && validated == CHANGES && cpu_ratio <= 0.5 && delay_ratio <= 5.0;
-            Outcome::of(holds, figure)
+            let is_prompt = validated == CHANGES && idle >= 0.5 && delay_ratio <= MAX_DELAY_RATIO;
+            Outcome::of(most <= 80.0 && cpu_ratio <= 0.5 && is_prompt, figure)
         });
         outcome
     })

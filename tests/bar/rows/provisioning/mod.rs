@@ -3,6 +3,10 @@
 //! Here the API server and etcd share the cores with PostgreSQL, which they do not in a real cluster. So the limit on time
 //! leaves out their share, and a limit on requests keeps Covenant from giving them more work.
 
+mod cost;
+mod psql;
+mod single;
+
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -13,9 +17,11 @@ use harness::health::ask;
 use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::json;
 
+use self::cost::Cost;
+use self::psql::Baseline;
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
-use crate::figures::cpu;
+use crate::figures::{memory, mib};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 
@@ -25,10 +31,11 @@ pub(super) fn rows() -> Vec<Row> {
         id: "H2",
         class: Class::Medium,
         pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
-                    connections, logins included, without the control plane's share; at most 38 API requests each; the \
-                    controller uses at most 0.3 times the API server's CPU time, and for each Tenant 1.25 times that at 100; a \
-                    Tenant of another namespace Ready within a twentieth of the time; never more than three connections",
-        check: many,
+                    connections, logins included, without the control plane's share; at most 36 API requests and 1.25 \
+                    logins each; the controller uses at most 0.405 times the CPU time of psql and its PostgreSQL, and for each \
+                    Tenant 1.25 times that at 100; a Tenant of another namespace Ready within a twentieth of the time; never \
+                    more than three connections; a single Tenant costs at most 16 reads and 16 writes",
+        check,
     }]
 }
 
@@ -36,43 +43,19 @@ const TENANTS: usize = 1_000;
 /// The number of Tenants in a small batch. Comparing it with a batch of `TENANTS` shows whether the cost per Tenant grows
 /// with the batch size.
 const FEW: usize = 100;
-const MAX_REQUESTS_EACH: f64 = 38.0;
+const MAX_REQUESTS_EACH: f64 = 36.0;
+const MAX_LOGINS_EACH: f64 = 1.25;
+/// The controller's CPU time, against that of `psql` and PostgreSQL together. Both sides hash passwords, so both are slower on
+/// a processor without SHA instructions.
+const MAX_CPU_RATIO: f64 = 0.405;
+const MAX_SINGLE_READS: usize = 16;
+const MAX_SINGLE_WRITES: usize = 16;
 /// The number of concurrent `psql` clients. The controller works with as many connections, and has one more to test logins.
 const CONNECTIONS: usize = 2;
 /// How often the controller's metrics are polled. Keep this slow: each scrape uses controller CPU time, which inflates the
 /// cost per Tenant.
 pub(super) const SCRAPE_INTERVAL: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_mins(10);
-
-/// Builds the `psql` script that creates one role and its database. The script connects as the administrator, and ends with
-/// a test login as the new role.
-fn script(server: &PostgreSql, name: &str) -> String {
-    let (administrator, password) = (&server.administrator, &server.administrator_password);
-    format!(
-        "\\c postgres {administrator}
-        BEGIN; CREATE ROLE {name} LOGIN PASSWORD '{password}'; COMMENT ON ROLE {name} IS 'psql'; GRANT {name} TO CURRENT_USER; COMMIT;
-        CREATE DATABASE {name} OWNER {name} ALLOW_CONNECTIONS false;
-        BEGIN; SET LOCAL ROLE {name}; REVOKE CONNECT, TEMPORARY ON DATABASE {name} FROM PUBLIC;
-        ALTER DATABASE {name} ALLOW_CONNECTIONS true; COMMIT;
-        \\c {name} {name}
-        SELECT 1;\n"
-    )
-}
-
-fn by_psql(server: &PostgreSql) -> Duration {
-    let begun = Instant::now();
-    std::thread::scope(|scope| {
-        for user in 0..CONNECTIONS {
-            scope.spawn(move || {
-                let numbers = (user..TENANTS).step_by(CONNECTIONS);
-                let text: String = numbers.map(|number| script(server, &format!("psql{number}"))).collect();
-                let (user, password) = (&server.administrator, &server.administrator_password);
-                server.psql_as(user, password, "postgres", &text).success();
-            });
-        }
-    });
-    begun.elapsed()
-}
 
 /// Creates the Instance for `server`, and waits until it is Ready.
 pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
@@ -121,99 +104,78 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
     most.into_inner()
 }
 
-/// What a batch of Tenants has cost until all were Ready.
-struct Cost {
-    time: Duration,
-    controller_cpu: Duration,
-    api_server_cpu: Duration,
-    etcd_cpu: Duration,
-    /// The requests of all clients of the API server.
-    requests: u32,
+/// Waits until the controller that serves metrics on `port` counts this many Ready Tenants.
+fn until_ready(port: u16, count: usize) {
+    let wanted = format!("covenant_tenants{{phase=\"Ready\"}} {count}");
+    let are_ready = || {
+        std::thread::sleep(SCRAPE_INTERVAL);
+        let (_, text) = ask(port, "/metrics")?;
+        text.lines().any(|line| line == wanted).then_some(())
+    };
+    eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
 }
 
-impl Cost {
-    fn of(cluster: &Cluster, work: impl FnOnce()) -> Self {
-        let requests_before = requests(cluster);
-        let pids = ["covenant-controller", "kube-apiserver", "etcd"].map(|program| cluster.pid(program));
-        let (before, begun) = (pids.map(|pid| (pid, cpu(pid))), Instant::now());
-        work();
-        let time = begun.elapsed();
-        let [controller_cpu, api_server_cpu, etcd_cpu] =
-            before.map(|(pid, before)| cpu(pid).saturating_sub(before));
-        Self { time, controller_cpu, api_server_cpu, etcd_cpu, requests: requests(cluster) - requests_before }
-    }
-
-    fn time_without_control_plane(&self) -> Duration {
-        let cores = u32::try_from(std::thread::available_parallelism().unwrap().get()).unwrap();
-        self.time.saturating_sub((self.api_server_cpu + self.etcd_cpu) / cores)
-    }
+fn start_server() -> PostgreSql {
+    postgresql::start(*postgresql::majors().last().unwrap(), "log_connections = on")
 }
 
-fn requests(cluster: &Cluster) -> u32 {
-    let metrics = cluster.covenant.plane.kubectl(&["get", "--raw=/metrics"]).success();
-    let series = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{"));
-    series.map(|line| line.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()).sum()
-}
-
-fn many(_: &Rig) -> Outcome {
-    let server = postgresql::start(*postgresql::majors().last().unwrap(), "");
-    on_own_cluster(&[], |cluster| {
+fn check(_: &Rig) -> Outcome {
+    let [reads, writes] = single::requests();
+    let server = start_server();
+    let (holds, figure) = on_own_cluster(&[], |cluster| {
         for namespace in ["few", "many", "neighbour"] {
             cluster.namespace(namespace);
         }
-        with_controller_at(cluster, "warn", |port| measure(cluster, &server, port)).0
-    })
+        with_controller_at(cluster, "warn", |port| burst(cluster, &server, port)).0
+    });
+    Outcome::of(
+        holds && reads <= MAX_SINGLE_READS && writes <= MAX_SINGLE_WRITES,
+        format!("{figure}; a single Tenant: {reads} reads, {writes} writes"),
+    )
 }
 
-fn measure(cluster: &Cluster, server: &PostgreSql, port: u16) -> Outcome {
+/// Returns whether a burst of Tenants keeps its limits, and the measurements.
+fn burst(cluster: &Cluster, server: &PostgreSql, port: u16) -> (bool, String) {
     until_leading(port);
     register(cluster, server);
-    let ready = || {
-        let text = ask(port, "/metrics").unwrap_or_default().1;
-        let count = |line: &str| line.strip_prefix("covenant_tenants{phase=\"Ready\"}")?.trim().parse().ok();
-        text.lines().find_map(count).unwrap_or(0_usize)
-    };
-    let until_ready = |count: usize| {
-        let are_ready = || {
-            std::thread::sleep(SCRAPE_INTERVAL);
-            (ready() == count).then_some(())
-        };
-        eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
-    };
-    let few = Cost::of(cluster, || {
+    let few = Cost::of(cluster, server, || {
         create(cluster, "few", FEW);
-        until_ready(FEW);
+        until_ready(port, FEW);
     });
     let (is_over, mut waited) = (AtomicBool::new(false), Duration::MAX);
     let (many, connections) = std::thread::scope(|scope| {
         let connections = scope.spawn(|| most_connections(server, &is_over));
-        let many = Cost::of(cluster, || {
+        let many = Cost::of(cluster, server, || {
             create(cluster, "many", TENANTS);
             waited = neighbour_waits(cluster);
-            until_ready(FEW + TENANTS + 1);
+            until_ready(port, FEW + TENANTS + 1);
         });
         is_over.store(true, Ordering::Relaxed);
         (many, connections.join().unwrap())
     });
-    let psql = by_psql(server);
+    let peak = mib(memory(cluster.pid("covenant-controller"), "VmHWM"));
+    let Baseline { time: psql, psql_cpu, server_cpu } = Baseline::measure(TENANTS);
 
     let [tenants, few_tenants] = [TENANTS, FEW].map(|count| u32::try_from(count).unwrap());
-    let Cost { time, controller_cpu, api_server_cpu, etcd_cpu, requests } = many;
+    let Cost { time, controller_cpu, requests, logins, .. } = many;
     let [ratio, own_ratio] =
         [time, many.time_without_control_plane()].map(|time| time.div_duration_f64(psql));
-    let requests_each = f64::from(requests) / f64::from(tenants);
+    assert!(logins >= tenants, "logins are not counted");
+    let [requests_each, logins_each] = [requests, logins].map(|count| f64::from(count) / f64::from(tenants));
+    let cpu_ratio = controller_cpu.div_duration_f64(psql_cpu + server_cpu);
     let growth = (controller_cpu / tenants).div_duration_f64(few.controller_cpu / few_tenants);
     let figure = format!(
         "{TENANTS} Ready in {time:.1?}, {ratio:.2} times psql's {psql:.1?}, {own_ratio:.2} without the control plane; \
-         {requests_each:.1} requests each; CPU: controller {controller_cpu:.1?} (for each {growth:.2} times that at {FEW}), API \
-         server {api_server_cpu:.1?}, etcd {etcd_cpu:.1?}; the neighbour waited {waited:.1?}; {connections} connections"
+         {requests_each:.1} requests and {logins_each:.2} logins each; CPU: {}; the controller's is {cpu_ratio:.3} times that of \
+         psql ({psql_cpu:.1?}) and its PostgreSQL ({server_cpu:.1?}), and for each {growth:.2} times that at {FEW}; {peak:.0} MiB \
+         at most; the neighbour waited {waited:.1?}; {connections} connections",
+        many.cpu_figure()
     );
-    let is_cheap =
-        requests_each <= MAX_REQUESTS_EACH && controller_cpu <= api_server_cpu.mul_f64(0.3) && growth <= 1.25;
-    Outcome::of(
-        own_ratio <= 1.75 && is_cheap && waited <= time / 20 && connections <= CONNECTIONS + 1,
-        figure,
-    )
+    let is_prompt = own_ratio <= 1.75 && waited <= time / 20;
+    let keeps_counts = requests_each <= MAX_REQUESTS_EACH
+        && logins_each <= MAX_LOGINS_EACH
+        && connections <= CONNECTIONS + 1;
+    (is_prompt && keeps_counts && cpu_ratio <= MAX_CPU_RATIO && growth <= 1.25, figure)
 }
 
 /// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.
