@@ -1,7 +1,7 @@
 //! A connection pool for one PostgreSQL server. Two callers work at a time, each with one session.
 //!
-//! While a caller tests a login, its administrator's session is idle in the pool, where the other caller can use it. An idle
-//! session is closed only to make room for a new one, so nobody waits for a third session.
+//! While a caller tests a login, its administrator's session is idle in the pool, where the other caller can use it. If there
+//! is no room for a new session, an idle one is closed, so nobody waits for a third session.
 
 use std::collections::HashSet;
 use std::sync::Arc;
