@@ -98,14 +98,15 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
 
 /// Keeps the demo running until a termination signal arrives.
 fn run_until_stopped(plane: &ControlPlane, folder: &Path, exports: &str) -> io::Result<Code> {
-    heading("Covenant runs until you press Ctrl-C. To try it, run this in another terminal:");
-    say(exports);
-    say(format_args!("cd {}", text::quote(folder)));
-    say("kubectl get sctr,pgi,pgdb,pgt");
-    say("\nThis cluster has no nodes, so Pods stay Pending.");
-    say(format_args!("The logs are in {}.", plane.folder().display()));
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+        // Listen first. Otherwise a Ctrl-C right after the message would kill the process instead of stopping it.
         let asked = signals::termination().map_err(io::Error::other)?;
+        heading("Covenant runs until you press Ctrl-C. To try it, run this in another terminal:");
+        say(exports);
+        say(format_args!("cd {}", text::quote(folder)));
+        say("kubectl get sctr,pgi,pgdb,pgt");
+        say("\nThis cluster has no nodes, so Pods stay Pending.");
+        say(format_args!("The logs are in {}.", plane.folder().display()));
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
             // Restart the webhook or the controller if it has exited, as a Deployment would. The controller exits when it
             // loses its Lease, for example while a laptop sleeps.
