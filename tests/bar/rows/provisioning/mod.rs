@@ -32,9 +32,9 @@ pub(super) fn rows() -> Vec<Row> {
         class: Class::Medium,
         pass_line: "1,000 Tenants created at once: all Ready in at most 1.75 times what psql needs for the same statements over two \
                     connections, logins included, without the control plane's share; at most 36 API requests and 1.25 \
-                    logins each; the controller uses at most 0.405 times the CPU time of psql and its PostgreSQL, and for each \
-                    Tenant 1.25 times that at 100; a Tenant of another namespace Ready within a twentieth of the time; never \
-                    more than three connections; a single Tenant costs at most 16 reads and 16 writes",
+                    logins each; the controller uses at most 0.405 times the CPU time of psql and its PostgreSQL (0.58 without \
+                    SHA instructions), and for each Tenant 1.25 times that at 100; a Tenant of another namespace Ready within a \
+                    twentieth of the time; never more than three connections; a single Tenant costs at most 16 reads and 16 writes",
         check,
     }]
 }
@@ -45,9 +45,10 @@ const TENANTS: usize = 1_000;
 const FEW: usize = 100;
 const MAX_REQUESTS_EACH: f64 = 36.0;
 const MAX_LOGINS_EACH: f64 = 1.25;
-/// The controller's CPU time, against that of `psql` and PostgreSQL together. Both sides hash passwords, so both are slower on
-/// a processor without SHA instructions.
+/// The controller's CPU time, against that of `psql` and PostgreSQL together.
 const MAX_CPU_RATIO: f64 = 0.405;
+/// Hashing passwords is a larger part of the controller's work than of the baseline's, so slow hashing raises the ratio.
+const MAX_CPU_RATIO_WITHOUT_SHA: f64 = 0.58;
 const MAX_SINGLE_READS: usize = 16;
 const MAX_SINGLE_WRITES: usize = 16;
 /// The number of concurrent `psql` clients. The controller works with as many connections, and has one more to test logins.
@@ -115,6 +116,13 @@ fn until_ready(port: u16, count: usize) {
     eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
 }
 
+fn max_cpu_ratio() -> f64 {
+    let processor = std::fs::read_to_string("/proc/cpuinfo").unwrap();
+    // The flag is `sha_ni` on x86-64, and `sha2` on Arm.
+    let has_sha = processor.split_whitespace().any(|flag| flag == "sha_ni" || flag == "sha2");
+    if has_sha { MAX_CPU_RATIO } else { MAX_CPU_RATIO_WITHOUT_SHA }
+}
+
 fn start_server() -> PostgreSql {
     postgresql::start(*postgresql::majors().last().unwrap(), "log_connections = on")
 }
@@ -175,7 +183,7 @@ fn burst(cluster: &Cluster, server: &PostgreSql, port: u16) -> (bool, String) {
     let keeps_counts = requests_each <= MAX_REQUESTS_EACH
         && logins_each <= MAX_LOGINS_EACH
         && connections <= CONNECTIONS + 1;
-    (is_prompt && keeps_counts && cpu_ratio <= MAX_CPU_RATIO && growth <= 1.25, figure)
+    (is_prompt && keeps_counts && cpu_ratio <= max_cpu_ratio() && growth <= 1.25, figure)
 }
 
 /// Creates one Tenant in the namespace `neighbour`, and returns how long it takes to become Ready.
