@@ -49,7 +49,7 @@ impl Routine {
 impl Store {
     /// Records that the backend is working on `database`, until its result is recorded.
     pub(crate) fn begin_check(&mut self, database: &Database) {
-        if let Some(state) = self.databases.get_mut(&database.metadata.uid) {
+        if let Some(state) = self.state_of(database) {
             state.is_being_checked = true;
         }
     }

@@ -223,16 +223,15 @@ impl Store {
                 state.login = None;
             }
             let tenant = self.graph.bound_tenant(database);
-            let has_other_access = changes.affects_access_of(database, tenant, state);
-            if has_other_access && state.is_being_checked {
+            let has_changed = changes.affects_all
+                || is_replaced
+                || changes.affects_access_of(database, tenant, state)
+                || changes.has_dropped_role_of(database);
+            // A running check may have looked before the change, and the next inspection will not report it again.
+            if has_changed && state.is_being_checked {
                 state.must_repeat = true;
             }
-            let needs_check = changes.affects_all
-                || is_replaced
-                || has_other_access
-                || changes.has_dropped_role_of(database)
-                || lacks_connect_role(database, info);
-            if needs_check {
+            if has_changed || lacks_connect_role(database, info) {
                 state.next_check = None;
                 affected.insert(database.metadata.key());
             }

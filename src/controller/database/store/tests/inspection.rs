@@ -92,15 +92,46 @@ fn changed_access_to_a_shared_database_concerns_its_guest() {
     assert_eq!(fixture.inspect(5432, Ok(with_access_to("shared"))), only_database());
 }
 
-#[test]
-fn a_check_is_repeated_if_access_changes_while_it_runs() {
-    let mut fixture = ready_with_grants();
-    fixture.inspect(5432, Ok(with_access_to("orders")));
+/// Whether a successful check is soon repeated, if an inspection at `port` finds `info` while it runs.
+fn is_repeated(mut fixture: Fixture, port: u16, info: ServerInfo) -> bool {
     fixture.store.begin_check(&fixture.job.database);
-    fixture.inspect(5432, Ok(with_access_to("orders")));
-    assert!(!fixture.store.databases["orders"].must_repeat);
+    fixture.inspect(port, Ok(info));
+    fixture.observe(verified());
+    fixture.observation_after(RETRY) == Observation::Due
+}
+
+#[test]
+fn a_check_is_repeated_if_an_inspection_finds_a_change_while_it_runs() {
+    let mut with_twin = Fixture::ready();
+    let roles = vec![MarkedRole { name: "_orders".into(), ..MarkedRole::default() }];
+    with_twin.inspect(5432, Ok(ServerInfo { roles, ..server_with(1) }));
+    let restarted = ServerInfo { started_at: "later".into(), ..server_with(1) };
+
+    assert!(!is_repeated(Fixture::ready(), 5432, server_with(1)), "no change");
+    assert!(is_repeated(ready_with_grants(), 5432, with_access_to("orders")), "other access");
+    assert!(is_repeated(Fixture::ready(), 5433, server_with(1)), "another endpoint");
+    assert!(is_repeated(Fixture::ready(), 5432, restarted), "a restart");
+    assert!(is_repeated(Fixture::ready(), 5432, server_with(9)), "a replaced database");
+    assert!(is_repeated(with_twin, 5432, server_with(1)), "a dropped role");
+}
+
+#[test]
+fn a_running_check_is_not_repeated_for_a_connect_role_that_it_is_about_to_admit() {
+    let role = ConnectRole::Usable { databases: [].into() };
+    let info = ServerInfo { connect_role: Some(("monitor".to_owned(), role)), ..server_with(1) };
+    assert!(!is_repeated(Fixture::ready(), 5432, info));
+}
+
+#[test]
+fn the_first_check_of_a_new_database_is_repeated_too() {
+    let mut fixture = Fixture::new();
+    let key = Resource::Database.key("orders");
+    let database = fixture.store.graph.get(&key).unwrap().clone();
+    fixture.store = Store::new(MINUTE);
+    fixture.store.apply(object(Resource::Instance, "main", json!({})));
     fixture.inspect(5432, Ok(server_with(1)));
-    assert!(fixture.store.databases["orders"].must_repeat);
+    fixture.store.apply(database);
+    assert!(is_repeated(fixture, 5433, server_with(1)));
 }
 
 #[test]

@@ -1,8 +1,11 @@
 //! Tests changes of an Instance's endpoint and CA.
 
+use std::sync::mpsc;
+
 use covenant::controlplane::postgresql::PostgreSql;
-use harness::lab::{INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::world::wire::Wire;
+use harness::world::wired::{hold, wired_world};
 use harness::world::{World, majors, new_database, server};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
@@ -87,6 +90,35 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
 
     admit(&world, &["host all shop"]);
     check_now(&world);
+    let port = proxy.port.to_string();
+    wait_until("the new endpoint is delivered", || world.secret("shop")["port"] == port);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_its_inspection() {
+    let (world, earlier) = wired_world("overtaken-check");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.quiet();
+    let proxy = Wire::start(world.server.port);
+
+    // This check already knows the edited Instance, but the pool has the earlier endpoint until the inspection ends.
+    let inspection = hold(&proxy, "pg_postmaster_start_time", || edit(&world, &json!({"port": proxy.port})));
+    let (check, released) = mpsc::channel();
+    earlier.hold("CONNECTION LIMIT", released);
+    lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 50}})).unwrap();
+    let is_inspected = || {
+        let instance = lab.get(INSTANCE, "main");
+        instance["status"]["observedGeneration"] == instance["metadata"]["generation"]
+    };
+    // On a slow machine, the inspection can time out before the check begins.
+    wait_until("the check is held", || earlier.is_over() || is_inspected());
+    drop(inspection);
+    wait_until("the inspection has ended", is_inspected);
+    drop(check);
+
     let port = proxy.port.to_string();
     wait_until("the new endpoint is delivered", || world.secret("shop")["port"] == port);
 }
