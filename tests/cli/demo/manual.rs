@@ -23,7 +23,7 @@ struct Example {
 
 fn examples(page: &str) -> VecDeque<Example> {
     let block = Regex::new(r"(?ms)^( *)```(\w+)\n(.*?)^ *```").unwrap();
-    let file_name = Regex::new(r"\A# (\S+\.yaml)\n").unwrap();
+    let file_name = Regex::new(r"\A *# (\S+\.yaml)\n").unwrap();
     let mut examples = VecDeque::new();
     let mut next = Example::default();
     for (_, [indentation, language, text]) in block.captures_iter(page).map(|found| found.extract()) {

@@ -30,6 +30,7 @@ show scan.md
 sed -i 's/key: login/key: token/' shop.yaml
 show scan.md
 show check.md
+show check.md
 
 enter repository
 git init -q
@@ -81,9 +82,10 @@ await --for=jsonpath='{.webhooks[0].clientConfig.caBundle}' mutatingwebhookconfi
 show injection.md
 
 show postgresql.md
-show postgresql.md
 show postgresql-rotation.md
-show check.md
+show postgresql-rotation.md
+await --for=jsonpath='{.status.login.nextRotationTime}' pgt/orders
+show status.md
 show postgresql-rotation.md
 show postgresql-sharing.md
 
