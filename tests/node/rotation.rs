@@ -4,6 +4,7 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use covenant::controlplane::postgresql::PostgreSql;
+use regex::Regex;
 use serde_json::{Value, json};
 
 use crate::helm;
@@ -237,6 +238,58 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
             assert!(errors.is_empty(), "{errors:#?}");
             assert_eq!(application.restarts(), 3);
         }
+    });
+}
+
+/// Returns the code blocks of the manual's recipe as shell scripts. A YAML block is saved to the file that its first line names.
+fn steps_of_the_recipe() -> Vec<String> {
+    let page = include_str!("../../docs/postgresql-rotation.md");
+    let (_, rest) = page.split_once("## Rotate without failed logins").unwrap();
+    let section = rest.split_once("\n##").unwrap().0.replace("\n   ", "\n");
+    let block = Regex::new(r"(?s)```(\w+)\n(.*?)```").unwrap();
+    let mut steps = Vec::new();
+    for (_, [language, text]) in block.captures_iter(&section).map(|found| found.extract()) {
+        match language {
+            "yaml" => {
+                let file = text.lines().next().unwrap().strip_prefix("# ").unwrap();
+                steps.push(format!("cat >{file} <<'EOF'\n{text}EOF"));
+            }
+            "console" => {
+                steps.extend(text.lines().filter_map(|line| line.strip_prefix("$ ")).map(str::to_owned))
+            }
+            _ => steps.push(text.to_owned()),
+        }
+    }
+    steps
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_login_fails_in_the_recipe_of_the_manual() {
+    on_node(|| {
+        let server = start("", &[("orders", Value::Null)], &[DEPLOYMENT]);
+        // The recipe begins with a running application that has no contract.
+        sh("kubectl delete sctr/web");
+        let old = delivered_login();
+        for step in steps_of_the_recipe() {
+            eprintln!("{}", sh(&format!("cd $TMPDIR\n{step}")));
+        }
+        assert_eq!(DEPLOYMENT.restarts(), 1);
+        // Under the recipe's names, the sample has the same Tenant and contract.
+        sh(
+            "sed '/kind: Deployment, name/s/bookings/web/; s/bookings/orders/g; /^apiVersion: apps/,/^---/d' \
+                manifests/samples/accepted/tenant-rotation.yaml | kubectl diff -f -",
+        );
+
+        // Skip the hour for which the old login stays open.
+        sh(r#"kubectl patch pgt/orders --type=merge -p '{"spec": {"rotation": {"minOverlap": "1s"}}}'
+              kubectl wait pgt/orders --for=condition=RotationComplete --timeout=3m"#);
+        assert_refused(&server, &old);
+        let attempts = DEPLOYMENT.attempts();
+        let errors: Vec<_> = attempts.iter().filter_map(|attempt| attempt.error.as_ref()).collect();
+        eprintln!("{} of {} logins failed", errors.len(), attempts.len());
+        assert!(errors.is_empty(), "{errors:#?}");
+        assert_eq!(attempts.last().unwrap().role, "_orders");
     });
 }
 
