@@ -944,7 +944,7 @@ crds/postgresqlinstances.yaml: |
                 adminCredentialRef:
                   description: >-
                     The Secret with the administrator's credential, in the namespace of the
-                    Covenant controller. Required. The controller reconnects when the Secret changes. While
+                    Covenant controller. Required. The controller notices a change within a minute. While
                     the Secret is missing, Ready is False.
                   properties:
                     caKey:

@@ -51,7 +51,7 @@ spec:
               adminCredentialRef:
                 description: >-
                   The Secret with the administrator's credential, in the namespace of the
-                  Covenant controller. Required. The controller reconnects when the Secret changes. While
+                  Covenant controller. Required. The controller notices a change within a minute. While
                   the Secret is missing, Ready is False.
                 properties:
                   caKey:

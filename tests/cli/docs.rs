@@ -1,5 +1,5 @@
 //! Checks the Markdown documentation. Relative links must point at existing files and headings, the Covenant commands and
-//! flags that it mentions must exist, and the README's examples must show the real output.
+//! flags that it mentions must exist, and the first examples must show the real output.
 #![cfg(all(feature = "webhook", feature = "controller", feature = "demo"))]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +81,7 @@ fn every_link_leads_somewhere() {
 fn every_page_that_a_message_names_exists() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let page = Regex::new(r"(docs/[a-z/-]+\.md)(?:#([a-z-]+))?").unwrap();
-    let mut paths = vec![root.join("src"), root.join("manifests/policies")];
+    let mut paths = vec![root.join("src"), root.join("manifests"), root.join(".ci/publish")];
     let mut count = 0;
     while let Some(path) = paths.pop() {
         if path.is_dir() {
@@ -155,12 +155,13 @@ fn every_command_and_flag_exists() {
 }
 
 #[test]
-fn the_examples_of_the_readme_are_true() {
-    let readme = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("README.md")).unwrap();
+fn the_first_examples_of_scan_and_check_are_true() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readme");
     std::fs::create_dir_all(&folder).unwrap();
-    for (command, file) in [("scan", "shop.yaml"), ("check", "web.yaml")] {
-        let (before, after) = readme.split_once(&format!("$ covenant {command} {file}\n")).unwrap();
+    for (page, command, file) in [("README.md", "scan", "shop.yaml"), ("docs/check.md", "check", "web.yaml")]
+    {
+        let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap();
+        let (before, after) = page.split_once(&format!("$ covenant {command} {file}\n")).unwrap();
         let block = |text: &str| text.split_once("```").unwrap().0.to_owned();
         std::fs::write(folder.join(file), block(before.rsplit_once("```yaml\n").unwrap().1)).unwrap();
         let mut covenant = Command::new(COVENANT);

@@ -47,7 +47,7 @@ pub struct PostgreSQLInstanceSpec {
     /// again, but does not move any data.
     pub endpoint: Endpoint,
     /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The controller
-    /// reconnects when the Secret changes. While the Secret is missing, Ready is False.
+    /// notices a change within a minute. While the Secret is missing, Ready is False.
     pub admin_credential_ref: AdminCredentialRef,
     /// Values that are copied into each PostgreSQLDatabase that Covenant creates for a Tenant. A change does not affect
     /// existing Databases.

@@ -27,7 +27,6 @@ external_secret() { sed '/^---/,$d' "$demo/shop.yaml"; }
 enter files
 cp "$demo/shop.yaml" .
 show scan.md
-sed -i 's/key: login/key: token/' shop.yaml
 show scan.md
 show check.md
 show check.md
