@@ -87,7 +87,9 @@ report() {
     printf '\n=== the twenty slowest tests\n'
     sed -nE 's/^test (.*) \.\.\. .*<([0-9]+)\.[0-9]+s>$/\2 s\t\1/p' "$records/output" | sort -rn | sed -n 1,20p
     printf '\n'
-    grep -a -A 12 "^thread '.* panicked at" "$records/output" | cut -c 1-400 || true
+    # The logs of the first failures. They come before the messages, which must stay near the end.
+    grep -a -m 300 '^log| ' "$records/output" | cut -c 1-400 || true
+    grep -av '^log| ' "$records/output" | grep -a -A 12 "^thread '.* panicked at" | cut -c 1-400 || true
     grep -aE '^(error|test .* FAILED)' "$records/output" | cut -c 1-400 | sort -u || true
     cat "$records/results"
     if grep -q ': FAILED ' "$records/results"; then

@@ -7,3 +7,4 @@ mod idle;
 mod invariant_checker;
 mod pool;
 mod proxy;
+mod report;

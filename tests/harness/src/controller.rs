@@ -47,6 +47,7 @@ impl Controller {
         let name = format!("controller-{name}");
         let port = free_port();
         let log = plane.processes().log_file(&name);
+        crate::report::add_file(&log);
         let mut command = Command::new(binary("covenant-controller"));
         command.arg("--kubeconfig").arg(kubeconfig).env("HOSTNAME", &name);
         command.args([&format!("--metrics-listen=127.0.0.1:{port}"), "--log-level=trace"]).args(arguments);

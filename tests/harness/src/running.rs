@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::PATIENCE;
+use crate::report::Tail;
 
 /// The controller's running tasks. Dropping this value aborts them.
 pub struct Running {
@@ -28,8 +29,14 @@ impl Running {
         kubeconfig: &Path,
         begin: impl AsyncFnOnce(Client, &TaskTracker, &CancellationToken),
     ) -> Self {
-        let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+        let log = Tail::named(&kubeconfig.with_extension("controller"));
+        log.push("a controller starts inside the test");
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(2)
+            .on_thread_start(move || log.capture_thread())
+            .enable_all()
+            .build()
+            .unwrap();
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         runtime.block_on(async {
             let client =

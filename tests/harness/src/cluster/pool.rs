@@ -9,7 +9,7 @@ use covenant::controlplane::{ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER, Sign
 
 use super::Cluster;
 use super::install::Baseline;
-use crate::audit;
+use crate::{audit, report};
 
 const COMPONENTS: [&str; 3] = [ETCD, KUBE_APISERVER, KUBE_CONTROLLER_MANAGER];
 
@@ -59,7 +59,7 @@ impl ClusterGuard {
     /// Starts a cluster without Covenant's manifests, for tests of installing them.
     pub fn empty() -> Self {
         make_room();
-        Self { cluster: Cluster::start(&audit::FLAGS), baseline: None }
+        Self::new(Cluster::start(&audit::FLAGS), None)
     }
 
     /// Keeps the cluster from being reused. A test needs this only if it bypasses the API server, such as by writing to etcd.
@@ -80,15 +80,20 @@ impl ClusterGuard {
         self.cluster
     }
 
+    fn new(cluster: &'static Cluster, baseline: Option<Baseline>) -> Self {
+        report::add_cluster(cluster);
+        Self { cluster, baseline }
+    }
+
     fn installed(flags: &[&str]) -> Self {
-        let mut guard = Self { cluster: Cluster::start(flags), baseline: None };
+        let mut guard = Self::new(Cluster::start(flags), None);
         guard.baseline = Some(guard.cluster.install());
         guard
     }
 
     fn idle() -> Option<Self> {
         let (cluster, baseline) = IDLE.lock().unwrap().pop()?;
-        Some(Self { cluster, baseline: Some(baseline) })
+        Some(Self::new(cluster, Some(baseline)))
     }
 }
 
@@ -102,6 +107,7 @@ impl Deref for ClusterGuard {
 
 impl Drop for ClusterGuard {
     fn drop(&mut self) {
+        report::remove_cluster(self.cluster);
         let processes = self.cluster.processes();
         let is_running = COMPONENTS.iter().all(|name| processes.exited(name).is_none());
         let baseline = self.baseline.take().filter(|_| is_running);

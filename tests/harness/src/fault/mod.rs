@@ -161,7 +161,7 @@ impl Rig {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);
-        let proxy = Proxy::start(plane, plan.clone(), held.subscribe(), cut.subscribe());
+        let proxy = Proxy::start(plane, name, plan.clone(), held.subscribe(), cut.subscribe());
         let own = plane.kubeconfig_of("covenant-system", account);
         let text = std::fs::read_to_string(own).expect("the kubeconfig");
         let kubeconfig = plane.folder().join(format!("{name}.rig.kubeconfig"));

@@ -3,6 +3,7 @@
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -22,8 +23,9 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::{Cut, Fault, Plan, Request, lag};
+use super::{Cut, Fault, Plan, Request, is_election, lag};
 use crate::Cluster;
+use crate::report::Tail;
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
@@ -35,6 +37,7 @@ struct Shared {
     plan: Arc<Mutex<Plan>>,
     held: watch::Receiver<Vec<String>>,
     cut: watch::Receiver<Cut>,
+    log: Tail,
 }
 
 /// A running proxy. It has its own Tokio runtime, and stops on drop.
@@ -49,6 +52,7 @@ pub struct Proxy {
 impl Proxy {
     pub fn start(
         plane: &'static Cluster,
+        name: &str,
         plan: Arc<Mutex<Plan>>,
         held: watch::Receiver<Vec<String>>,
         cut: watch::Receiver<Cut>,
@@ -79,7 +83,8 @@ impl Proxy {
             config.read_timeout = None;
             kube::Client::try_from(config).unwrap()
         });
-        let shared = Shared { upstream, plan, held, cut };
+        let log = Tail::named(&plane.folder().join(format!("{name}.rig.requests")));
+        let shared = Shared { upstream, plan, held, cut, log };
         runtime.spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), shared));
         Self {
             address,
@@ -117,7 +122,7 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
                 return;
             }
             let Ok(stream) = acceptor.accept(stream).await else { return };
-            let service = service_fn(move |request| answer(request, shared.clone()));
+            let service = service_fn(move |request| answer_and_log(request, shared.clone()));
             let mut server = hyper::server::conn::http1::Builder::new();
             // When `answer` returns an error, hyper closes the connection without a response. That simulates a network
             // failure.
@@ -130,6 +135,24 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
 #[derive(Debug, thiserror::Error)]
 #[error("the test breaks this connection")]
 struct Broken;
+
+/// Logs the request when it arrives, so that one that hangs shows as a line without an answer.
+async fn answer_and_log(request: hyper::Request<Incoming>, shared: Shared) -> Result<Answer, Broken> {
+    // The renewals of the Lease would displace everything else while a test waits. The controller logs those that fail.
+    if is_election(request.uri().path()) {
+        return answer(request, shared).await;
+    }
+    let log = shared.log.clone();
+    let line = log.push(&format!("{} {}", request.method(), request.uri()));
+    let begun = Instant::now();
+    let answer = answer(request, shared).await;
+    let outcome = match &answer {
+        Ok(response) => response.status().as_u16().to_string(),
+        Err(Broken) => "connection broken".to_owned(),
+    };
+    log.append(line, &format!(" → {outcome} after {} ms", begun.elapsed().as_millis()));
+    answer
+}
 
 async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result<Answer, Broken> {
     let (parts, body) = request.into_parts();

@@ -21,6 +21,7 @@ impl TracedController {
         let (port, kubeconfig) = (free_port(), &world.lab.rig.kubeconfig);
         let log = kubeconfig.with_extension("trace.log");
         let file = File::create(&log).unwrap();
+        crate::report::add_file(&log);
         let process = Command::new(binary("covenant-controller"))
             .args(["--leader-elect=false", "--certificates=external", "--log-level=trace"])
             .arg(format!("--metrics-listen=127.0.0.1:{port}"))
