@@ -279,6 +279,20 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
 }
 
 #[test]
+fn a_generated_contract_does_not_approve_a_secret_whose_values_are_all_empty() {
+    for (other, is_approved) in [("", false), ("CANARY", true)] {
+        let objects = [
+            secret("mail", json!({"token": "", "other": other})),
+            workload("Deployment", "web", taking("mail", &["token"])),
+        ];
+        let written = scan(&["--contracts"], &objects).out;
+        assert_eq!(written.contains("nonEmpty"), is_approved, "{written}");
+        let checked = check_input(&["-"], &(text(&objects) + &written));
+        assert_eq!(checked.code, i32::from(!is_approved), "{}", checked.out);
+    }
+}
+
+#[test]
 fn a_generated_contract_lists_deployments_then_daemon_sets_then_stateful_sets() {
     let user = |kind, name| workload(kind, name, taking("mail", &["token"]));
     let objects = [mail(), user("StatefulSet", "a"), user("DaemonSet", "b"), user("Deployment", "c")];

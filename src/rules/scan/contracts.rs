@@ -198,10 +198,12 @@ fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
 
 /// Builds a contract's spec without `workloadRefs`. It does not guess lengths or patterns for the keys.
 fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
+    // One empty value among others is probably meant. If all are empty, the contract must not approve that.
+    let content = row.content.filter(|content| content.empty != content.keys);
     let rule = |(key, required): (&&str, &bool)| RequiredKey {
         name: (*key).to_owned(),
         required: if *required { None } else { Some(false) },
-        non_empty: row.content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
+        non_empty: content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
         ..RequiredKey::default()
     };
     let versions = Installation::default().external_secret_api_versions;

@@ -42,6 +42,10 @@ fn the_scan_finds_pods_that_will_not_start_again() {
         "{}",
         run.out
     );
+    // A contract must not approve a Secret whose values are all empty.
+    apply(&secret(json!({"token": ""})).to_string());
+    let run = covenant(cluster().kubeconfig(), &["scan", "--server", "--contracts", "-n", namespace], "");
+    assert!(run.out.contains("name: token") && !run.out.contains("nonEmpty"), "{}{}", run.out, run.err);
 }
 
 #[test]
