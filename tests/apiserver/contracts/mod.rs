@@ -3,6 +3,7 @@
 
 mod definitions;
 mod external_secrets;
+mod fingerprint;
 mod leaks;
 mod nightly;
 mod slow_writes;

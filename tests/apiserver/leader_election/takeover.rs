@@ -2,7 +2,8 @@
 
 use harness::contracts::get;
 use harness::controller::Controller;
-use harness::{Finished as _, wait_until};
+use harness::fault::{Cut, Fault, Rig};
+use harness::{Finished as _, PATIENCE, cluster, wait_until};
 use serde_json::Value;
 
 fn holder() -> Option<String> {
@@ -42,7 +43,7 @@ fn standby_replica_takes_over() {
 
     // If another process takes over the Lease, the current leader must exit.
     let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
-    harness::cluster()
+    cluster()
         .kubectl(&[
             "patch",
             "lease",
@@ -62,4 +63,21 @@ fn standby_replica_takes_over() {
         "{}",
         third.log()
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_leader_that_cannot_renew_its_lease_exits() {
+    let rig = Rig::start(cluster(), "covenant-controller", "renewals");
+    rig.exempt_from_lag();
+    let leader = Controller::start_with(cluster(), &rig.kubeconfig, "renewals", &[]);
+    wait_until("it leads", || leads(&leader));
+
+    // One renewal fails, and the next hangs. No other replica runs, so only the leader's own deadline can stop it.
+    for fault in [Fault::Answer(500), rig.cut_at(Cut::Election)] {
+        rig.on(1, fault, |write| write.resource() == ["leases", "covenant-controller"]);
+    }
+
+    assert_eq!(cluster().processes().wait(&leader.name, PATIENCE).expect("it ends").code(), Some(1));
+    assert!(leader.log().contains("leadership is lost: the Lease could not be renewed for 10 s"));
 }

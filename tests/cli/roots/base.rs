@@ -47,6 +47,23 @@ fn an_older_finding_stays_silent_when_lines_hashes_and_folders_change() {
 }
 
 #[test]
+fn a_warning_that_becomes_an_error_is_new_and_the_reverse_is_not() {
+    let repository = Repository::with_overlays("worse", &["prod"]);
+    let variable = deployment("web", "mail", "login");
+    let (container, _) = variable.split_once("env:").unwrap();
+    let mount = format!(
+        "{container}volumeMounts: [{{name: mail, mountPath: /login, subPath: login}}]\n      \
+         volumes: [{{name: mail, secret: {{secretName: mail}}}}]\n"
+    );
+    let (_, findings) = repository.file("base/web.yaml", &mount).commit().scan(&[]);
+    assert!(findings.starts_with("warning KeyNotMade"), "{findings}");
+
+    repository.file("base/web.yaml", &variable);
+    assert_eq!(repository.scan(&BASE), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+    assert_eq!(repository.commit().file("base/web.yaml", &mount).scan(&BASE), expected(0, ""));
+}
+
+#[test]
 fn a_second_missing_key_is_new() {
     let repository = Repository::with_overlays("second-key", &["prod"]);
     let first = deployment("web", "mail", "a");

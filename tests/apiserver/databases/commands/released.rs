@@ -143,3 +143,30 @@ fn handing_on_stops_at_a_conflict() {
         "still pending, and needs an administrator",
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn handing_back_all_fails_although_the_last_database_succeeds() {
+    let world = World::new("commands-mixed", *majors().last().unwrap());
+    let admin = User::new(&world, "covenant-resource-admin");
+    let mut both = ["shop", "blog"].map(|tenant| {
+        world.tenant(tenant, &new_database());
+        (release(&world, tenant), tenant)
+    });
+    // The command takes the Databases in the order of their names.
+    both.sort();
+    let [(_, first), (_, last)] = &both;
+    let backup = back_up(&world);
+    lose_cluster(&world);
+    world.sql("postgres", &format!("COMMENT ON ROLE {first} IS NULL"));
+    restore(&world, &backup);
+    world.start();
+    for (database, tenant) in &both {
+        world.lab.until_reason(DATABASE, database, "Released");
+        world.lab.create(TENANT, tenant, &new_database());
+        world.until_says(DATABASE, database, "covenant hand-back");
+    }
+
+    admin.run("hand-back --all --yes", 1, "needs an administrator");
+    assert!(world.logs_in(&world.secret(last)));
+}

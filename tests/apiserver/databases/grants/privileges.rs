@@ -1,6 +1,7 @@
 //! What guests can do, and what becomes of that when the owner changes its database.
 
 use harness::environment::Command;
+use harness::lab::TENANT;
 use harness::world::{World, on_each};
 use harness::{program, wait_until};
 
@@ -100,5 +101,26 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         world.sql_as(&owner, "CREATE TABLE items ()");
         world.start();
         wait_until("admitted again", || may(world, &writer, WRITE));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_writer_cannot_alter_a_table_with_its_second_login() {
+    on_each("grant-alter", |world| {
+        let owner = owner(world);
+        guest(world, "worker");
+        grant(world, &[("worker", "ReadWrite")]);
+        let first = until_admitted(world, "worker");
+        world.ask(TENANT, "worker", "rotate", "1");
+        let writer = world.until_rotated("worker", "1");
+        assert_ne!(writer["username"], first["username"]);
+        world.sql_as(&owner, "CREATE TABLE later (id serial)");
+
+        for table in ["items", "later"] {
+            assert!(may(world, &writer, &format!("INSERT INTO {table} DEFAULT VALUES")), "{table}");
+            let alter = format!("ALTER TABLE {table} ADD price int");
+            assert!(!may(world, &writer, &alter) && may(world, &owner, &alter), "{table}");
+        }
     });
 }

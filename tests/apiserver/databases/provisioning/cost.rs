@@ -74,6 +74,30 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
 
 #[test]
 #[ignore = "slow"]
+fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
+    let world = world("edit-and-echo");
+    let lab = &world.lab;
+    let delivered = world.tenant("shop", &new_database());
+    lab.quiet();
+    let edit = || {
+        lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}))
+    };
+    // The repair of the first edit is stored, but its delivery has not ended when the second edit arrives.
+    let gate = Gate::default();
+    lab.rig.on(1, gate.fault_after_the_answer(), |write| write.resource() == ["secrets", SECRET]);
+    edit();
+    gate.until_holding();
+
+    edit();
+    wait_until("the edit is seen", || lab.has_seen_every_change());
+    gate.open();
+
+    lab.quiet();
+    assert!(world.secret("shop") == delivered, "the edit was taken for an echo");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
     for major in majors() {
         let settings = "session_preload_libraries = auto_explain\nauto_explain.log_min_duration = 0";

@@ -68,6 +68,33 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     assert_eq!(world.count("shop"), (0, 0));
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
+    let world = world("stale");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
+    lab.create(TENANT, "shop", &new_database());
+    lab.until_reason(TENANT, "shop", "Conflict");
+    // Without the restore, this request would be carried out.
+    world.kill();
+    lab.patch(DATABASE, &database, &json!({"metadata": {"annotations": {HAND_BACK: "now"}}})).unwrap();
+    let backup = back_up(&world);
+    lose(&world, &backup);
+    restore(&world, &backup);
+    restore_status(&world, &backup);
+    assert_eq!(lab.get(DATABASE, &database)["metadata"]["annotations"][HAND_BACK], "now");
+    world.start();
+
+    until_annotation_is_removed(&world, &database);
+    lab.quiet();
+    assert_eq!(lab.get(DATABASE, &database)["status"]["phase"], "Released");
+    world.until_says(TENANT, "shop", &format!("covenant hand-back pgdb/{database}"));
+}
+
 fn ten_tenants_survive_a_restore(with_status: bool) {
     let world = world("restore");
     let lab = &world.lab;
