@@ -20,7 +20,7 @@ use std::time::Instant;
 /// The default number of applications. Each has four objects, so the input is about as big as a large organisation's
 /// manifests.
 const APPLICATIONS: usize = 500;
-/// The number of times each command is timed. The fastest run is reported.
+/// The number of times each command is measured, in turns with the others. The best run is reported.
 const ROUNDS: usize = 3;
 
 fn main() -> ExitCode {
@@ -30,16 +30,24 @@ fn main() -> ExitCode {
     }
     let applications = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(APPLICATIONS);
     let (small, large) = (folder(applications), folder(10 * applications));
-    let mut least = [f64::MAX; 3];
+    let mut least = [f64::MAX; 6];
     for _ in 0..ROUNDS {
         let mut kustomize = Command::new("kubectl");
         kustomize.arg("kustomize").arg(&small);
-        for (least, command) in least.iter_mut().zip([kustomize, scan(&small), scan(&large)]) {
-            *least = seconds(command).min(*least);
+        let round = [
+            seconds(kustomize),
+            seconds(scan(&small)),
+            // One short run can fall between two disturbances, and a long one cannot. So the growth compares equal work.
+            (0..10).map(|_| seconds(scan(&small))).sum::<f64>() / 10.0,
+            seconds(scan(&large)),
+            peak(&small),
+            peak(&large),
+        ];
+        for (least, measured) in least.iter_mut().zip(round) {
+            *least = measured.min(*least);
         }
     }
-    let [kustomize, once, tenfold] = least;
-    let (peak_once, peak_tenfold) = (peak(&small), peak(&large));
+    let [kustomize, once, mean_of_ten, tenfold, peak_once, peak_tenfold] = least;
     let objects = 4 * applications;
     let figures = [
         (
@@ -47,7 +55,7 @@ fn main() -> ExitCode {
             once / kustomize,
             0.1,
         ),
-        (format!("time\tten times the input: {tenfold:.3} s"), tenfold / once, 12.0),
+        (format!("time\tten times the input: {tenfold:.3} s"), tenfold / mean_of_ten, 12.0),
         (
             format!("memory\t{peak_once:.1} MiB, ten times the input: {peak_tenfold:.1} MiB"),
             peak_tenfold / peak_once,
