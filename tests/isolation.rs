@@ -7,8 +7,19 @@ use std::{env, fs};
 use harness::environment::Command;
 use regex::Regex;
 
-const FOREIGN: [&str; 7] =
-    ["CI", "GITHUB_ACTIONS", "GITHUB_WORKSPACE", "KUBECONFIG", "KUBERNETES_SERVICE_HOST", "PGHOST", "PSQLRC"];
+const FOREIGN: [&str; 11] = [
+    "CI",
+    "GITHUB_ACTIONS",
+    "GITHUB_WORKSPACE",
+    "KUBECONFIG",
+    "KUBERNETES_SERVICE_HOST",
+    "PGHOST",
+    "PSQLRC",
+    "KUBERC",
+    "LANG",
+    "LANGUAGE",
+    "LC_ALL",
+];
 const PROXIES: [&str; 3] = ["HTTPS_PROXY", "https_proxy", "NO_PROXY"];
 const OWN: [&str; 3] = ["PG_PREFIXES", "KUBEBUILDER_ASSETS", "GOPROXY"];
 
@@ -28,6 +39,7 @@ fn a_program_inherits_only_the_settings_of_the_tests() {
     let assert_inherits = |mut command: std::process::Command, expected: &[&str]| {
         let printed = command.output().unwrap().stdout;
         let printed = String::from_utf8_lossy(&printed);
+        assert!(printed.lines().any(|line| line == "KUBERC=off"));
         let mut names: Vec<_> =
             printed.lines().filter_map(|line| line.strip_suffix(MARK)?.strip_suffix('=')).collect();
         let mut expected = expected.to_vec();

@@ -15,6 +15,8 @@ use super::{Error, cache};
 pub(super) const PROGRAMS: [&str; 4] = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"];
 /// Helm's package on conda-forge.
 pub(super) const HELM: &str = "kubernetes-helm";
+/// The lines of etcd that have been tried. This names no exact build, because a mirror may lack it.
+const ETCD_PACKAGE: &str = "etcd>=3.4,<3.8";
 /// The Go modules that Kubernetes and etcd are built from.
 const MODULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/assets/kubernetes");
 /// How long the build of one program may take.
@@ -77,7 +79,7 @@ pub struct Binaries {
     /// The path of `kube-controller-manager`, which is needed for garbage collection, namespace deletion and ClusterRole
     /// aggregation.
     pub kube_controller_manager: PathBuf,
-    /// The path of `kubectl`. If the `PATH` has a `kubectl`, that one is used.
+    /// The path of the `kubectl` that came with the servers. The one on the `PATH` may be too old, or a shim that fails.
     pub kubectl: PathBuf,
 }
 
@@ -106,9 +108,12 @@ pub fn helm(major: u32) -> Result<PathBuf, Error> {
     Ok(cache::from_conda_forge(HELM, &major.to_string())?.join("helm"))
 }
 
-/// Reports a Kubernetes version if one of its `programs` is not installed, and cannot be downloaded or built.
+/// Reports a Kubernetes version if one of its `programs` does not run, or is not installed and cannot be downloaded or built.
 pub(super) fn missing(asked: Option<Version>, programs: &[&str]) -> Option<Missing> {
     let release = Release::select(asked);
+    if let Some(broken) = programs.iter().find_map(|name| release.broken(name)) {
+        return Some(broken);
+    }
     let lacking: Vec<_> = programs.iter().copied().filter(|name| release.installed(name).is_none()).collect();
     if lacking.is_empty() || cache::has(&release.cache_entry()) {
         return None;
@@ -145,13 +150,15 @@ impl Release {
     }
 
     fn installed(&self, name: &str) -> Option<PathBuf> {
-        if name == "kubectl"
-            && let Some(path) = machine::on_path(name)
-        {
-            return Some(path);
-        }
         let path = self.assets.as_ref()?.join(name);
         machine::is_program(&path).then_some(path)
+    }
+
+    fn broken(&self, name: &str) -> Option<Missing> {
+        match self.installed(name) {
+            Some(program) => Missing::if_broken(&program, "replace it, or unset KUBEBUILDER_ASSETS"),
+            None => cache::broken(&self.cache_entry(), name),
+        }
     }
 
     fn cache_entry(&self) -> String {
@@ -222,7 +229,7 @@ fn fetch(version: Version, folder: &Path) -> Result<(), Error> {
     let toolbox = Toolbox::detect();
     if toolbox.source(version)? == Source::CondaForge {
         // Skip the dependencies of these packages: only a Kubernetes node needs them.
-        let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"];
+        let packages = ["--no-deps", "kubernetes-server=1.34", "kubernetes-client=1.34", ETCD_PACKAGE];
         match cache::install("Kubernetes 1.34", &packages, folder) {
             // A mirror of conda-forge may lack a package.
             Err(error) if toolbox.can_build() => cache::say(&error.to_string()),

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::machine::{self, Missing, Remedy, variable};
 use super::{Error, Processes};
+use crate::format::shell;
 
 /// How long one download may take.
 const DOWNLOAD_LIMIT: Duration = Duration::from_mins(20);
@@ -70,6 +71,19 @@ fn folder() -> Result<PathBuf, Error> {
 /// Whether the cache entry `name` is complete.
 pub(super) fn has(name: &str) -> bool {
     folder().is_ok_and(|cache| cache.join(name).join(COMPLETE).exists())
+}
+
+/// Reports `program` if the cache entry `name` is complete, but that program does not run.
+pub(super) fn broken(name: &str, program: &str) -> Option<Missing> {
+    if !has(name) {
+        return None;
+    }
+    let entry = folder().ok()?.join(name);
+    let remedy = format!(
+        "delete its folder, so that it is fetched again:\n    rm -rf {}",
+        shell::quote(&entry.to_string_lossy())
+    );
+    Missing::if_broken(&entry.join("bin").join(program), &remedy)
 }
 
 /// Reports a conda-forge package, under `title`, if it is not cached and cannot be downloaded.

@@ -21,6 +21,8 @@ pub const MAJORS: RangeInclusive<u32> = 14..=18;
 
 /// The name of the server's binary, and the name under which [`Processes`] tracks it.
 const SERVER: &str = "postgres";
+/// The programs that an installation must have.
+const PROGRAMS: [&str; 3] = [SERVER, "initdb", "psql"];
 /// The admin role for Covenant to log in as. Its credentials go into the Secret of a PostgreSQLInstance.
 const ADMINISTRATOR: &str = "administrator";
 /// The UID and GID of `nobody`. If this process is root, the server runs as `nobody`, because PostgreSQL refuses to run as
@@ -59,15 +61,20 @@ fn installation(server: PathBuf) -> Option<(u32, PathBuf)> {
 }
 
 fn is_complete(folder: &Path) -> bool {
-    [SERVER, "initdb", "psql"].iter().all(|name| machine::is_program(&folder.join(name)))
+    PROGRAMS.iter().all(|name| machine::is_program(&folder.join(name)))
 }
 
-/// Reports a major version that [`obtain`] cannot get.
+/// Reports a major version that [`obtain`] cannot get, or whose programs do not run.
 pub(super) fn missing(major: u32) -> Option<Missing> {
-    let missing = cache::missing("PostgreSQL", "postgresql", &major.to_string())?;
-    if find(major).is_some() {
-        return None;
+    if let Some(folder) = find(major) {
+        let advice = format!("install PostgreSQL {major} again");
+        return PROGRAMS.iter().find_map(|name| Missing::if_broken(&folder.join(name), &advice));
     }
+    if let Some(broken) = PROGRAMS.iter().find_map(|name| cache::broken(&format!("postgresql-{major}"), name))
+    {
+        return Some(broken);
+    }
+    let missing = cache::missing("PostgreSQL", "postgresql", &major.to_string())?;
     Some(missing.or(&format!("put the programs of PostgreSQL {major} on the PATH")))
 }
 
@@ -204,7 +211,7 @@ impl PostgreSql {
             "postgresql.conf",
             &format!(
                 "listen_addresses = '127.0.0.1'\nport = {}\nunix_socket_directories = ''\nfsync = off\n\
-                 password_encryption = 'scram-sha-256'\nssl = {ssl}\n{settings}\n",
+                 lc_messages = 'C'\npassword_encryption = 'scram-sha-256'\nssl = {ssl}\n{settings}\n",
                 self.port
             ),
         )

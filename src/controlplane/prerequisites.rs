@@ -30,12 +30,17 @@ impl Need {
             Self::Kubernetes(version) => binaries::missing(version, &binaries::PROGRAMS),
             Self::Kubectl => binaries::missing(None, &["kubectl"]),
             Self::PostgreSql(major) => postgresql::missing(major),
-            Self::Helm(major) => cache::missing("Helm", binaries::HELM, &major.to_string()),
-            Self::CondaForge(package, version) => cache::missing(package, package, version),
+            Self::Helm(major) => cache::missing("Helm", binaries::HELM, &major.to_string())
+                .or_else(|| cache::broken(&format!("{}-{major}", binaries::HELM), "helm")),
+            Self::CondaForge(package, version) => cache::missing(package, package, version)
+                .or_else(|| cache::broken(&format!("{package}-{version}"), package)),
             Self::Go => machine::go().is_none().then(|| Missing::new("Go", Remedy::InstallGo)),
-            Self::Program(name) => {
-                machine::on_path(name).is_none().then(|| Missing::new(name, Remedy::InstallPackage(name)))
-            }
+            Self::Program(name) => match machine::on_path(name) {
+                Some(program) => {
+                    Missing::if_broken(&program, "repair it, or put one that runs before it on the PATH")
+                }
+                None => Some(Missing::new(name, Remedy::InstallPackage(name))),
+            },
         }
     }
 }

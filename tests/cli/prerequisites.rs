@@ -41,6 +41,19 @@ impl Machine {
         self.shell(&format!("cat >{name}; chmod 755 {name}"), &format!("#!/bin/sh\n{body}\n"));
     }
 
+    /// Installs a micromamba that runs `body` instead of a download.
+    fn micromamba(&self, body: &str) {
+        self.script("bin/micromamba", &format!("[ \"$1\" != --version ] || exit 0\n{body}"));
+    }
+
+    /// Fills the folder `name` with programs of Kubernetes that only report their version.
+    fn kubernetes(&self, name: &str) {
+        fs::create_dir_all(self.path(name)).unwrap();
+        for program in ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"] {
+            self.script(&format!("{name}/{program}"), "echo Kubernetes v1.34.1");
+        }
+    }
+
     /// Installs a PostgreSQL that only reports its version, and links the server into the `PATH`.
     fn with_postgresql(self, version: &str) -> Self {
         for name in ["postgres", "initdb", "psql"] {
@@ -119,6 +132,50 @@ fn tests_name_all_that_is_missing_once_and_fail() {
     for part in ["The tests cannot run", "Helm 3, Helm 4, Kubernetes 1.34", "apt-get install git"] {
         assert_eq!(run.err.matches(part).count(), 1, "{part}: {}", run.err);
     }
+    assert!(!run.err.contains("→ or"), "nothing but a conda tool provides Helm: {}", run.err);
+}
+
+#[test]
+fn a_shim_without_its_program_does_not_count() {
+    let machine = Machine::new();
+    for name in ["conda", "git", "kubectl"] {
+        machine.script(&format!("bin/{name}"), "exit 127");
+    }
+    let run = program::run(machine.command(std::env::current_exe().unwrap()).arg("builds::kubectl::"), "");
+    for part in ["Kubernetes 1.34\n  → install micromamba", "bin/git does not run\n  → repair it"] {
+        assert!(run.code == 2 && run.err.contains(part), "{part}: {}", run.err);
+    }
+}
+
+#[test]
+fn demo_names_installed_programs_that_do_not_run() {
+    let machine = Machine::new().with_postgresql("16.4");
+    machine.kubernetes("assets");
+    machine.script("assets/kubectl", "exit 1");
+    machine.script("postgresql/psql", "exit 1");
+    let mut demo = machine.command(env!("CARGO_BIN_EXE_covenant"));
+    let run = program::run(demo.arg("demo").env("KUBEBUILDER_ASSETS", machine.path("assets")), "");
+    for part in
+        ["assets/kubectl does not run\n  → replace it", "psql does not run\n  → install PostgreSQL 16"]
+    {
+        assert!(run.code == 2 && run.out.is_empty() && run.err.contains(part), "{part}: {}", run.err);
+    }
+}
+
+#[test]
+fn the_remedy_for_a_damaged_download_fetches_it_again_with_a_known_etcd() {
+    let machine = Machine::new().with_postgresql("16.4");
+    let entry = "covenant/kubernetes-1.34";
+    machine.kubernetes(&format!("{entry}/bin"));
+    machine.shell(&format!("touch {entry}/.complete; rm {entry}/bin/etcd"), "");
+    machine.micromamba(&format!("echo \"$*\" >~/calls; mkdir -p ~/{entry}/bin"));
+    let run = machine.demo(&[]);
+    assert!(run.code == 2 && run.err.contains("bin/etcd does not run"), "{}", run.err);
+
+    machine.shell(run.err.lines().last().unwrap(), "");
+    machine.demo(&[]);
+    let calls = fs::read_to_string(machine.path("calls")).unwrap();
+    assert!(calls.ends_with(" etcd>=3.4,<3.8\n"), "{calls}");
 }
 
 #[test]
@@ -132,7 +189,7 @@ fn postgresql_on_the_path_counts_if_its_version_is_supported() {
 #[test]
 fn go_is_needed_and_used_for_what_conda_forge_lacks() {
     let machine = Machine::new().with_postgresql("16.4");
-    machine.script("bin/micromamba", "exit 1");
+    machine.micromamba("exit 1");
     let run = machine.demo(&["--kubernetes-version=1.37"]);
     assert!(run.code == 2 && run.err.contains("Kubernetes 1.37\n  → install Go 1.26"), "{}", run.err);
 
@@ -149,7 +206,7 @@ fn go_is_needed_and_used_for_what_conda_forge_lacks() {
 fn killed_download_leaves_no_process_and_is_repeated() {
     let machine = Machine::new().with_postgresql("16.4");
     let entry = "covenant/kubernetes-1.34";
-    machine.script("bin/micromamba", &format!("echo $$ >~/pid; mkdir -p ~/{entry}/half; exec sleep 600"));
+    machine.micromamba(&format!("echo $$ >~/pid; mkdir -p ~/{entry}/half; exec sleep 600"));
     let mut demo =
         machine.command(env!("CARGO_BIN_EXE_covenant")).arg("demo").stderr(Stdio::null()).spawn().unwrap();
     let half = machine.path(entry).join("half");
@@ -159,7 +216,7 @@ fn killed_download_leaves_no_process_and_is_repeated() {
     let process = format!("/proc/{}/exe", fs::read_to_string(machine.path("pid")).unwrap().trim());
     wait_until("nothing is left", || !Path::new(&process).exists() && !machine.has_temporary_files());
 
-    machine.script("bin/micromamba", &format!("mkdir -p ~/{entry}/bin"));
+    machine.micromamba(&format!("mkdir -p ~/{entry}/bin"));
     let run = machine.demo(&[]);
     assert!(run.out.starts_with("Covenant on Kubernetes 1.34 and PostgreSQL 16\n"), "{}", run.err);
     assert!(machine.path(entry).join("bin").exists() && !half.exists());

@@ -65,7 +65,7 @@ fn lines_are_as_wide_as_the_terminal() {
     for width in [40, 200] {
         // Run the command under `script` (from util-linux), which gives it a pseudo-terminal.
         let line =
-            format!("stty rows 40 cols {width}; {} explain KeysInvalid", env!("CARGO_BIN_EXE_covenant"));
+            format!("stty rows 40 cols {width}; '{}' explain KeysInvalid", env!("CARGO_BIN_EXE_covenant"));
         let output = Command::new("script").args(["-qec", &line, "/dev/null"]).output().unwrap();
         let text = String::from_utf8(output.stdout).unwrap();
         let meaning = text.lines().skip(2).map(|line| line.trim_end().chars().count());

@@ -47,7 +47,10 @@ fn helm_major() -> u32 {
 
 /// Ends the run with one message if a program that any test of the manifests needs is missing.
 pub(crate) fn require_programs() {
-    prerequisites::require(&[Need::Kubectl, Need::Helm(helm_major()), Need::Program("openssl")]);
+    static CHECK: std::sync::Once = std::sync::Once::new();
+    CHECK.call_once(|| {
+        prerequisites::require(&[Need::Kubectl, Need::Helm(helm_major()), Need::Program("openssl")]);
+    });
 }
 
 fn helm(arguments: &[&str], input: &str) -> Result<String, String> {

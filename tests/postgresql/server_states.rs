@@ -5,8 +5,8 @@ use covenant::api::postgresql_instance::effective::SslMode;
 use covenant::controller::database::postgres::{Login, PgErrorKind, Session};
 use covenant::controller::database::provision::{Endpoint, marker, server_faults};
 use harness::PATIENCE;
-use harness::environment::Command;
 use harness::postgresql::{Frozen, majors, start, start_without_tls};
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::server::{Server, kind, servers};
 
@@ -40,8 +40,8 @@ async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
 
         // SIGTERM starts a smart shutdown: the server refuses new sessions, and stops when the existing ones end.
         let process = server.sql("postgres", "SELECT pg_read_file('postmaster.pid')");
-        let stop = Command::new("kill").args(["-TERM", process.lines().next().unwrap()]).status();
-        assert!(stop.unwrap().success());
+        let pid = Pid::from_raw(process.lines().next().unwrap().parse().unwrap()).unwrap();
+        kill_process(pid, Signal::TERM).unwrap();
         let error_other_than = async |passing| {
             let error = Session::open(&endpoint, &login).await.err()?;
             (error.kind != passing).then_some(error.kind)

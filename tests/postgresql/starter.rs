@@ -33,6 +33,7 @@ fn a_server_has_tls_scram_and_an_administrator_without_superuser() {
         assert_eq!(rows(server.psql("postgres", "SHOW server_version_num")).trim().len(), 6);
         assert!(rows(server.psql("postgres", "SHOW server_version")).starts_with(&major.to_string()));
         assert_eq!(rows(server.psql("postgres", "SHOW max_connections")), "12\n");
+        assert_eq!(rows(server.psql("postgres", "SHOW lc_messages")), "C\n");
         let password = &server.administrator_password;
         let administrator = |sql: &str| server.psql_as(&server.administrator, password, "postgres", sql);
         let attributes = "SELECT rolsuper, rolcanlogin, rolinherit, rolcreatedb, rolcreaterole, \

@@ -1,5 +1,6 @@
 # Accepted. It is Ready once the controller has reached the server and may create databases there.
 # The admin Secret stands in the controller's namespace; use a real password there.
+# In the demo, apply it only with --dry-run=server: it would replace the demo's own server `main`.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -2,7 +2,7 @@
 apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLTenant
 metadata:
-  name: billing
+  name: ledger
 spec:
   databaseRef:
-    name: billing
+    name: ledger

@@ -64,7 +64,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         return run_until_stopped(&plane, &folder, &exports).map_err(Failure::stopped);
     }
     if differences > 0 {
-        heading(&format!("{differences} things were not as expected, see above."));
+        heading(&text::unexpected(differences));
         return Ok(Code::Found);
     }
     heading("Everything was as expected.");

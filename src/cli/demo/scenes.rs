@@ -31,7 +31,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
     symlink(database.programs().join("psql"), programs.join("psql"))?;
     Ok(format!(
-        "export KUBECONFIG={}\nexport KUBECACHEDIR={}\nexport PGHOST=localhost PGPORT={}\n\
+        "export KUBECONFIG={}\nexport KUBECACHEDIR={} KUBERC=off\nexport PGHOST=localhost PGPORT={}\n\
          export PGSSLROOTCERT={}\nexport PATH={}:\"$PATH\"",
         quote(plane.kubeconfig()),
         quote(&plane.folder().join("shell-cache")),
@@ -52,6 +52,11 @@ pub fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize,
         say(Style::of_output().paint(Paint::Cyan, &format!("$ {command}")));
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(folder);
+        // The user's settings for `psql` could lead it to another server, or change what it prints.
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("PG")) {
+            shell.env_remove(name);
+        }
+        shell.env("PSQLRC", "/dev/null").env("LC_ALL", "C");
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
         shell.env(DEMO_COLUMNS, text::width().to_string());

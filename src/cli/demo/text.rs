@@ -33,6 +33,12 @@ pub(super) fn heading(text: &str) {
     say(format_args!("\n{}", Style::of_output().paint(Paint::Bold, &wrap(text, 0))));
 }
 
+/// The last line of a tour with `count` unexpected results.
+pub(super) fn unexpected(count: usize) -> String {
+    let things = if count == 1 { "thing was" } else { "things were" };
+    format!("{count} {things} not as expected, see above.")
+}
+
 /// Prints the output of a command. Long messages are wrapped, and the rows of tables are not.
 pub(super) fn output(text: &str) {
     let width = width();
@@ -82,6 +88,11 @@ fn continued(line: &str, width: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_unexpected_result_is_singular() {
+        assert!(unexpected(1).starts_with("1 thing was ") && unexpected(2).starts_with("2 things were "));
+    }
 
     #[test]
     fn command_is_continued_outside_single_quotes() {

@@ -169,7 +169,7 @@ fn taken_port_is_retried_and_components_restart_with_their_data() {
     let mut binaries = binaries();
     let etcd = scratch.folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
-    binaries.etcd = script(&etcd, &format!("{text}\nexec {} \"$@\"", binaries.etcd.display()));
+    binaries.etcd = script(&etcd, &format!("{text}\nexec '{}' \"$@\"", binaries.etcd.display()));
     let plane = ControlPlane::start(&binaries, &[]).unwrap();
     assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
     plane.kubectl(&["create", "configmap", "kept"], None).unwrap().success();

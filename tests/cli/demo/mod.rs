@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", feature = "demo", feature = "webhook", feature = "controller"))]
 
 mod manual;
+mod settings;
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
@@ -12,6 +13,8 @@ use std::time::{Duration, Instant};
 use harness::environment::Command;
 use regex::Regex;
 use rustix::process::{Pid, Signal, kill_process};
+
+use settings::OwnSettings;
 
 fn demo(arguments: &[&str]) -> std::process::Command {
     let mut command = Command::downloading(env!("CARGO_BIN_EXE_covenant"));
@@ -44,6 +47,7 @@ struct RunningDemo {
     folder: PathBuf,
     /// The shell commands that the demo tells the user to run in a second terminal, such as `export KUBECONFIG=…`.
     setup: String,
+    settings: OwnSettings,
 }
 
 impl RunningDemo {
@@ -51,10 +55,11 @@ impl RunningDemo {
         // Leave standard error uncaptured, so that the demo's download and build progress stays visible.
         let version = std::env::var("COVENANT_TEST_KUBERNETES").unwrap_or_default();
         let arguments = ["--kubernetes-version", &version];
+        let settings = OwnSettings::new();
+        let mut demo = demo(if version.is_empty() { &[] } else { &arguments });
         // The calling test stops the child process and waits for it, so it does not become a zombie.
         #[allow(clippy::zombie_processes)]
-        let mut child =
-            demo(if version.is_empty() { &[] } else { &arguments }).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = settings.apply(&mut demo).stdout(Stdio::piped()).spawn().unwrap();
         let mut out = BufReader::new(child.stdout.take().unwrap());
         let mut text = String::new();
         loop {
@@ -73,7 +78,7 @@ impl RunningDemo {
                 }
                 // Keep reading the demo's output, because a full pipe would block the demo.
                 std::thread::spawn(move || out.read_to_end(&mut Vec::new()));
-                return Self { child, folder, setup };
+                return Self { child, folder, setup, settings };
             }
             text.push_str(&line);
         }
@@ -82,7 +87,7 @@ impl RunningDemo {
     /// Runs `script` as a user would in a second terminal, and returns all that it prints.
     fn run_and_stop(mut self, script: &str) -> String {
         let script = format!("exec 2>&1\n{}{script}", self.setup);
-        let output = Command::new("bash").args(["-c", &script]).output().unwrap();
+        let output = self.settings.apply(&mut Command::new("bash")).args(["-c", &script]).output().unwrap();
         self.send(Signal::INT);
         self.child.wait().unwrap();
         String::from_utf8(output.stdout).unwrap()
@@ -183,14 +188,16 @@ fn steps_for_optional_parts() -> Vec<(String, Option<&'static str>)> {
     pages.map(|page| (command.find(page).unwrap().as_str().to_owned(), None)).into()
 }
 
-/// Runs the README's examples, the tutorial, and then the commands for the optional parts, all in one shell. Each step must print
+/// Runs the samples, the README's examples, the tutorial, and the commands for the optional parts in one shell. Each step must print
 /// the output that the page shows, where `…` matches any text. If the page shows no output, the step must exit with 0.
 #[test]
 #[ignore = "slow"]
 fn readme_and_tutorial_work_as_written() {
     const END: &str = "end of step, exit code ";
     let tutorial = steps(include_str!("../../../docs/tutorial.md"));
-    let mut steps = steps_of_the_readme();
+    let samples = "kubectl apply --dry-run=server -f manifests/samples/accepted";
+    let mut steps = vec![(samples.to_owned(), None)];
+    steps.extend(steps_of_the_readme());
     steps.extend(tutorial.into_iter().map(|(commands, output)| (commands.to_owned(), output)));
     steps.extend(steps_for_optional_parts());
     let commands: Vec<_> =

@@ -11,8 +11,11 @@ const CI_NAMES: [&str; 3] = ["CI", "GITLAB_CI", "TF_BUILD"];
 const CI_PREFIXES: [&str; 4] = ["CI_", "GITHUB_", "RUNNER_", "ACTIONS_"];
 
 /// The variables that choose a cluster or an identity on it.
-const CLUSTER_PREFIXES: [&str; 7] =
-    ["KUBECONFIG", "KUBERNETES_", "KUBECTL_", "KUBERC", "HELM_KUBE", "HELM_NAMESPACE", "COVENANT_KUBECONFIG"];
+const CLUSTER_PREFIXES: [&str; 6] =
+    ["KUBECONFIG", "KUBERNETES_", "KUBECTL_", "HELM_KUBE", "HELM_NAMESPACE", "COVENANT_KUBECONFIG"];
+
+/// The variables that choose the language of messages, and the order of sorted text.
+const LOCALE_PREFIXES: [&str; 2] = ["LANG", "LC_"];
 
 /// Programs read these in upper or in lower case.
 const PROXIES: [&str; 4] = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"];
@@ -21,8 +24,8 @@ const PROXIES: [&str; 4] = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"
 pub enum Command {}
 
 impl Command {
-    /// A command without the variables of a CI service, a proxy, a kubeconfig and PostgreSQL's clients. The test can still set
-    /// any of them.
+    /// A command without the variables of a CI service, a proxy, a kubeconfig, a locale and PostgreSQL's clients, and
+    /// without kubectl's preferences. The test can still set any of them.
     #[expect(clippy::new_ret_no_self, reason = "the rest of the harness takes the standard type")]
     pub fn new(program: impl AsRef<OsStr>) -> process::Command {
         Self::cleaned(process::Command::new(program))
@@ -45,6 +48,7 @@ fn without(mut command: process::Command, is_removed: fn(&str) -> bool) -> proce
             command.env_remove(name);
         }
     }
+    command.env("KUBERC", "off");
     command
 }
 
@@ -57,7 +61,11 @@ fn is_foreign(name: &str) -> bool {
     let is_of_postgresql = name.starts_with("PSQL") || name.starts_with("PG") && name != "PG_PREFIXES";
     is_of_postgresql
         || CI_NAMES.contains(&name)
-        || CI_PREFIXES.iter().chain(&CLUSTER_PREFIXES).any(|prefix| name.starts_with(prefix))
+        || CI_PREFIXES
+            .iter()
+            .chain(&CLUSTER_PREFIXES)
+            .chain(&LOCALE_PREFIXES)
+            .any(|prefix| name.starts_with(prefix))
 }
 
 fn is_proxy(name: &str) -> bool {
