@@ -38,32 +38,6 @@ fn definitions_are_accepted_and_served() {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn short_names_categories_and_explain_work() {
-    // Retry each command: the API server publishes a CRD's OpenAPI schema with a delay, and other tests add CRDs
-    // concurrently.
-    let once_served = |arguments: &[&str]| {
-        eventually(&arguments.join(" "), || Some(cluster().kubectl(arguments)).filter(Output::is_success))
-    };
-    for (short, name) in [
-        ("sctr", "secretcontracts.secrets.codepop.tech"),
-        ("pgi", "postgresqlinstances.database.ayatori.ddupan.top"),
-        ("pgdb", "postgresqldatabases.database.ayatori.ddupan.top"),
-        ("pgt", "postgresqltenants.database.ayatori.ddupan.top"),
-    ] {
-        let listed = once_served(&["api-resources", "-o", "name"]).success();
-        assert!(listed.lines().any(|line| line == name), "{listed}");
-        once_served(&["get", short, "-A"]).success();
-    }
-    once_served(&["get", "covenant-databases", "-A"]).success();
-    once_served(&["get", "secrets-contracts", "-A"]).success();
-    let explained = once_served(&["explain", "secretcontract.spec.requiredKeys.nonEmpty"]).success();
-    assert!(explained.contains("Omitted: true."), "{explained}");
-    let explained = once_served(&["explain", "pgt.spec.secretName"]).success();
-    assert!(explained.contains("<instance>-<tenant>-postgresql"), "{explained}");
-}
-
 #[tokio::test]
 async fn lists_have_the_expected_columns() {
     let rest = Rest::new().await;
@@ -267,5 +241,31 @@ mod nightly {
                 .success(&what("last finalizer"));
             assert_eq!(rest.get(&path).await.code, 404, "{}", what("end"));
         }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn short_names_categories_and_explain_work() {
+        // Retry each command: the API server publishes a CRD's OpenAPI schema with a delay, and other tests add CRDs
+        // concurrently.
+        let once_served = |arguments: &[&str]| {
+            eventually(&arguments.join(" "), || Some(cluster().kubectl(arguments)).filter(Output::is_success))
+        };
+        for (short, name) in [
+            ("sctr", "secretcontracts.secrets.codepop.tech"),
+            ("pgi", "postgresqlinstances.database.ayatori.ddupan.top"),
+            ("pgdb", "postgresqldatabases.database.ayatori.ddupan.top"),
+            ("pgt", "postgresqltenants.database.ayatori.ddupan.top"),
+        ] {
+            let listed = once_served(&["api-resources", "-o", "name"]).success();
+            assert!(listed.lines().any(|line| line == name), "{listed}");
+            once_served(&["get", short, "-A"]).success();
+        }
+        once_served(&["get", "covenant-databases", "-A"]).success();
+        once_served(&["get", "secrets-contracts", "-A"]).success();
+        let explained = once_served(&["explain", "secretcontract.spec.requiredKeys.nonEmpty"]).success();
+        assert!(explained.contains("Omitted: true."), "{explained}");
+        let explained = once_served(&["explain", "pgt.spec.secretName"]).success();
+        assert!(explained.contains("<instance>-<tenant>-postgresql"), "{explained}");
     }
 }

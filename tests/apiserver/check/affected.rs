@@ -81,17 +81,6 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn advice_for_a_missing_secret_names_its_producer() {
-    let namespace = &application();
-    cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
-    let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
-        "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
-    let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
-    assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
-}
-
-#[test]
 fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     let namespace = &application();
     cluster().apply(&definition([true, true]));
@@ -125,5 +114,20 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     ] {
         let run = check(namespace, &["--affected"], &input);
         assert!(run.code == code && run.out.contains(text), "{input}: {}{}", run.out, run.err);
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn advice_for_a_missing_secret_names_its_producer() {
+        let namespace = &application();
+        cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
+        let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
+            "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
+        let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
+        assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
     }
 }

@@ -48,34 +48,38 @@ fn the_scan_finds_pods_that_will_not_start_again() {
     assert!(run.out.contains("name: token") && !run.out.contains("nonEmpty"), "{}{}", run.out, run.err);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_slip_with_the_secret_of_a_tenant_is_led_to_its_fix() {
-    let add = "add the key to spec.delivery.keys of PostgreSQLTenant \"orders\"";
-    for (secret, key, said) in [
-        (
-            "orders",
-            "password",
-            "PostgreSQLTenant \"orders\" makes Secret \"main-orders-postgresql\": is that meant?",
-        ),
-        ("orders", "mail-token", "create the Secret, or correct the name"),
-        ("main-orders-postgresql", "user", "it has only \"username\", "),
-        ("main-orders-postgresql", "user", &format!("is \"username\" meant? Otherwise, {add}")),
-        ("main-orders-postgresql", "connection", &format!("→ {add}")),
-    ] {
-        let namespace = &namespace("slips");
-        cluster().create(&json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
-            "metadata": {"name": "orders", "namespace": namespace}, "spec": {"provision": {"instanceRef": {"name": "main"}}}}));
-        let keys: Value = STANDARD_KEYS.into_iter().map(|key| (key, "value")).collect();
-        cluster().create(&json!({"apiVersion": "v1", "kind": "Secret", "stringData": keys,
-            "metadata": {"name": "main-orders-postgresql", "namespace": namespace}}));
-        let env = json!([{"name": "A", "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}}]);
-        let template = json!({"metadata": {"labels": {"app": "web"}},
-            "spec": {"containers": [{"name": "app", "image": "example.com/app", "env": env}]}});
-        cluster().apply(&json!({"apiVersion": "apps/v1", "kind": "Deployment",
-            "metadata": {"name": "web", "namespace": namespace},
-            "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": template}}));
-        let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
-        assert!(run.code == 1 && run.out.contains(said), "{said:?} is not in {}{}", run.out, run.err);
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_slip_with_the_secret_of_a_tenant_is_led_to_its_fix() {
+        let add = "add the key to spec.delivery.keys of PostgreSQLTenant \"orders\"";
+        for (secret, key, said) in [
+            (
+                "orders",
+                "password",
+                "PostgreSQLTenant \"orders\" makes Secret \"main-orders-postgresql\": is that meant?",
+            ),
+            ("orders", "mail-token", "create the Secret, or correct the name"),
+            ("main-orders-postgresql", "user", "it has only \"username\", "),
+            ("main-orders-postgresql", "user", &format!("is \"username\" meant? Otherwise, {add}")),
+            ("main-orders-postgresql", "connection", &format!("→ {add}")),
+        ] {
+            let namespace = &namespace("slips");
+            cluster().create(&json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
+                "metadata": {"name": "orders", "namespace": namespace}, "spec": {"provision": {"instanceRef": {"name": "main"}}}}));
+            let keys: Value = STANDARD_KEYS.into_iter().map(|key| (key, "value")).collect();
+            cluster().create(&json!({"apiVersion": "v1", "kind": "Secret", "stringData": keys,
+                "metadata": {"name": "main-orders-postgresql", "namespace": namespace}}));
+            let env = json!([{"name": "A", "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}}]);
+            let template = json!({"metadata": {"labels": {"app": "web"}},
+                "spec": {"containers": [{"name": "app", "image": "example.com/app", "env": env}]}});
+            cluster().apply(&json!({"apiVersion": "apps/v1", "kind": "Deployment",
+                "metadata": {"name": "web", "namespace": namespace},
+                "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": template}}));
+            let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
+            assert!(run.code == 1 && run.out.contains(said), "{said:?} is not in {}{}", run.out, run.err);
+        }
     }
 }

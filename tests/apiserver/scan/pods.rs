@@ -99,18 +99,22 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     advises_against("has the finding KeyNotMade");
 }
 
-#[test]
-#[ignore = "slow"]
-fn sarif_results_about_the_cluster_have_physical_locations() {
-    let namespace = &namespace("sarif");
-    apply(&deployment(namespace, "password"));
-    let location = |path: &[&str], input: &str| {
-        let arguments = [&["scan", "--server", "-n", namespace, "-o", "sarif"], path].concat();
-        let log = covenant(cluster().kubeconfig(), &arguments, input).json();
-        log["runs"][0]["results"][0]["locations"][0]["physicalLocation"].clone()
-    };
-    let of_cluster = location(&[], "");
-    assert_eq!(of_cluster["artifactLocation"]["uri"], format!("cluster/{namespace}/Deployment/store"));
-    let of_input = location(&["-"], &format!("\n\n{}", secret(namespace, json!({"other": "a"}))));
-    assert_eq!(of_input, json!({"artifactLocation": {"uri": "stdin"}, "region": {"startLine": 3}}));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn sarif_results_about_the_cluster_have_physical_locations() {
+        let namespace = &namespace("sarif");
+        apply(&deployment(namespace, "password"));
+        let location = |path: &[&str], input: &str| {
+            let arguments = [&["scan", "--server", "-n", namespace, "-o", "sarif"], path].concat();
+            let log = covenant(cluster().kubeconfig(), &arguments, input).json();
+            log["runs"][0]["results"][0]["locations"][0]["physicalLocation"].clone()
+        };
+        let of_cluster = location(&[], "");
+        assert_eq!(of_cluster["artifactLocation"]["uri"], format!("cluster/{namespace}/Deployment/store"));
+        let of_input = location(&["-"], &format!("\n\n{}", secret(namespace, json!({"other": "a"}))));
+        assert_eq!(of_input, json!({"artifactLocation": {"uri": "stdin"}, "region": {"startLine": 3}}));
+    }
 }

@@ -135,15 +135,6 @@ fn billion_laughs_is_refused() {
     }
 }
 
-/// The input has 100,000 unknown fields, so that the test hangs if looking up their line numbers takes quadratic time.
-#[test]
-#[ignore = "slow"]
-fn very_many_unknown_fields_are_all_reported() {
-    let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
-    let run = check_input(&["-q", "-"], &contract("web", &format!("\n  secretRef: {{name: web}}\n{fields}")));
-    assert!(run.code == 1 && run.out.contains("100000 errors"), "{}", run.out);
-}
-
 #[test]
 fn a_file_of_a_gigabyte_is_refused_unread() {
     let folder = Folder::new("gigabyte");
@@ -254,5 +245,19 @@ fn read_errors_include_the_os_message() {
             (run.code, run.err.as_str()),
             (2, "covenant: locked.yaml: may not be read; check its permissions\n")
         );
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    /// The input has 100,000 unknown fields, so that the test hangs if looking up their line numbers takes quadratic time.
+    #[test]
+    #[ignore = "slow"]
+    fn very_many_unknown_fields_are_all_reported() {
+        let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
+        let run =
+            check_input(&["-q", "-"], &contract("web", &format!("\n  secretRef: {{name: web}}\n{fields}")));
+        assert!(run.code == 1 && run.out.contains("100000 errors"), "{}", run.out);
     }
 }

@@ -80,22 +80,26 @@ fn is_match(expected: &str, printed: &str) -> bool {
     Regex::new(&format!("^{pattern}$")).unwrap().is_match(&squeeze(printed))
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_output_in_the_manual_is_real() {
-    let (script, examples) = script();
-    let output = RunningDemo::start().run_and_stop(&script);
-    let parts: Vec<_> = output.split(MARK).collect();
-    assert_eq!(parts.len(), 2 * examples.len() + 1, "the script ended early:\n{output}");
-    let mut differences = String::new();
-    for (Example { commands, output }, [before, printed]) in examples.iter().zip(parts.as_chunks().0) {
-        if !is_match(output, printed) {
-            writeln!(
-                differences,
-                "== after:{before}== ran:\n{commands}== expected:\n{output}== printed:{printed}"
-            )
-            .unwrap();
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_output_in_the_manual_is_real() {
+        let (script, examples) = script();
+        let output = RunningDemo::start().run_and_stop(&script);
+        let parts: Vec<_> = output.split(MARK).collect();
+        assert_eq!(parts.len(), 2 * examples.len() + 1, "the script ended early:\n{output}");
+        let mut differences = String::new();
+        for (Example { commands, output }, [before, printed]) in examples.iter().zip(parts.as_chunks().0) {
+            if !is_match(output, printed) {
+                writeln!(
+                    differences,
+                    "== after:{before}== ran:\n{commands}== expected:\n{output}== printed:{printed}"
+                )
+                .unwrap();
+            }
         }
+        assert!(differences.is_empty(), "{differences}");
     }
-    assert!(differences.is_empty(), "{differences}");
 }

@@ -251,61 +251,64 @@ fn a_changed_certificate_does_not_promise_a_ca_that_its_issuer_never_returned() 
     assert!(is_promised("ca.crt"));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_bad_value_in_the_cluster_is_not_located_in_its_maker() {
-    serve(EXTERNAL, &json!({}));
-    let team = Team::new();
-    let maker = external(&team, &["token"], &json!({}));
-    cluster().create(&maker);
-    team.secret(&["token"]);
-    let report = failure(&[&maker, &impossible(&team, "token")]);
-    assert!(report.contains("; the value is in the cluster\n"), "{report}");
-}
+mod nightly {
+    use super::*;
 
-#[test]
-#[ignore = "slow"]
-fn a_maker_in_a_version_that_the_cluster_does_not_serve_is_named() {
-    serve(EXTERNAL, &json!({}));
-    let team = Team::new();
-    let outdated = |keys: &[&str]| {
-        let mut maker = external(&team, keys, &json!({}));
-        maker["apiVersion"] = json!("external-secrets.io/v1beta1");
-        maker
-    };
-    let served = external(&team, &["token"], &json!({}));
-    cluster().create(&served);
-    team.secret(&["token"]);
-
-    let cause = "the cluster does not serve ExternalSecret in external-secrets.io/v1beta1";
-    for (ready, keys) in [("True", &["token"][..]), ("False", &["token", "mail"])] {
-        let report = expect(ready, &[&outdated(keys), &team.contract(keys.last().unwrap())]);
-        assert!(report.contains(cause), "{report}");
+    #[test]
+    #[ignore = "slow"]
+    fn a_bad_value_in_the_cluster_is_not_located_in_its_maker() {
+        serve(EXTERNAL, &json!({}));
+        let team = Team::new();
+        let maker = external(&team, &["token"], &json!({}));
+        cluster().create(&maker);
+        team.secret(&["token"]);
+        let report = failure(&[&maker, &impossible(&team, "token")]);
+        assert!(report.contains("; the value is in the cluster\n"), "{report}");
     }
-    let report = expect("True", &[&served, &team.contract("token")]);
-    assert!(!report.contains("does not serve"), "{report}");
-}
 
-#[test]
-#[ignore = "slow"]
-fn a_missing_key_is_asked_of_the_maker_in_the_cluster() {
-    serve(EXTERNAL, &json!({}));
-    let team = Team::new();
-    let maker = cluster().apply(&external(&team, &["token"], &json!({})));
-    team.secret(&["token"]);
-    let report = failure(&[&team.contract("mail")]);
-    assert!(report.contains(r#"add what is missing to the Secret "web""#), "{report}");
+    #[test]
+    #[ignore = "slow"]
+    fn a_maker_in_a_version_that_the_cluster_does_not_serve_is_named() {
+        serve(EXTERNAL, &json!({}));
+        let team = Team::new();
+        let outdated = |keys: &[&str]| {
+            let mut maker = external(&team, keys, &json!({}));
+            maker["apiVersion"] = json!("external-secrets.io/v1beta1");
+            maker
+        };
+        let served = external(&team, &["token"], &json!({}));
+        cluster().create(&served);
+        team.secret(&["token"]);
 
-    let owner = json!({"apiVersion": EXTERNAL[0], "kind": EXTERNAL[1], "name": "web", "uid": maker["metadata"]["uid"]});
-    cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
-    let report = failure(&[&team.contract("mail")]);
-    let advice = r#"to the ExternalSecret "web", which makes the Secret "web", or to its source"#;
-    assert!(report.contains(advice), "{report}");
+        let cause = "the cluster does not serve ExternalSecret in external-secrets.io/v1beta1";
+        for (ready, keys) in [("True", &["token"][..]), ("False", &["token", "mail"])] {
+            let report = expect(ready, &[&outdated(keys), &team.contract(keys.last().unwrap())]);
+            assert!(report.contains(cause), "{report}");
+        }
+        let report = expect("True", &[&served, &team.contract("token")]);
+        assert!(!report.contains("does not serve"), "{report}");
+    }
 
-    let owner =
-        json!({"apiVersion": SEALED[0], "kind": SEALED[1], "name": "web", "uid": maker["metadata"]["uid"]});
-    cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
-    let report = failure(&[&team.contract("mail")]);
-    assert!(report.contains(r#"to the SealedSecret "web", which makes the Secret "web""#), "{report}");
-    assert!(!report.contains("its source"), "{report}");
+    #[test]
+    #[ignore = "slow"]
+    fn a_missing_key_is_asked_of_the_maker_in_the_cluster() {
+        serve(EXTERNAL, &json!({}));
+        let team = Team::new();
+        let maker = cluster().apply(&external(&team, &["token"], &json!({})));
+        team.secret(&["token"]);
+        let report = failure(&[&team.contract("mail")]);
+        assert!(report.contains(r#"add what is missing to the Secret "web""#), "{report}");
+
+        let owner = json!({"apiVersion": EXTERNAL[0], "kind": EXTERNAL[1], "name": "web", "uid": maker["metadata"]["uid"]});
+        cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
+        let report = failure(&[&team.contract("mail")]);
+        let advice = r#"to the ExternalSecret "web", which makes the Secret "web", or to its source"#;
+        assert!(report.contains(advice), "{report}");
+
+        let owner = json!({"apiVersion": SEALED[0], "kind": SEALED[1], "name": "web", "uid": maker["metadata"]["uid"]});
+        cluster().patch("secret", &team.namespace, "web", &json!({"metadata": {"ownerReferences": [owner]}}));
+        let report = failure(&[&team.contract("mail")]);
+        assert!(report.contains(r#"to the SealedSecret "web", which makes the Secret "web""#), "{report}");
+        assert!(!report.contains("its source"), "{report}");
+    }
 }

@@ -105,7 +105,11 @@ fn every_listed_test_takes_a_command_from_a_message() {
         table().with_commands.into_values().flat_map(BTreeMap::into_values).collect();
     tests.retain(|test| {
         let head = format!("fn {test}(");
-        let body = files.iter().find_map(|(_, text)| text.split_once(&head)?.1.split("\n}\n").next());
+        let body = files.iter().find_map(|(_, text)| {
+            let (before, rest) = text.split_once(&head)?;
+            // A test in a module `nightly` is indented.
+            rest.split(if before.ends_with("    ") { "\n    }\n" } else { "\n}\n" }).next()
+        });
         !body.is_some_and(|body| follows.is_match(body))
     });
     assert!(tests.is_empty(), "these tests are missing, or follow no message: {tests:#?}");

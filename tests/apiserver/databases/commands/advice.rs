@@ -43,43 +43,47 @@ fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
     assert_eq!(world.count("shop"), (1, 1));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
-    let world = World::new("whose-secret", *majors().last().unwrap());
-    let lab = &world.lab;
-    let (cluster, namespace) = (lab.plane(), &lab.namespace);
-    let secret = "main-shop-postgresql";
-    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
-        "metadata": {"name": "web", "namespace": namespace},
-        "spec": {"secretRef": {"name": secret}, "requiredKeys": [{"name": "dsn"}]}});
-    cluster.create(&contract);
-    // No controller evaluates contracts here.
-    let ready = json!({"type": "Ready", "status": "False", "reason": "KeysInvalid", "message": "A key is missing.",
-        "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"});
-    let path =
-        format!("/apis/secrets.codepop.tech/v1alpha1/namespaces/{namespace}/secretcontracts/web/status");
-    cluster.patch_path(&path, &json!({"status": {"conditions": [ready]}})).success("a status");
-    let file = cluster.folder().join("whose-secret.json");
-    std::fs::write(&file, contract.to_string()).unwrap();
-    let user = User::new(&world, "cluster-admin");
-    let status = format!("status sctr/web -n {namespace}");
-    let check = format!("check --server {}", file.display());
+mod nightly {
+    use super::*;
 
-    lab.plane()
-        .kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"])
-        .success();
-    lab.create(TENANT, "shop", &new_database());
-    let taken = message(&lab.until_reason(TENANT, "shop", "SecretNameTaken"));
-    assert!(
-        taken.contains("To keep it, set spec.secretName") && taken.contains("loses its content"),
-        "{taken}"
-    );
-    user.run(&status, 1, "correct the Secret where it is made");
-    user.run(&check, 1, "add what is missing to the Secret");
+    #[test]
+    #[ignore = "slow"]
+    fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
+        let world = World::new("whose-secret", *majors().last().unwrap());
+        let lab = &world.lab;
+        let (cluster, namespace) = (lab.plane(), &lab.namespace);
+        let secret = "main-shop-postgresql";
+        let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"name": "web", "namespace": namespace},
+            "spec": {"secretRef": {"name": secret}, "requiredKeys": [{"name": "dsn"}]}});
+        cluster.create(&contract);
+        // No controller evaluates contracts here.
+        let ready = json!({"type": "Ready", "status": "False", "reason": "KeysInvalid", "message": "A key is missing.",
+            "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"});
+        let path =
+            format!("/apis/secrets.codepop.tech/v1alpha1/namespaces/{namespace}/secretcontracts/web/status");
+        cluster.patch_path(&path, &json!({"status": {"conditions": [ready]}})).success("a status");
+        let file = cluster.folder().join("whose-secret.json");
+        std::fs::write(&file, contract.to_string()).unwrap();
+        let user = User::new(&world, "cluster-admin");
+        let status = format!("status sctr/web -n {namespace}");
+        let check = format!("check --server {}", file.display());
 
-    lab.follow(&taken, "delete secret");
-    lab.until_reason(TENANT, "shop", "Ready");
-    user.run(&status, 1, "Covenant delivers this Secret");
-    user.run(&check, 1, "spec.delivery.keys");
+        lab.plane()
+            .kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"])
+            .success();
+        lab.create(TENANT, "shop", &new_database());
+        let taken = message(&lab.until_reason(TENANT, "shop", "SecretNameTaken"));
+        assert!(
+            taken.contains("To keep it, set spec.secretName") && taken.contains("loses its content"),
+            "{taken}"
+        );
+        user.run(&status, 1, "correct the Secret where it is made");
+        user.run(&check, 1, "add what is missing to the Secret");
+
+        lab.follow(&taken, "delete secret");
+        lab.until_reason(TENANT, "shop", "Ready");
+        user.run(&status, 1, "Covenant delivers this Secret");
+        user.run(&check, 1, "spec.delivery.keys");
+    }
 }

@@ -35,23 +35,6 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 
 #[test]
 #[ignore = "slow"]
-fn the_instance_names_what_keeps_template1_from_being_copied() {
-    let world = World::inspected_often("template", *majors().last().unwrap());
-    let first = world.tenant("first", &new_database());
-    let session = world.session(&first, "template1", "SELECT 1");
-    let note = world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
-    world.lab.create(TENANT, "shop", &new_database());
-    world.until_says(TENANT, "shop", "There is 1 other session using the database");
-    drop(session);
-    world.follow_sql("postgres", &note, "REVOKE");
-    assert!(
-        !world.logs_in(&json!({"username": "first", "password": first["password"], "database": "template1"}))
-    );
-    world.lab.until_reason(TENANT, "shop", "Ready");
-}
-
-#[test]
-#[ignore = "slow"]
 fn an_import_that_is_open_to_all_roles_has_a_note() {
     let world = World::new("public", *majors().last().unwrap());
     import(&world);
@@ -105,4 +88,27 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
     world.until_says(DATABASE, &database, rollback);
     world.sql("xa", rollback);
     world.lab.until_gone(DATABASE, &database);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_instance_names_what_keeps_template1_from_being_copied() {
+        let world = World::inspected_often("template", *majors().last().unwrap());
+        let first = world.tenant("first", &new_database());
+        let session = world.session(&first, "template1", "SELECT 1");
+        let note = world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
+        world.lab.create(TENANT, "shop", &new_database());
+        world.until_says(TENANT, "shop", "There is 1 other session using the database");
+        drop(session);
+        world.follow_sql("postgres", &note, "REVOKE");
+        assert!(
+            !world.logs_in(
+                &json!({"username": "first", "password": first["password"], "database": "template1"})
+            )
+        );
+        world.lab.until_reason(TENANT, "shop", "Ready");
+    }
 }

@@ -120,17 +120,6 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
     assert!(!metadata().contains("example.com") && metadata().contains("by-hand"), "{}", metadata());
 }
 
-#[test]
-#[ignore = "slow"]
-fn unresolvable_host_is_reported() {
-    let world = World::new("unresolved", *majors().last().unwrap());
-    let edit =
-        json!({"spec": {"endpoint": {"host": "db.invalid", "addressPolicy": "Resolve", "hostaddr": null}}});
-    world.lab.patch(INSTANCE, "main", &edit).unwrap();
-    let instance = world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
-    assert!(message(&instance).contains("does not resolve"), "{}", message(&instance));
-}
-
 mod nightly {
     use super::*;
 
@@ -151,5 +140,15 @@ mod nightly {
             .output()
             .expect("go is installed");
         assert_eq!(pgx.stdout, b"flows, verified: true\n", "{}", String::from_utf8_lossy(&pgx.stderr));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn unresolvable_host_is_reported() {
+        let world = World::new("unresolved", *majors().last().unwrap());
+        let edit = json!({"spec": {"endpoint": {"host": "db.invalid", "addressPolicy": "Resolve", "hostaddr": null}}});
+        world.lab.patch(INSTANCE, "main", &edit).unwrap();
+        let instance = world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+        assert!(message(&instance).contains("does not resolve"), "{}", message(&instance));
     }
 }

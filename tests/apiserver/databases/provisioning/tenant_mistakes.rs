@@ -55,45 +55,6 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
 
 #[test]
 #[ignore = "slow"]
-fn messages_name_the_instance_the_similar_extension_and_the_blocked_drop() {
-    let world = world("messages");
-    let lab = &world.lab;
-    let server = &world.server;
-    let admin = json!({"username": server.administrator, "password": "wrong", "ca.crt": server.authority});
-    world.admin_secret("main", &admin);
-    world.restart_with(Vec::new());
-    lab.until_reason(INSTANCE, "main", "CredentialRefused");
-    let mut spec = new_database();
-    spec["extensions"] = json!(["pg_tgrm", "pgvector"]);
-    lab.create(TENANT, "shop", &spec);
-    let waiting = message(&lab.until_reason(TENANT, "shop", "InstanceNotReady"));
-    assert!(waiting.contains("is not Ready (CredentialRefused)"), "{waiting}");
-
-    world.admin_secret(
-        "main",
-        &json!({"username": server.administrator, "password": server.administrator_password,
-        "ca.crt": server.authority}),
-    );
-    let missing = message(&lab.until_reason(TENANT, "shop", "ExtensionNotAvailable"));
-    assert!(
-        missing.contains(r#"Did you mean "pg_trgm"?"#) && !missing.contains("administrator"),
-        "{missing}"
-    );
-
-    assert!(missing.contains(r#"Did you mean "vector"?"#), "{missing}");
-
-    world.sql("postgres", "CREATE DATABASE leftover OWNER shop");
-    lab.until_reason(DATABASE, &world.drop_tenant("shop"), "DropBlocked");
-    lab.until_gone(TENANT, "shop");
-    lab.create(TENANT, "shop", &new_database());
-    let blocked = world.until_says(TENANT, "shop", "of a former tenant of this name is gone");
-    assert!(blocked.contains("leftover"), "{blocked}");
-    world.sql("postgres", "DROP DATABASE leftover");
-    lab.until_reason(TENANT, "shop", "Ready");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_refusal_in_the_shared_database_holds_nothing_up() {
     let world = world("shared");
     let lab = &world.lab;
@@ -168,4 +129,48 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
     recreate("POSIX");
     let advice = world.until_says(TENANT, "shop", "ask for the same database");
     assert!(!advice.contains("delete"), "{advice}");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn messages_name_the_instance_the_similar_extension_and_the_blocked_drop() {
+        let world = world("messages");
+        let lab = &world.lab;
+        let server = &world.server;
+        let admin =
+            json!({"username": server.administrator, "password": "wrong", "ca.crt": server.authority});
+        world.admin_secret("main", &admin);
+        world.restart_with(Vec::new());
+        lab.until_reason(INSTANCE, "main", "CredentialRefused");
+        let mut spec = new_database();
+        spec["extensions"] = json!(["pg_tgrm", "pgvector"]);
+        lab.create(TENANT, "shop", &spec);
+        let waiting = message(&lab.until_reason(TENANT, "shop", "InstanceNotReady"));
+        assert!(waiting.contains("is not Ready (CredentialRefused)"), "{waiting}");
+
+        world.admin_secret(
+            "main",
+            &json!({"username": server.administrator, "password": server.administrator_password,
+            "ca.crt": server.authority}),
+        );
+        let missing = message(&lab.until_reason(TENANT, "shop", "ExtensionNotAvailable"));
+        assert!(
+            missing.contains(r#"Did you mean "pg_trgm"?"#) && !missing.contains("administrator"),
+            "{missing}"
+        );
+
+        assert!(missing.contains(r#"Did you mean "vector"?"#), "{missing}");
+
+        world.sql("postgres", "CREATE DATABASE leftover OWNER shop");
+        lab.until_reason(DATABASE, &world.drop_tenant("shop"), "DropBlocked");
+        lab.until_gone(TENANT, "shop");
+        lab.create(TENANT, "shop", &new_database());
+        let blocked = world.until_says(TENANT, "shop", "of a former tenant of this name is gone");
+        assert!(blocked.contains("leftover"), "{blocked}");
+        world.sql("postgres", "DROP DATABASE leftover");
+        lab.until_reason(TENANT, "shop", "Ready");
+    }
 }
