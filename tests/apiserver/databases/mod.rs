@@ -7,6 +7,7 @@ mod advice;
 mod change;
 mod commands;
 mod drops;
+mod endings;
 mod grants;
 mod model;
 mod provisioning;

@@ -19,7 +19,7 @@ use crate::rules::facts::Lookup;
 pub(super) struct Access {
     pub(super) endpoint: Arc<Endpoint>,
     pub(super) user: String,
-    password: Password,
+    pub(super) password: Password,
     /// The database that the administrator connects to.
     pub(super) database: String,
 }

@@ -23,6 +23,7 @@ pub(crate) use commit::{Commit, Durability, STANDBY_WAIT};
 pub use error::{PgError, PgErrorKind};
 pub use logins::LoginChange;
 pub(crate) use privileges::{Batch, Transactions};
+pub(crate) use session::LoginFailure;
 pub use session::Session;
 
 /// The user, password and database for opening a [`Session`].

@@ -47,18 +47,41 @@ pub struct Session {
     warnings: Arc<AtomicUsize>,
 }
 
+/// A login that has failed.
+pub(crate) struct LoginFailure {
+    pub(crate) error: PgError,
+    /// The address that has accepted the connection, if any.
+    pub(crate) peer: Option<SocketAddr>,
+}
+
+impl From<LoginFailure> for PgError {
+    fn from(failure: LoginFailure) -> Self {
+        failure.error
+    }
+}
+
 impl Session {
     /// Connects and logs in.
     pub async fn open(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
-        let opened =
-            timeout(LOGIN, Self::connect(endpoint, login)).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
+        Ok(Self::log_in(endpoint, login).await?)
+    }
+
+    /// Like [`Self::open`], but a failure also says which address has answered.
+    pub(crate) async fn log_in(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, LoginFailure> {
+        let mut peer = None;
+        let work = async {
+            let stream = Stream::connect(endpoint).await?;
+            peer = Some(stream.peer);
+            Self::authenticate(stream, endpoint, login).await
+        };
+        let opened = timeout(LOGIN, work).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
         opened.map_err(|error| {
             let error = PgError { message: redact(&error.message, login.password), ..error };
-            error.while_trying(&format!("cannot log in to {endpoint}"))
+            LoginFailure { error: error.while_trying(&format!("cannot log in to {endpoint}")), peer }
         })
     }
 
-    async fn connect(endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
+    async fn authenticate(stream: Stream, endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let mut config = Config::new();
         config
             .user(login.user)
@@ -70,7 +93,6 @@ impl Session {
             // own TLS negotiation, and take the SCRAM channel binding from `Stream`.
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
-        let stream = Stream::connect(endpoint).await?;
         let peer = stream.peer;
         let ca_expiry = stream.ca_expiry;
         let asked = stream.has_asked_for_password.clone();
@@ -105,6 +127,16 @@ impl Session {
             Ok(())
         };
         self.within(SHORT, "cannot end the logins that have timed out", work).await
+    }
+
+    /// Whether the connected role has all the sessions that its own connection limit allows.
+    pub(crate) async fn is_role_at_limit(&self) -> Result<bool, PgError> {
+        let roles = self.texts("cannot read the connection limit", statements::ROLE_IF_AT_LIMIT, &[]).await?;
+        Ok(!roles.is_empty())
+    }
+
+    pub(crate) const fn peer(&self) -> SocketAddr {
+        self.peer
     }
 
     /// Whether the connection has ended. All calls on a closed session fail.

@@ -1,14 +1,15 @@
 //! Paces the *routine* checks: those of databases that were healthy at their last check and have not changed since.
 //!
 //! Each server has a queue, of which one check runs at a time. All other checks bypass it, and so have one of the
-//! server's two connections to themselves.
+//! server's two ordinary connections to themselves.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use super::database::DatabaseState;
 use super::{Affected, Store};
 use crate::controller::database::backend::Job;
-use crate::controller::database::objects::{Database, Resource};
+use crate::controller::database::objects::Resource;
 
 /// The time for one routine login. With the login of the inspection, a server gets fewer than two a second.
 pub(crate) const LOGIN_PAUSE: Duration = Duration::from_millis(525);
@@ -47,13 +48,6 @@ impl Routine {
 }
 
 impl Store {
-    /// Records that the backend is working on `database`, until its result is recorded.
-    pub(crate) fn begin_check(&mut self, database: &Database) {
-        if let Some(state) = self.state_of(database) {
-            state.is_being_checked = true;
-        }
-    }
-
     /// Makes at most one database of each server due, if its last check is `interval` old. Call this every [`LOGIN_PAUSE`].
     pub(crate) fn start_routine_checks(&mut self, interval: Duration, now: Instant) -> Affected {
         let mut affected = Affected::new();
@@ -64,7 +58,7 @@ impl Store {
                     turn.extra_logins -= 1;
                     continue;
                 }
-                let is_running = self.databases.get(&turn.uid).is_some_and(|state| state.is_being_checked);
+                let is_running = self.databases.get(&turn.uid).is_some_and(DatabaseState::is_being_checked);
                 if is_running && started_at.is_some_and(|at| now < at + LONGEST_TURN) {
                     continue;
                 }
@@ -73,7 +67,7 @@ impl Store {
             while let Some(turn) = waiting.pop_front_if(|turn| turn.checked_at + interval <= now) {
                 let Some(state) = self.databases.get_mut(&turn.uid) else { continue };
                 if state.checked_at == Some(turn.checked_at) {
-                    state.next_check = None;
+                    state.schedule.request();
                     affected.insert(Resource::Database.key(&turn.name));
                     *last = Some(turn);
                     *started_at = Some(now);

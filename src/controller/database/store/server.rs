@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::database::DatabaseState;
 use super::routine::Routine;
+use super::schedule::Schedule;
 use super::{Affected, RETRY, Store};
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
@@ -30,6 +31,8 @@ pub(super) struct ServerState {
     pub(super) certificate_error: Option<String>,
     /// Whether the last inspection has found a server on which logins can be closed, even if it is not fully usable.
     pub(super) can_end_access: bool,
+    /// Whether the last inspection has found the server full, with one session left for ending access.
+    pub(super) is_full: bool,
     /// The server's start time at the last successful inspection, used to detect restarts.
     started_at: Option<String>,
     /// The comments on the roles that Covenant manages. Each holds a Database's UID.
@@ -41,8 +44,7 @@ pub(super) struct ServerState {
     /// When the outages within [`FLAP_WINDOW`] began.
     outages: Vec<Instant>,
     pub(super) routine: Routine,
-    /// When the next inspection is due. `None` means immediately.
-    pub(super) next_check: Option<Instant>,
+    pub(super) schedule: Schedule,
 }
 
 /// How an inspection differs from the one before.
@@ -60,11 +62,11 @@ struct Changes {
 
 impl ServerState {
     /// Compares a new inspection with the recorded one.
-    fn changes_in(&self, instance: &Instance, inspection: &Inspection) -> Changes {
+    fn changes_in(&self, instance: &Instance, inspection: &Inspection, is_full: bool) -> Changes {
         let Inspection { endpoint, result } = inspection;
         let has_moved = endpoint.is_some() && *endpoint != self.endpoint;
         let is_recreated = self.inspected.0 != instance.metadata.uid;
-        let affects_all = has_moved || is_recreated || self.differs_in_usability(result);
+        let affects_all = has_moved || is_recreated || self.differs_in_usability(result, is_full);
         let Ok(info) = result else { return Changes { has_moved, affects_all, ..Changes::default() } };
 
         // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
@@ -81,20 +83,21 @@ impl ServerState {
 
     /// Whether `result` gives another answer to one of three questions: is the server usable, can logins be closed on it, and
     /// is its certificate trusted?
-    fn differs_in_usability(&self, result: &Result<ServerInfo, Unusable>) -> bool {
+    fn differs_in_usability(&self, result: &Result<ServerInfo, Unusable>, is_full: bool) -> bool {
         self.error().is_none() != result.is_ok()
-            || self.can_end_access != can_end_access(result)
+            || self.can_end_access != can_end_access(result, is_full)
             || self.certificate_error.is_some() != self.certificate_error_after(result).is_some()
     }
 
     /// Records what every inspection shows, whether or not it succeeds.
-    fn record_connection(&mut self, instance: &Instance, inspection: &Inspection) {
+    fn record_connection(&mut self, instance: &Instance, inspection: &Inspection, is_full: bool) {
         self.inspected = version(instance);
         if inspection.endpoint.is_some() {
             self.endpoint.clone_from(&inspection.endpoint);
         }
         self.certificate_error = self.certificate_error_after(&inspection.result);
-        self.can_end_access = can_end_access(&inspection.result);
+        self.can_end_access = can_end_access(&inspection.result, is_full);
+        self.is_full = is_full;
     }
 
     /// Records a successful inspection. `known` has the UIDs of all Databases.
@@ -156,7 +159,7 @@ impl ServerState {
 }
 
 /// Identifies an Instance and its spec.
-pub(super) fn version(instance: &Instance) -> (String, i64) {
+fn version(instance: &Instance) -> (String, i64) {
     (instance.metadata.uid.clone(), instance.metadata.generation)
 }
 
@@ -164,9 +167,7 @@ impl Store {
     /// Returns the cached inspection of the Instance's server, or `Due` if it has expired or the Instance has changed since.
     pub(super) fn inspection(&self, instance: &Instance, now: Instant) -> InstanceObservation {
         match self.servers.get(&instance.metadata.name) {
-            Some(server)
-                if server.inspected == version(instance) && server.next_check.is_some_and(|at| at > now) =>
-            {
+            Some(server) if server.inspected == version(instance) && !server.schedule.is_due(now) => {
                 server.observation.clone()
             }
             _ => InstanceObservation::Due,
@@ -178,11 +179,12 @@ impl Store {
         &mut self,
         instance: &Instance,
         inspection: Inspection,
+        is_full: bool,
         now: Instant,
     ) -> Affected {
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
-        let changes = server.changes_in(instance, &inspection);
-        server.record_connection(instance, &inspection);
+        let changes = server.changes_in(instance, &inspection, is_full);
+        server.record_connection(instance, &inspection, is_full);
         let pause = match &inspection.result {
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
@@ -191,8 +193,20 @@ impl Store {
             }
             Err(unusable) => server.record_failure(unusable, self.inspect_interval, now),
         };
-        server.next_check = Some(now + pause);
+        // A running inspection is never repeated for a failed check, or the two would follow each other without a pause.
+        server.schedule.record(server.schedule.epoch(), pause, now);
         self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok())
+    }
+
+    /// A running check knows only the former spec of the Instance, such as its `connectRole`.
+    pub(super) fn repeat_checks_if_edited(&mut self, instance: &Instance) {
+        let name = &instance.metadata.name;
+        if self.graph.instance(name).map(version) == Some(version(instance)) {
+            return;
+        }
+        for database in self.graph.databases_on(name) {
+            self.databases.entry(database.metadata.uid.clone()).or_default().schedule.repeat_running();
+        }
     }
 
     /// Passes the changes of a server on to its databases. `info` is `None` if the inspection has failed.
@@ -228,11 +242,11 @@ impl Store {
                 || changes.affects_access_of(database, tenant, state)
                 || changes.has_dropped_role_of(database);
             // A running check may have looked before the change, and the next inspection will not report it again.
-            if has_changed && state.is_being_checked {
-                state.must_repeat = true;
-            }
-            if has_changed || lacks_connect_role(database, info) {
-                state.next_check = None;
+            if has_changed {
+                state.schedule.wake();
+                affected.insert(database.metadata.key());
+            } else if lacks_connect_role(database, info) {
+                state.schedule.request();
                 affected.insert(database.metadata.key());
             }
         }
@@ -258,10 +272,10 @@ impl Changes {
 }
 
 /// Whether logins can be closed on a server whose inspection had this result.
-fn can_end_access(result: &Result<ServerInfo, Unusable>) -> bool {
+fn can_end_access(result: &Result<ServerInfo, Unusable>, is_full: bool) -> bool {
     match result {
         Ok(_) => true,
-        Err(unusable) => unusable.can_end_access(),
+        Err(unusable) => is_full || unusable.can_end_access(),
     }
 }
 

@@ -16,6 +16,8 @@ pub(crate) enum Snapshot {
         job: Option<Job>,
         sharing: Sharing,
         scope: Scope,
+        /// See [`Schedule`](super::schedule::Schedule).
+        epoch: u64,
     },
     Tenant {
         tenant: Tenant,
@@ -32,9 +34,12 @@ impl Store {
     pub(super) fn snapshot(&self, object: &Object, scope: Scope) -> Option<Snapshot> {
         Some(match object {
             Object::Instance(instance) => Snapshot::Instance(Instance::clone(instance)),
-            Object::Database(database) => {
-                Snapshot::Database { job: self.job(database), sharing: self.graph.sharing(database), scope }
-            }
+            Object::Database(database) => Snapshot::Database {
+                job: self.job(database),
+                sharing: self.graph.sharing(database),
+                scope,
+                epoch: self.check_epoch(database),
+            },
             Object::Tenant(tenant) => {
                 let database = self.graph.database_of(tenant);
                 Snapshot::Tenant {

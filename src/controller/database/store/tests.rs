@@ -1,5 +1,6 @@
 //! Tests of when the store schedules a backend call, and of which objects each result enqueues.
 
+mod endings;
 mod inspection;
 
 use serde_json::{Value, json};
@@ -99,11 +100,19 @@ impl Fixture {
     fn inspect(&mut self, port: u16, result: Result<ServerInfo, Unusable>) -> Affected {
         let (host, address) = ("db".to_owned(), None);
         let endpoint = Some(Endpoint { host, address, port, ssl_mode: SslMode::Disable, authorities: None });
-        self.store.record_inspection(&self.job.instance, Inspection { endpoint, result }, self.now)
+        self.store.record_inspection(&self.job.instance, Inspection { endpoint, result }, false, self.now)
     }
 
     fn observe(&mut self, observation: Observation) -> Affected {
-        self.store.record_check(&self.job, Sharing::default(), observation.into(), self.now)
+        self.record(self.check_epoch(), observation.into())
+    }
+
+    fn record(&mut self, epoch: u64, check: Check) -> Affected {
+        self.store.record_check(&self.job, Sharing::default(), epoch, check, self.now)
+    }
+
+    fn check_epoch(&self) -> u64 {
+        self.store.check_epoch(&self.job.database)
     }
 
     fn epoch(&self) -> u64 {
@@ -178,9 +187,15 @@ fn routine_checks_take_turns_and_wait_for_a_slow_one() {
     let now = now + interval;
     assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("orders")].into());
     assert_eq!(store.observation(&first.database, now), Observation::Due);
-    store.begin_check(&first.database);
+    store.begin_check(&first, Sharing::default());
     assert!(store.start_routine_checks(interval, now).is_empty());
-    store.record_check(&first, Sharing::default(), verified().into(), now);
+    store.record_check(
+        &first,
+        Sharing::default(),
+        store.check_epoch(&first.database),
+        verified().into(),
+        now,
+    );
     assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("second")].into());
     assert!(store.start_routine_checks(interval, now).is_empty());
 }
@@ -192,7 +207,7 @@ fn a_server_that_flaps_is_left_alone_for_a_minute() {
         fixture.inspect(5432, Err(down()));
         fixture.observe(Observation::Unreachable { message: "closed".into() });
         fixture.now += pause;
-        assert_eq!(fixture.store.servers["main"].next_check, Some(fixture.now));
+        assert_eq!(fixture.store.servers["main"].schedule.next(), Some(fixture.now));
         fixture.inspect(5432, Ok(server_with(1)));
     }
 }
@@ -215,12 +230,21 @@ fn a_recreated_instance_makes_its_databases_due() {
 
 #[test]
 fn a_check_is_repeated_if_the_instance_has_changed_meanwhile() {
-    for (uid, generation) in [("former", 1), ("main", 0)] {
+    for (uid, generation, is_repeated) in [("recreated", 1, true), ("main", 2, true), ("main", 1, false)] {
         let mut fixture = Fixture::ready();
-        fixture.job.instance.metadata.uid = uid.into();
-        fixture.job.instance.metadata.generation = generation;
-        fixture.observe(verified());
-        assert_eq!(fixture.observation_after(RETRY), Observation::Due, "{uid}");
+        let epoch = fixture.check_epoch();
+        let metadata = json!({"name": "main", "uid": uid, "resourceVersion": "2", "generation": generation});
+        let instance = json!({"metadata": metadata, "spec": {}});
+        fixture
+            .store
+            .apply(Object::of_stored(Resource::Instance, &instance, &Installation::default()).unwrap());
+        fixture.record(epoch, verified().into());
+        assert_eq!(fixture.observation(), verified());
+        assert_eq!(
+            fixture.observation_after(schedule::FIRST_RETRY) == Observation::Due,
+            is_repeated,
+            "{uid}"
+        );
     }
 }
 
@@ -318,7 +342,7 @@ fn an_ended_login_counts_until_a_verified_one_is_delivered() {
     let mut fixture = Fixture::ready();
     let check =
         Check { has_ended_login: true, ..Observation::Unreachable { message: "closed".into() }.into() };
-    fixture.store.record_check(&fixture.job, Sharing::default(), check, fixture.now);
+    fixture.record(fixture.check_epoch(), check);
     let before_the_login = fixture.epoch();
     fixture.deliver(before_the_login);
     assert!(fixture.evidence().is_login_ended);

@@ -73,7 +73,7 @@ fn a_server_that_cannot_be_used_says_why() {
             "ALTER ROLE administrator CONNECTION LIMIT 0;",
             Some("ALTER ROLE administrator CONNECTION LIMIT -1;"),
             "ServerUnreachable",
-            "two are needed",
+            "three are needed",
         ),
     ] {
         world.sql("postgres", wrong);

@@ -75,7 +75,7 @@ fn no_idle_session_outlasts_an_inspection() {
 #[test]
 #[ignore = "slow"]
 fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
-    let (world, wire) = world_with("crowded", "max_connections = 4\nsuperuser_reserved_connections = 2");
+    let (world, wire) = world_with("crowded", "max_connections = 6\nsuperuser_reserved_connections = 4");
     let leaked = world.tenant("shop", &new_database());
     // This statement runs in the session that tests the neighbour's login.
     let held = hold_neighbour(&world, &wire, "CREATE EXTENSION");
@@ -83,13 +83,18 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
 
     world.ask(TENANT, "shop", "revoke", "1");
 
-    let shop = world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
-    assert!(!messages(&shop).contains("connection slots"), "{:#}", shop["status"]);
+    // The administrator keeps its last session, so the new password is delivered now, and tested later.
+    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
+    assert!(world.secret("shop")["password"] != leaked["password"]);
+    let refusal =
+        world.server.psql_as("shop", leaked["password"].as_str().unwrap(), "shop", "SELECT 1").stderr;
+    assert!(refusal.contains("password authentication failed"), "{refusal}");
     for version in world.lab.versions_since(&neighbour) {
         assert!(!messages(&version).contains("no answer"), "the revocation has waited for the timeout");
     }
     drop(held);
     world.lab.until_reason(TENANT, "neighbour", "Ready");
+    world.lab.until_reason(TENANT, "shop", "Ready");
     // The controller's sessions would take the place of the test's.
     world.kill();
     wait_until("the new password works", || world.logs_in(&world.secret("shop")));

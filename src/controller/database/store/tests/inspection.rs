@@ -18,7 +18,7 @@ fn ready_with_grants() -> Fixture {
     let mut fixture = Fixture::ready();
     let mut check: Check = verified().into();
     check.duties.grants = Some(GrantReport::default());
-    fixture.store.record_check(&fixture.job, Sharing::default(), check, fixture.now);
+    fixture.record(fixture.check_epoch(), check);
     fixture
 }
 
@@ -44,7 +44,10 @@ fn an_inspection_without_an_endpoint_keeps_the_last_one() {
     let mut fixture = Fixture::ready();
     let result = Err(Unusable::new(InstanceReason::CredentialNotFound, "gone".into()));
     let inspection = Inspection { endpoint: None, result };
-    assert_eq!(fixture.store.record_inspection(&fixture.job.instance, inspection, fixture.now), both());
+    assert_eq!(
+        fixture.store.record_inspection(&fixture.job.instance, inspection, false, fixture.now),
+        both()
+    );
     fixture.inspect(5432, Ok(server_with(1)));
     assert_eq!(fixture.delivery(), delivered());
 }
@@ -94,9 +97,9 @@ fn changed_access_to_a_shared_database_concerns_its_guest() {
 
 /// Whether a successful check is soon repeated, if an inspection at `port` finds `info` while it runs.
 fn is_repeated(mut fixture: Fixture, port: u16, info: ServerInfo) -> bool {
-    fixture.store.begin_check(&fixture.job.database);
+    let epoch = fixture.check_epoch();
     fixture.inspect(port, Ok(info));
-    fixture.observe(verified());
+    fixture.record(epoch, verified().into());
     fixture.observation_after(RETRY) == Observation::Due
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{limit_overlap, password_works, tenant_in_overlap};
 
-/// The number of connections that the controller opens to one server.
+/// The number of the controller's ordinary connections to one server.
 const CONNECTIONS: usize = 2;
 
 fn events_of(world: &World, database: &str) -> Vec<Value> {
@@ -66,6 +66,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     let lab = &world.lab;
     let unrotated = world.tenant("cancelled", &rotating_database());
     let [old, _] = tenant_in_overlap(&world, "extended");
+    world.tenant("leaked", &new_database());
 
     // The neighbours' databases take both connections, so the other two Tenants have to wait for one. The controller waits
     // minutes for this statement, but only seconds for a frozen server.
@@ -77,6 +78,11 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
         wait_until("the statement is held", || wire.is_over());
         resume
     });
+    // The end of an overlap could take the reserve, so a revocation holds that, just before its transaction.
+    let (reserve, paused) = std::sync::mpsc::channel();
+    wire.hold("NOT pg_is_in_recovery()", paused);
+    world.ask(TENANT, "leaked", "revoke", "1");
+    wait_until("the statement is held", || wire.is_over());
     limit_overlap(&world, "extended", "0s");
     world.ask(TENANT, "cancelled", "rotate", "1");
     lab.until(TENANT, "cancelled", "recorded", |tenant| {
@@ -85,7 +91,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     lab.silent();
     limit_overlap(&world, "extended", "1h");
     lab.patch(TENANT, "cancelled", &json!({"spec": {"rotation": null}})).unwrap();
-    drop(holds);
+    drop((holds, reserve));
 
     for neighbour in neighbours {
         lab.until_reason(TENANT, neighbour, "Ready");

@@ -1,0 +1,110 @@
+//! Who gets a connection, and what a call may do with it. An *ending* is a revocation, or the end of a grant or of
+//! `maxOverlap`. It must not wait for the work of other databases, so:
+//!
+//! - A call with an ending takes an ordinary permit or the reserve, whichever is free first. So does an inspection.
+//! - On the reserve, a call only looks, tests a login or ends access. For anything else it queues as usual.
+//! - A call in the ordinary queue gives up when its inputs change or `maxOverlap` passes, because the next one may have an
+//!   ending.
+//! - Once it has set a password, a call only looks and then returns, because the application is locked out until then.
+//! - Nothing is created or dropped with the last session of a full server, because a timeout would close that session.
+
+use std::future::pending;
+use std::time::Duration;
+
+use tokio::time::timeout;
+
+use super::Run;
+use crate::controller::database::backend::act::RunState;
+use crate::controller::database::backend::pool::{Connection, Priority};
+use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::duties::{self, Effect};
+use crate::process::clock;
+
+/// When an action may run.
+pub(super) enum Turn {
+    Now,
+    /// After [`Run::connect_in_turn`].
+    InOrdinaryQueue,
+    InNextCall,
+    /// Not while the server is full, which this message reports.
+    Refused(String),
+}
+
+impl<'a> Run<'a> {
+    pub(super) fn turn(&self, effect: Effect, connection: &Connection<'_>) -> Turn {
+        if effect != Effect::Looks && self.must_deliver() {
+            return Turn::InNextCall;
+        }
+        if effect != Effect::Builds {
+            return Turn::Now;
+        }
+        if let Some(message) = self.pool.full_server() {
+            return Turn::Refused(message);
+        }
+        if connection.is_reserve() { Turn::InOrdinaryQueue } else { Turn::Now }
+    }
+
+    /// Whether the call must return soon, so that its new password reaches the Tenant's Secret.
+    pub(super) const fn must_deliver(&self) -> bool {
+        self.has_set_password && self.outdated.is_some() && self.created.is_none()
+    }
+
+    /// Waits for a connection, and reads the catalog.
+    pub(super) async fn connect(&self, state: &mut RunState) -> Result<Connection<'a>, Stop> {
+        if self.must_deliver() {
+            return Err(Stop::Postponed);
+        }
+        if !self.has_ending(state) {
+            return self.connect_in_turn(state).await;
+        }
+        let mut connection = self.wait_for_permit(Priority::Urgent).await?;
+        connection.require_new_login();
+        self.find(&mut connection, state).await?;
+        Ok(connection)
+    }
+
+    /// Like [`Self::connect`], but never takes the reserve.
+    pub(super) async fn connect_in_turn(&self, state: &mut RunState) -> Result<Connection<'a>, Stop> {
+        let mut connection = tokio::select! {
+            biased;
+            connection = self.wait_for_permit(Priority::Ordinary) => connection?,
+            () = self.until_outdated(self.overlap_left(state)) => return Err(Stop::Postponed),
+        };
+        self.find(&mut connection, state).await?;
+        Ok(connection)
+    }
+
+    pub(super) fn has_ending(&self, state: &RunState) -> bool {
+        !self.is_new()
+            && (self.worker().cluster().asks_for_ending(&state.guests)
+                || self.overlap_left(state) == Some(Duration::ZERO))
+    }
+
+    /// A new database has no access to end. Its call never gives up, because no other would know what this one has created.
+    fn is_new(&self) -> bool {
+        self.job.database.status.identity.is_none() || self.created.is_some()
+    }
+
+    async fn wait_for_permit(&self, priority: Priority) -> Result<Connection<'a>, Stop> {
+        let namespace = self.job.database.tenant_namespace();
+        self.pool.connection(&self.job.instance, namespace, priority).await.map_err(Stop::Unreachable)
+    }
+
+    async fn until_outdated(&self, overlap_left: Option<Duration>) {
+        let Some(outdated) = &self.outdated else { return pending().await };
+        if self.is_new() {
+            return pending().await;
+        }
+        match overlap_left {
+            // If `maxOverlap` is over already, this call has had its chance to end it.
+            None | Some(Duration::ZERO) => outdated.cancelled().await,
+            Some(left) => timeout(left, outdated.cancelled()).await.unwrap_or_default(),
+        }
+    }
+
+    /// What is left of `maxOverlap`.
+    fn overlap_left(&self, state: &RunState) -> Option<Duration> {
+        let deadline = duties::overlap_deadline(&self.worker().cluster(), state.login())?;
+        Some(deadline.duration_since(clock::now()).try_into().unwrap_or_default())
+    }
+}

@@ -1,0 +1,159 @@
+//! The work of other databases holds both ordinary connections.
+
+use std::time::{Duration, Instant};
+
+use covenant::controlplane::postgresql::MAJORS;
+use harness::fault::Fault;
+use harness::lab::{DATABASE, TENANT};
+use harness::world::synchronous::require_standby;
+use harness::world::wired::is_credential;
+use harness::world::{World, new_database};
+use harness::{eventually, wait_until};
+use serde_json::{Value, json};
+
+use super::{Paused, hold_before_connecting, inspect, processes, until_revoked, world_with};
+
+/// Waits until two statements satisfy `condition`, and runs `scenario`, which must not wait for their timeout.
+#[track_caller]
+fn while_held(world: &World, condition: &str, scenario: impl FnOnce()) {
+    let held = eventually("two statements are held", || {
+        Some(processes(world, condition)).filter(|held| held.len() == 2)
+    });
+    scenario();
+    assert_eq!(processes(world, condition), held);
+}
+
+/// Creates Tenants that read the database of `shop`, and returns their Secrets.
+fn guests<const N: usize>(world: &World, names: [&str; N]) -> [Value; N] {
+    let grants = names.map(|name| json!({"tenantRef": {"name": name}, "access": "ReadOnly"})).to_vec();
+    world.lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
+    let mut spec = new_database();
+    spec["delivery"] = json!({"database": "shop"});
+    names.map(|name| world.tenant(name, &spec))
+}
+
+/// Runs `scenario` while three drops wait for a checkpoint or for a connection.
+fn beside_hanging_drops(world: &World, scenario: impl FnOnce()) {
+    let teams = ["a", "b", "c"];
+    let secrets = teams.map(|team| world.tenant(team, &new_database()));
+    let paused = Paused::new(&processes(world, "backend_type = 'checkpointer'"));
+    let databases = teams.map(|team| world.drop_tenant(team));
+
+    while_held(world, "wait_event IN ('CheckpointStart', 'CheckpointDone')", scenario);
+
+    assert!(secrets.iter().any(|secret| world.logs_in(secret)), "a drop has started on the reserve");
+    drop(paused);
+    for database in databases {
+        world.lab.until_gone(DATABASE, &database);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn hanging_drops_hold_up_no_revocation() {
+    let (world, _wire) = world_with("busy-revoke", *MAJORS.end(), "");
+    let lab = &world.lab;
+    let leaked = world.tenant("shop", &new_database());
+    let _session = world.session(&leaked, "shop", "SELECT 1");
+
+    beside_hanging_drops(&world, || {
+        world.revoke("shop", "plain");
+        lab.until_reason(TENANT, "shop", "Ready");
+        assert_eq!(world.sessions(), "0");
+
+        lab.patch(DATABASE, &world.database_of("shop"), &json!({"spec": {"connectionLimit": 20}})).unwrap();
+        lab.silent();
+        world.revoke("shop", "behind-its-own-check");
+
+        lab.rig.on(usize::MAX, Fault::Delay(Duration::from_millis(1200)), is_credential);
+        world.revoke("shop", "slow-store");
+        lab.rig.clear();
+
+        // A revocation is no way past the queue for other work.
+        lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["citext"]}})).unwrap();
+        world.revoke("shop", "with-other-work");
+        lab.silent();
+        assert_eq!(world.sql("shop", "SELECT count(*) FROM pg_extension WHERE extname = 'citext'"), "0");
+    });
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
+    let (world, _wire) = world_with("busy-others", *MAJORS.end(), "");
+    let lab = &world.lab;
+    let mut spec = new_database();
+    spec["rotation"] = json!({"minOverlap": "1h"});
+    let old = world.tenant("shop", &spec);
+    let [guest] = guests(&world, ["reports"]);
+    world.ask(TENANT, "shop", "rotate", "1");
+    world.until_rotation("shop", "OverlapRunning", "");
+    let rotated = Instant::now();
+
+    beside_hanging_drops(&world, || {
+        inspect(&world);
+
+        lab.patch(TENANT, "shop", &json!({"spec": {"grants": []}})).unwrap();
+        lab.until(TENANT, "shop", "without a grant", |shop| shop["status"]["grants"][0].is_null());
+        assert!(!world.logs_in(&guest));
+
+        // This passes while the check for the edit is queued.
+        let limit = format!("{}s", rotated.elapsed().as_secs() + 5);
+        lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": limit, "maxOverlap": limit}}}))
+            .unwrap();
+        wait_until("the old login is closed", || !world.logs_in(&old));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn without_the_standby_a_new_password_waits_neither_for_new_tenants_nor_for_ending_grants() {
+    let (world, _wire) = world_with("busy-standby", *MAJORS.end(), "");
+    let leaked = world.tenant("shop", &new_database());
+    let guests = guests(&world, ["one", "two", "three"]);
+    require_standby(&world.server, "gone");
+    for team in ["a", "b"] {
+        world.lab.create(TENANT, team, &new_database());
+    }
+
+    while_held(&world, "wait_event = 'SyncRep' AND query LIKE 'CREATE DATABASE%'", || {
+        let annotations = json!({"database.ayatori.ddupan.top/revoke": "1"});
+        let edit = json!({"metadata": {"annotations": annotations}, "spec": {"grants": []}});
+        world.lab.patch(TENANT, "shop", &edit).unwrap();
+
+        assert!(world.logs_in(&until_revoked(&world, "1")) && !world.logs_in(&leaked));
+        assert!(guests.iter().any(|guest| world.logs_in(guest)), "the password has waited for the grants");
+    });
+
+    require_standby(&world.server, "");
+    world.until_usable("shop");
+    wait_until("the grants have ended", || !guests.iter().any(|guest| world.logs_in(guest)));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_checks_after_a_restart_hold_up_no_revocation() {
+    // A login that hangs would time out within seconds, so these checks hang after their login.
+    const HANG: &str = "
+        CREATE FUNCTION hang() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN PERFORM pg_sleep(3600); END$$;
+        CREATE EVENT TRIGGER hang ON ddl_command_start EXECUTE FUNCTION hang()";
+    let (world, _wire) = world_with("busy-restart", *MAJORS.end(), "");
+    for team in ["shop", "a", "b"] {
+        world.tenant(team, &new_database());
+    }
+    world.kill();
+    for team in ["a", "b"] {
+        world.sql(team, HANG);
+        world.lab.patch(TENANT, team, &json!({"spec": {"extensions": ["citext"]}})).unwrap();
+    }
+    let gate = hold_before_connecting(&world, &world.database_of("shop"));
+    world.start();
+
+    while_held(&world, "wait_event = 'PgSleep'", || {
+        gate.open();
+        world.lab.silent();
+        world.revoke("shop", "1");
+        world.lab.until_reason(TENANT, "shop", "Ready");
+    });
+}

@@ -1,0 +1,157 @@
+//! The leaked login has many sessions, or the administrator can open no further one.
+
+use std::sync::mpsc;
+
+use covenant::controller::database::postgres::Session;
+use covenant::controlplane::postgresql::MAJORS;
+use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::wait_until;
+use harness::world::evidence::messages;
+use harness::world::new_database;
+use harness::world::synchronous::require_standby;
+use serde_json::json;
+
+use super::{
+    Paused, SMALL, fill, hold_before_connecting, inspect, log_in, processes, until_revoked, world_with,
+};
+
+/// These versions differ in how they count and end sessions, so both run for every change.
+const OLDEST_AND_NEWEST: [u32; 2] = [*MAJORS.start(), *MAJORS.end()];
+const ADMINISTRATOR: &str = "usename = 'administrator' AND query_start IS NOT NULL";
+
+#[test]
+#[ignore = "slow"]
+fn the_last_session_of_a_full_server_is_kept_for_a_revocation() {
+    for major in OLDEST_AND_NEWEST {
+        let (world, _wire) = world_with("full", major, SMALL);
+        let lab = &world.lab;
+        let [leaked, _] = ["shop", "neighbour"].map(|team| world.tenant(team, &new_database()));
+        inspect(&world);
+        lab.quiet();
+        let neighbour = lab.get(TENANT, "neighbour");
+        let kept = processes(&world, ADMINISTRATOR);
+        let _sessions = fill(&world, &world.server, &leaked);
+        let intruders = processes(&world, "usename = 'shop'");
+
+        let instance = inspect(&world);
+
+        assert_eq!(ready(&instance).unwrap().0, "False");
+        assert!(message(&instance).contains("can still end access"), "{}", message(&instance));
+        world.check_again("neighbour");
+        assert_eq!(processes(&world, ADMINISTRATOR), kept);
+
+        world.revoke("shop", "1");
+
+        assert!(processes(&world, "usename = 'shop'").iter().all(|pid| !intruders.contains(pid)));
+        lab.until_reason(TENANT, "shop", "Ready");
+        assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+        world.assert_ready_unchanged(&neighbour);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
+    let (world, _wire) = world_with("full-drop", *MAJORS.end(), SMALL);
+    let lab = &world.lab;
+    let secret = world.tenant("shop", &new_database());
+    let database = world.database_of("shop");
+    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.quiet();
+    let sessions = fill(&world, &world.server, &secret);
+    let gate = hold_before_connecting(&world, &database);
+    lab.delete(TENANT, "shop");
+    gate.until_holding();
+    assert_eq!(ready(&inspect(&world)).unwrap().0, "False");
+
+    gate.open();
+
+    world.until_says(DATABASE, &database, "keeps its last session");
+    assert_eq!(world.open_logins(), "shop");
+    drop(sessions);
+    lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (0, 0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_finishes_on_a_full_server_without_its_standby() {
+    let (world, _wire) = world_with("full-standby", *MAJORS.end(), SMALL);
+    let leaked = world.tenant("shop", &new_database());
+    world.lab.quiet();
+    require_standby(&world.server, "gone");
+    let _sessions = fill(&world, &world.server, &leaked);
+    let intruders = processes(&world, "usename = 'shop'");
+
+    world.revoke("shop", "1");
+
+    assert!(processes(&world, "usename = 'shop'").iter().all(|pid| !intruders.contains(pid)));
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_sessions_are_signalled_before_any_is_waited_for() {
+    for major in OLDEST_AND_NEWEST {
+        let (world, _wire) = world_with("many-sessions", major, "max_connections = 220");
+        let [leaked, neighbour] = ["shop", "neighbour"].map(|team| world.tenant(team, &new_database()));
+        world.lab.quiet();
+        let _bystanders = [
+            world.session(&neighbour, "neighbour", "SELECT 1"),
+            world.session(&world.administrator(), "shop", "SELECT 1"),
+        ];
+        let sessions: Vec<Session> =
+            (0..200).map(|_| log_in(&world, &world.server, &leaked).unwrap()).collect();
+        // A wait of a second for each of these would outlast the statement, in whichever direction it goes.
+        let paused = Paused::new(&processes(&world, "usename = 'shop'")[25..175]);
+
+        world.ask(TENANT, "shop", "revoke", "1");
+
+        wait_until("the others have ended", || {
+            sessions.iter().filter(|session| session.is_closed()).count() == 50
+        });
+        assert!(world.lab.get(TENANT, "shop")["status"]["login"]["revoked"].is_null());
+        drop(paused);
+        assert!(world.logs_in(&until_revoked(&world, "1")));
+        wait_until("all have ended", || sessions.iter().all(Session::is_closed));
+        assert_eq!(world.sessions(), "2");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_administrator_with_two_connections_completes_everything_and_reports_no_refusal() {
+    let (world, wire) = world_with("admin-limit", *MAJORS.end(), "");
+    let lab = &world.lab;
+    world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
+    world.tenant("shop", &new_database());
+    let mut objects =
+        vec![lab.get("main"), lab.get(TENANT, "shop"), lab.get(DATABASE, &world.database_of("shop"))];
+    let [first, second] = ["a", "b"].map(|team| {
+        let (release, held) = mpsc::channel();
+        wire.hold("CREATE DATABASE", held);
+        lab.create(TENANT, team, &new_database());
+        wait_until("the statement is held", || wire.is_over());
+        objects.push(lab.get(TENANT, team));
+        release
+    });
+
+    world.ask(TENANT, "shop", "revoke", "1");
+    wait_until("a third login is refused", || world.server.log().contains("too many connections for role"));
+    drop(first);
+    assert!(world.logs_in(&until_revoked(&world, "1")));
+    world.until_usable("a");
+    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    drop(second);
+    world.until_usable("b");
+    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    lab.quiet();
+
+    // Covenant now has only one session, but the server is not full.
+    let _other = world.session(&world.administrator(), "postgres", "SELECT 1");
+    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    for version in objects.iter().flat_map(|object| lab.versions_since(object)) {
+        assert!(!messages(&version).contains("too many"), "{:#}", version["status"]);
+    }
+    lab.until_gone(DATABASE, &world.drop_tenant("a"));
+}

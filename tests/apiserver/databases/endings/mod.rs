@@ -1,0 +1,116 @@
+//! Tests that access ends on a server that is busy, full or replaced. They hold the other work, and compare no durations.
+
+mod busy;
+mod full;
+mod moved;
+
+use std::time::Duration;
+
+use covenant::api::postgresql_instance::effective::SslMode;
+use covenant::controller::database::postgres::{Login, PgError, Session};
+use covenant::controller::database::provision::Endpoint;
+use covenant::controlplane::postgresql::PostgreSql;
+use harness::fault::Gate;
+use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
+use harness::postgresql;
+use harness::world::World;
+use harness::world::wire::Wire;
+use harness::world::wired::wired_instance;
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::{Value, json};
+
+/// Settings that leave six connections to those who are no superuser.
+const SMALL: &str = "max_connections = 10\nsuperuser_reserved_connections = 4";
+
+/// A world without routine inspections.
+fn world_with(id: &str, major: u32, settings: &str) -> (World, Wire) {
+    let server = postgresql::start_without_tls(major, settings);
+    let world = World::inspected_every(Duration::from_hours(1), &format!("{id}-{major}"), server);
+    let wire = wired_instance(&world);
+    (world, wire)
+}
+
+/// Causes an inspection by an edit, and returns the Instance with its result.
+#[track_caller]
+fn inspect(world: &World) -> Value {
+    let generation = world.lab.get(INSTANCE, "main")["metadata"]["generation"].as_u64().unwrap();
+    let edit = json!({"spec": {"defaults": {"connectionLimit": 500 + generation}}});
+    world.lab.patch(INSTANCE, "main", &edit).unwrap();
+    world.lab.until(INSTANCE, "main", "inspected", |instance| {
+        instance["status"]["observedGeneration"] == generation + 1
+    })
+}
+
+/// The IDs of the server's processes for which `condition` holds.
+fn processes(world: &World, condition: &str) -> Vec<String> {
+    let query = format!("SELECT pid FROM pg_stat_activity WHERE {condition}");
+    world.sql("postgres", &query).lines().map(str::to_owned).collect()
+}
+
+#[track_caller]
+fn until_revoked(world: &World, request: &str) -> Value {
+    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == request);
+    world.secret("shop")
+}
+
+/// Holds the work on `database` just before it asks for a connection.
+fn hold_before_connecting(world: &World, database: &str) -> Gate {
+    let gate = Gate::default();
+    let uid = uid(&world.lab.get(DATABASE, database));
+    world
+        .lab
+        .rig
+        .on_reads(usize::MAX, gate.fault(), move |read| read.resource() == ["secrets", uid.as_str()]);
+    gate
+}
+
+fn log_in(world: &World, server: &PostgreSql, secret: &Value) -> Result<Session, PgError> {
+    let endpoint = Endpoint {
+        host: "localhost".to_owned(),
+        address: Some([127, 0, 0, 1].into()),
+        port: server.port,
+        ssl_mode: SslMode::Disable,
+        authorities: None,
+    };
+    let text = |key: &str| secret[key].as_str().unwrap();
+    let login = Login { user: text("username"), password: text("password"), database: text("database") };
+    world.lab.wait(Session::open(&endpoint, &login))
+}
+
+/// Fills `server` with sessions of the login in `secret`. Two more are the superuser's, so a slot that Covenant gives up is
+/// lost, as if a client had taken it at once.
+fn fill(world: &World, server: &PostgreSql, secret: &Value) -> Vec<Session> {
+    let mut sessions = Vec::new();
+    let refusal = loop {
+        match log_in(world, server, secret) {
+            Ok(session) => sessions.push(session),
+            Err(error) => break error,
+        }
+    };
+    assert!(refusal.is_connection_limit(), "{refusal}");
+    let superuser =
+        json!({"username": "postgres", "password": server.superuser_password, "database": "postgres"});
+    sessions.extend((0..2).map(|_| log_in(world, server, &superuser).unwrap()));
+    sessions
+}
+
+/// Keeps processes of the server paused until it is dropped.
+struct Paused(Vec<Pid>);
+
+impl Paused {
+    fn new(processes: &[String]) -> Self {
+        let paused = Self(processes.iter().map(|pid| Pid::from_raw(pid.parse().unwrap()).unwrap()).collect());
+        for pid in &paused.0 {
+            kill_process(*pid, Signal::STOP).unwrap();
+        }
+        paused
+    }
+}
+
+impl Drop for Paused {
+    fn drop(&mut self) {
+        for pid in &self.0 {
+            let _ = kill_process(*pid, Signal::CONT);
+        }
+    }
+}

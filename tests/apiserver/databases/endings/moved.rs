@@ -1,0 +1,54 @@
+//! A proxy leads to a promoted copy, while Covenant still has a session on the former server. The unit tests of
+//! `backend::sessions` cover a copy with another address.
+
+use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
+use harness::lab::TENANT;
+use harness::world::{World, new_database};
+
+use super::{SMALL, fill, inspect, log_in, until_revoked, world_with};
+
+fn start_copy(world: &World) -> PostgreSql {
+    world.kill();
+    world.server.stop().unwrap();
+    let copy = world.server.start_copy(Options { settings: SMALL.to_owned(), tls: false }).unwrap();
+    world.server.restart().unwrap();
+    world.start();
+    world.lab.quiet();
+    copy
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
+    let (world, wire) = world_with("moved", *MAJORS.end(), "");
+    let leaked = world.tenant("shop", &new_database());
+    let copy = start_copy(&world);
+    wire.redirect(copy.port);
+
+    world.ask(TENANT, "shop", "revoke", "1");
+
+    assert!(log_in(&world, &copy, &until_revoked(&world, "1")).is_ok());
+    assert!(log_in(&world, &copy, &leaked).is_err());
+    assert!(world.logs_in(&leaked), "the former server was changed");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_has_missed_a_full_server_behind_a_proxy_is_reported_and_can_be_repeated() {
+    let (world, wire) = world_with("moved-full", *MAJORS.end(), "");
+    let leaked = world.tenant("shop", &new_database());
+    let copy = start_copy(&world);
+    let sessions = fill(&world, &copy, &leaked);
+    wire.redirect(copy.port);
+
+    world.ask(TENANT, "shop", "revoke", "1");
+
+    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+    for session in sessions {
+        world.lab.wait(session.close());
+    }
+    inspect(&world);
+    world.ask(TENANT, "shop", "revoke", "2");
+    assert!(log_in(&world, &copy, &until_revoked(&world, "2")).is_ok());
+    assert!(log_in(&world, &copy, &leaked).is_err());
+}
