@@ -17,7 +17,7 @@ use super::Run;
 use crate::controller::database::backend::act::RunState;
 use crate::controller::database::backend::pool::{Connection, Priority};
 use crate::controller::database::backend::stop::Stop;
-use crate::controller::database::duties::{self, Effect};
+use crate::controller::database::duties::{self, Effect, Scope};
 use crate::process::clock;
 
 /// When an action may run.
@@ -75,14 +75,18 @@ impl<'a> Run<'a> {
     }
 
     pub(super) fn has_ending(&self, state: &RunState) -> bool {
-        !self.is_new()
+        // A new database has no access to end. One that was restored without its status has.
+        let database = &self.job.database;
+        let was_verified = database.status.identity.is_some() || database.credential_uid.is_some();
+        was_verified
             && (self.worker().cluster().asks_for_ending(&state.guests)
                 || self.overlap_left(state) == Some(Duration::ZERO))
     }
 
-    /// A new database has no access to end. Its call never gives up, because no other would know what this one has created.
-    fn is_new(&self) -> bool {
-        self.job.database.status.identity.is_none() || self.created.is_some()
+    /// Such a call never gives up, because no other would know what this one has created.
+    fn may_create(&self) -> bool {
+        (self.scope == Scope::Provision && self.job.database.status.identity.is_none())
+            || self.created.is_some()
     }
 
     async fn wait_for_permit(&self, priority: Priority) -> Result<Connection<'a>, Stop> {
@@ -92,7 +96,7 @@ impl<'a> Run<'a> {
 
     async fn until_outdated(&self, overlap_left: Option<Duration>) {
         let Some(outdated) = &self.outdated else { return pending().await };
-        if self.is_new() {
+        if self.may_create() {
             return pending().await;
         }
         match overlap_left {
