@@ -51,6 +51,20 @@ async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
             let refused = administrator.rename_for_drop(Some(database), role, uid, recorded).await;
             assert_eq!(kind(refused), PgErrorKind::Exists, "{recorded:?}");
         }
+        // A database that is closed already is compared too, before its sessions are ended.
+        let allow = |allows: bool| {
+            let oid = identity.database_oid;
+            server.sql(
+                "postgres",
+                &format!("UPDATE pg_database SET datallowconn = {allows} WHERE oid = {oid}"),
+            );
+        };
+        // psql blocks this runtime, so the last ROLLBACK must be sent first.
+        administrator.inspect(database, role, uid).await.unwrap();
+        allow(false);
+        let refused = administrator.rename_for_drop(Some(database), role, uid, &others[1].1).await;
+        assert_eq!(kind(refused), PgErrorKind::Exists);
+        allow(true);
         let refused = administrator.rename_for_drop(None, role, uid, &others[1].1).await;
         assert_eq!(kind(refused), PgErrorKind::Exists);
         application.installed_extensions().await.unwrap();

@@ -1,5 +1,6 @@
 //! Servers with synchronous replication whose standby is away. Each commit then takes Covenant ten seconds.
 
+mod drops;
 mod failures;
 mod interrupted;
 mod replica;
