@@ -9,6 +9,7 @@ mod commands;
 mod drops;
 mod endings;
 mod grants;
+mod locks;
 mod model;
 mod provisioning;
 mod readiness;

@@ -9,6 +9,7 @@ mod commit;
 mod drop;
 mod error;
 mod inspect;
+mod locks;
 mod logins;
 mod manage;
 mod members;

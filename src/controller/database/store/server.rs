@@ -10,10 +10,10 @@ use super::{Affected, RETRY, Store};
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{InstanceObservation, LoginResult};
+use crate::controller::database::binding::{InstanceObservation, LoginResult, Observation};
 use crate::controller::database::objects::{Database, Instance, Tenant, tenant_key};
 use crate::controller::database::ownership;
-use crate::controller::database::server::{Endpoint, ServerInfo, group_name, setup_notes, twin_name};
+use crate::controller::database::server::{Endpoint, ServerInfo, group_name, instance_notes, twin_name};
 use crate::process::clock;
 
 /// A server *flaps* if it has become unreachable more often than this within [`FLAP_WINDOW`].
@@ -105,7 +105,7 @@ impl ServerState {
         // The notes need the markers of the inspection before, so they come first.
         let mut notes = ownership::server_notes(info, known, &self.markers);
         if let Some(endpoint) = &self.endpoint {
-            notes.extend(setup_notes(info, endpoint, clock::now()));
+            notes.extend(instance_notes(info, endpoint, &instance.spec.endpoint.database, clock::now()));
         }
         self.observation = InstanceObservation::Ready {
             generation: instance.metadata.generation,
@@ -241,11 +241,13 @@ impl Store {
                 || is_replaced
                 || changes.affects_access_of(database, tenant, state)
                 || changes.has_dropped_role_of(database);
+            // An unanswered check asks for an inspection. If that asked for a check in return, they would never pause.
+            let is_unanswered = matches!(state.observation(), Observation::Unreachable { .. });
             // A running check may have looked before the change, and the next inspection will not report it again.
             if has_changed {
                 state.schedule.wake();
                 affected.insert(database.metadata.key());
-            } else if lacks_connect_role(database, info) {
+            } else if lacks_connect_role(database, info) && !is_unanswered {
                 state.schedule.request();
                 affected.insert(database.metadata.key());
             }

@@ -17,6 +17,7 @@ withCommands:
     covenant \{\} pgdb: reopening_without_a_twin_has_a_note_until_its_command_is_run
   Database/Bound: *notes
   Database/Provisioning:
+    ROLLBACK PREPARED: a_new_password_names_the_prepared_transaction_that_blocks_it
     GRANT \{group\}: a_new_database_is_ready_only_when_its_role_can_create_a_table
     GRANT USAGE, CREATE ON SCHEMA: a_new_database_is_ready_only_when_its_role_can_create_a_table
   Database/ServerUnreachable: &abandon

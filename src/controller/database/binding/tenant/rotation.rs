@@ -4,8 +4,8 @@
 use super::Planner;
 use super::bind::trusted_instance;
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, PasswordChangeReason, RotationReason,
-    TenantReason,
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, PasswordChangeReason, READY,
+    RotationReason, TenantReason,
 };
 use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
@@ -115,11 +115,25 @@ fn pending_change(
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
             PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
         }
-        _ => PendingChange::new(
-            RevocationPending,
-            format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why."),
-        ),
+        _ => PendingChange::new(RevocationPending, not_revoked(database)),
     })
+}
+
+/// The note for a revocation that no check has answered yet.
+fn not_revoked(database: Option<&Database>) -> String {
+    if database.is_some_and(gives_cause) {
+        return format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why.");
+    }
+    format!("{NOT_REVOKED}.")
+}
+
+/// Whether the Database's status names an obstacle. It names none while its check only waits or runs.
+fn gives_cause(database: &Database) -> bool {
+    let conditions = &database.status.conditions;
+    let is_unready =
+        conditions.iter().any(|stored| stored.type_ == READY && stored.status == ConditionStatus::False);
+    let has_fault = is_unready && database.reason() != Some(DatabaseReason::ServerNotObserved);
+    has_fault || pending::find(conditions).is_some()
 }
 
 /// Returns the conditions of `status` with RotationComplete updated.

@@ -173,6 +173,26 @@ fn add_instances(snapshot: &mut Snapshot) {
 }
 
 #[test]
+fn a_waiting_revocation_points_to_the_database_only_for_a_cause() {
+    for (reason, status, points) in [
+        ("Bound", ConditionStatus::True, false),
+        ("ServerNotObserved", ConditionStatus::False, false),
+        ("ServerUnreachable", ConditionStatus::False, true),
+    ] {
+        let mut database = made().on_record("t1");
+        database.status.conditions = vec![condition(reason, status)];
+        let tenant = ready_tenant(&Requests { rotate: None, revoke: Some("1".into()) });
+        let [(_, delivery), ..] = deliveries();
+        let objects = world(tenant, vec![database.seen()]);
+        let step =
+            plan_tenant(&TenantWorld { observation: verified(), delivery, claims: held(), ..objects }, now());
+        let text = message(&step);
+        assert!(text.contains("the revocation is not done"), "{text}");
+        assert_eq!(text.contains("PostgreSQLDatabase says why"), points, "{text}");
+    }
+}
+
+#[test]
 fn messages_match_the_snapshot() {
     let mut snapshot = Snapshot::default();
     add_tenants(&mut snapshot);

@@ -73,6 +73,15 @@ fn a_database_is_due_until_the_connect_role_is_admitted() {
 }
 
 #[test]
+fn an_unanswered_check_keeps_its_pause_although_the_connect_role_is_not_admitted() {
+    let mut fixture = Fixture::ready();
+    fixture.record(fixture.check_epoch(), Observation::Unreachable { message: "locked".into() }.into());
+    let role = ConnectRole::Usable { databases: [].into() };
+    let info = ServerInfo { connect_role: Some(("monitor".to_owned(), role)), ..server_with(1) };
+    assert_eq!(fixture.inspect(5432, Ok(info)), Affected::new());
+}
+
+#[test]
 fn changed_access_to_a_database_or_its_groups_counts_only_if_it_has_grants() {
     assert_eq!(Fixture::ready().inspect(5432, Ok(with_access_to("orders"))), Affected::new());
     assert_eq!(ready_with_grants().inspect(5432, Ok(with_access_to("other"))), Affected::new());

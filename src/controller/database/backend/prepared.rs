@@ -1,0 +1,31 @@
+//! Names the prepared transaction that blocks a change of a login. It has no session that Covenant could end.
+
+use super::job::Worker;
+use super::pool::Connection;
+use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::server::twin_name;
+use crate::format::sql::{identifier, literal};
+
+impl Worker<'_> {
+    /// Returns `error` with the prepared transaction that causes it. `None` if none is found.
+    pub(super) async fn with_prepared_transaction(
+        &self,
+        connection: &Connection<'_>,
+        error: &PgError,
+    ) -> Option<PgError> {
+        if error.kind != PgErrorKind::Locked {
+            return None;
+        }
+        let owner = self.database.login_role.as_str();
+        let twin = twin_name(owner);
+        let session = connection.session()?;
+        let found = session.prepared_role_change(&self.database.database, &[owner, &twin]).await.ok()??;
+        let message = format!(
+            "{error}. A prepared transaction has changed a role, probably this one. Unless it is to be committed, a superuser \
+             runs in the database {}: ROLLBACK PREPARED {};",
+            identifier(&found.database),
+            literal(&found.gid)
+        );
+        Some(PgError { kind: error.kind, message })
+    }
+}

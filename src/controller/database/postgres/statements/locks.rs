@@ -1,0 +1,22 @@
+//! The queries about locks that keep a login or a change of a role waiting.
+
+/// Whether a process waits for the lock on the database `$1`. A login that waits there has no user in `pg_stat_activity` yet, or
+/// no row at all.
+pub const HAS_LOCK_WAITERS: &str = "
+SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON classid = d.tableoid AND objid = d.oid
+                WHERE locktype = 'object' AND NOT granted AND datname = $1)";
+
+/// Finds the database and the name of the prepared transaction that has most likely changed one of the roles `$2`, whose
+/// database is `$1`.
+///
+/// The locks show only that a transaction has changed some role. Another team can change only its own, so its transactions are
+/// left out.
+pub const PREPARED_ROLE_CHANGE: &str = "
+SELECT x.database::text, x.gid
+  FROM pg_prepared_xacts x
+  JOIN pg_roles r ON r.rolname = x.owner
+  JOIN pg_locks own ON own.transactionid = x.transaction AND own.pid IS NULL
+  JOIN pg_locks held ON held.virtualtransaction = own.virtualtransaction AND held.pid IS NULL
+ WHERE held.relation = 'pg_authid'::regclass AND held.mode = 'RowExclusiveLock'
+   AND (x.owner = ANY ($2) OR r.rolsuper OR r.rolcreaterole OR x.owner = 'pg_database_owner' AND x.database = $1)
+ ORDER BY r.rolsuper OR r.rolcreaterole, x.prepared LIMIT 1";

@@ -1,0 +1,111 @@
+//! Tests of locks and sessions that Covenant cannot end: it must not add to them, and must name them.
+
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::postgresql;
+use harness::wait_until;
+use harness::world::evidence::messages;
+use harness::world::wired::{hold, wired_world};
+use harness::world::{World, majors, new_database, on_each};
+use serde_json::json;
+
+#[test]
+#[ignore = "slow"]
+fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
+    on_each("locked-database", |world| {
+        let leaked = world.tenant("shop", &new_database());
+        world.lab.quiet();
+        let before = world.lab.get(TENANT, "shop");
+        let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
+        let lock =
+            world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
+        let _intruder = world.session(&leaked, "postgres", "SELECT 1");
+
+        // This edit makes the controller test the login.
+        let database = world.database_of("shop");
+        world.lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 50}})).unwrap();
+
+        wait_until("a login is skipped", || {
+            assert_ne!(waiting(), "2");
+            messages(&world.lab.get(DATABASE, &database)).contains("has locked the database")
+        });
+        world.assert_ready_unchanged(&before);
+        world.tenant("neighbour", &new_database());
+
+        world.ask(TENANT, "shop", "revoke", "1");
+        wait_until("the Secret has a new password", || world.secret("shop") != leaked);
+        assert_eq!(world.sessions(), "1", "only the session with the lock is left");
+        assert!(!world.logs_in(&leaked));
+        assert_eq!(waiting(), "1");
+
+        drop(lock);
+        world.lab.until(DATABASE, &database, "verified", |database| {
+            ready(database).is_some_and(|(status, _)| status == "True")
+                && !messages(database).contains("locked")
+        });
+        world.until_usable("shop");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
+    let server = postgresql::start(*majors().last().unwrap(), "max_prepared_transactions = 4");
+    let world = World::without_instance("prepared-role", server);
+    world.instance("main", &world.server);
+    let leaked = world.tenant("shop", &new_database());
+    let neighbour = world.tenant("blog", &new_database());
+    // These two are older, and block nothing.
+    world.sql_as(&neighbour, "BEGIN; ALTER ROLE blog PASSWORD 'mine'; PREPARE TRANSACTION 'neighbour'");
+    world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
+
+    world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
+    world.ask(TENANT, "shop", "revoke", "1");
+    let message = world.until_says(TENANT, "shop", "ROLLBACK PREPARED");
+    assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
+    world.follow_sql("shop", &message, "ROLLBACK PREPARED");
+    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
+    assert!(!world.logs_in(&leaked));
+
+    let database = world.database_of("shop");
+    world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
+    world.ask(DATABASE, &database, "rotate", "1");
+    let message = world.until_says(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
+    world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
+    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
+    let (world, wire) = wired_world("waiting-revocation");
+    world.tenant("shop", &new_database());
+    world.lab.quiet();
+
+    let _held = hold(&wire, "NOLOGIN", || world.ask(TENANT, "shop", "revoke", "1"));
+
+    let message = world.until_says(TENANT, "shop", "the revocation is not done");
+    assert!(!message.contains("says why"), "{message}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_instance_that_connects_to_template1_gets_a_note() {
+    let world = World::new("in-template", *majors().last().unwrap());
+    let set_database = |name: &str| {
+        world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"database": name}}})).unwrap();
+    };
+    let session = world.session(&world.administrator(), "template1", "SELECT 1");
+
+    set_database("template1");
+
+    let message = world.until_says(INSTANCE, "main", "spec.endpoint.database is template1");
+    assert!(!message.contains("REVOKE"), "{message}");
+    world.lab.until_reason(INSTANCE, "main", "Ready");
+
+    drop(session);
+    set_database("postgres");
+    world.lab.until(INSTANCE, "main", "without the note", |instance| {
+        !messages(instance).contains("endpoint.database")
+    });
+    world.tenant("shop", &new_database());
+}
