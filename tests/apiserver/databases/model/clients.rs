@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
+use covenant::controlplane::postgresql::PostgreSql;
 use futures::StreamExt as _;
 use harness::world::World;
 use harness::{admin_client, eventually, wait_until};
@@ -206,8 +207,25 @@ impl Clients {
         password: &str,
         database: &str,
     ) -> Result<Client, tokio_postgres::Error> {
+        self.try_connect_at(self.port, user, password, database)
+    }
+
+    /// Opens a session of the superuser on another server.
+    pub fn session_on(&self, server: &PostgreSql) -> Client {
+        eventually("the server has room", || {
+            self.try_connect_at(server.port, "postgres", &server.superuser_password, "postgres").ok()
+        })
+    }
+
+    fn try_connect_at(
+        &self,
+        port: u16,
+        user: &str,
+        password: &str,
+        database: &str,
+    ) -> Result<Client, tokio_postgres::Error> {
         let mut config = tokio_postgres::Config::new();
-        config.host("127.0.0.1").port(self.port).user(user).password(password).dbname(database);
+        config.host("127.0.0.1").port(port).user(user).password(password).dbname(database);
         // Only the controller is to wait for an absent standby.
         config.options("-c synchronous_commit=local");
         let (client, connection) = self.runtime.block_on(config.connect(NoTls))?;

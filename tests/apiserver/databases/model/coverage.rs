@@ -91,18 +91,18 @@ fn kind_with_faults(step: Step, before: &State) -> Option<String> {
     }
 }
 
-/// Describes a step that takes access away while the standby is absent.
-fn kind_without_standby(step: Step, before: &State) -> Option<String> {
-    if before.outage != Some(Outage::StandbyAway) {
-        return None;
-    }
+/// Describes a step that takes access away while the standby is absent or the server is full.
+fn kind_of_ending(step: Step, before: &State) -> Option<String> {
+    let Some(outage @ (Outage::StandbyAway | Outage::ServerFull)) = before.outage else { return None };
     let kind = match step {
         Step::On(_, Action::Request(annotation, _)) if annotation.revokes() => "a revocation",
-        Step::On(_, Action::Request(Annotation::DatabaseRotate, _)) => "a new password",
+        Step::On(_, Action::Request(Annotation::DatabaseRotate, _)) if outage == Outage::StandbyAway => {
+            "a new password"
+        }
         Step::Share(_) => "the end of a grant",
         _ => return None,
     };
-    Some(format!("{kind} without the standby"))
+    Some(format!("{kind} during {outage:?}"))
 }
 
 fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String> {
@@ -116,7 +116,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
             kinds.extend(kind_when_refused(step, &before));
             kinds.extend(kind_with_grant(step, &before, &state));
             kinds.extend(kind_with_faults(step, &before));
-            kinds.extend(kind_without_standby(step, &before));
+            kinds.extend(kind_of_ending(step, &before));
             state.settle();
         }
     }

@@ -5,8 +5,8 @@
 //!
 //! - `steps` defines the actions and outages, and `draw` generates a sequence of them from a seed.
 //! - `state` predicts their result according to the manual.
-//! - `run` executes them, with `actions`, `obstacles`, `reader`, `partner`, `restores`, `older_backup` and `failover`.
-//!   `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
+//! - `run` executes them, with `actions`, `obstacles`, `full_server`, `reader`, `partner`, `restores`, `older_backup` and
+//!   `failover`. `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
 //!   eventually happen.
@@ -19,6 +19,7 @@ mod coverage;
 mod draw;
 mod failover;
 mod faults;
+mod full_server;
 mod grants;
 mod obstacles;
 mod older_backup;

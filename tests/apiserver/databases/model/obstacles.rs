@@ -31,6 +31,7 @@ impl Run<'_> {
             }
             Outage::SlowServer { at_change } => self.wire.stall(at_change),
             Outage::StandbyAway => require_standby(&world.server, "gone"),
+            Outage::ServerFull => self.fill_server(),
             Outage::RolesLocked => {
                 let (session, roles) =
                     (self.clients.superuser_session("postgres"), self.clients.catalog().roles);
@@ -66,6 +67,7 @@ impl Run<'_> {
             }
             Outage::SlowServer { .. } => self.wire.resume(),
             Outage::StandbyAway => require_standby(&world.server, ""),
+            Outage::ServerFull => self.make_room(),
             Outage::RolesLocked => self.lock = None,
             Outage::Privilege => self.sql(&format!("ALTER ROLE {} CREATEDB", world.server.administrator)),
             Outage::Controller => {}

@@ -17,6 +17,7 @@ use tokio_postgres::Client;
 
 use super::clients::{Catalog, Clients, Login};
 use super::faults::Faults;
+use super::full_server::FullServer;
 use super::grants::{Grant, Party};
 use super::older_backup::OlderBackup;
 use super::record::{Fate, Obligation, Record, Task};
@@ -53,6 +54,7 @@ pub struct Run<'a> {
     pub outage_step: usize,
     /// The open transaction of [`Outage::RolesLocked`].
     pub lock: Option<Client>,
+    pub full_server: Option<FullServer>,
     pub webhook_outage: Option<AdmissionAway<'a>>,
     pub clients: Clients,
     pub faults: Faults,
@@ -96,6 +98,7 @@ impl<'a> Run<'a> {
             closed_port,
             outage_step: 0,
             lock: None,
+            full_server: None,
             webhook_outage: None,
             clients: Clients::start(world),
             faults: Faults::install(world),

@@ -173,6 +173,8 @@ pub enum Outage {
     },
     /// The server's synchronous standby is away, so each of the controller's commits waits until it is cancelled.
     StandbyAway,
+    /// The server has no room for a login of the controller. Its open sessions go on.
+    ServerFull,
     /// An administrator's open transaction locks the teams' roles.
     RolesLocked,
     /// Covenant's admin role loses `CREATEDB`.

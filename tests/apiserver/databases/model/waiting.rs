@@ -49,8 +49,10 @@ impl Run<'_> {
     pub fn until(&mut self, mut progress: impl FnMut(&mut Self, &Snapshot) -> Progress) {
         let begun = Instant::now();
         loop {
-            if self.state.outage != Some(Outage::Controller) {
-                self.world.start_if_killed();
+            if self.state.outage != Some(Outage::Controller) && !self.world.is_running() {
+                // A crash costs the last session, so the manual promises nothing until the server has room.
+                self.make_room();
+                self.world.start();
             }
             let writes = self.faults.plan().writes;
             let snapshot = self.check();

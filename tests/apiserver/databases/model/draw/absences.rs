@@ -1,5 +1,5 @@
-//! Takes the synchronous standby away during one step of a finished sequence. Each commit then takes ten seconds, so a seed has
-//! only one such outage.
+//! Takes the synchronous standby away, or fills the server, during one step of a finished sequence. Both cost seconds, so a seed
+//! has only one such outage.
 
 use super::Random;
 use crate::databases::model::state::{Stage, State};
@@ -17,8 +17,10 @@ pub fn insert(seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
     }
     if !places.is_empty() {
         let place = Random(seed.rotate_left(8)).pick(&places);
+        let outage =
+            if Random(seed.rotate_left(60)).coin() { Outage::ServerFull } else { Outage::StandbyAway };
         steps.insert(place + 1, Step::Recover);
-        steps.insert(place, Step::Begin(Outage::StandbyAway));
+        steps.insert(place, Step::Begin(outage));
     }
     steps
 }

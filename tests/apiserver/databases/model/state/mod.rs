@@ -82,6 +82,7 @@ impl State {
             | Some(
                 Outage::Store { .. }
                 | Outage::StandbyAway
+                | Outage::ServerFull
                 | Outage::Privilege
                 | Outage::Webhook
                 | Outage::DeletionsRefused
