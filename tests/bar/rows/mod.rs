@@ -21,6 +21,7 @@ mod registered;
 pub(crate) mod renewal;
 mod restore;
 mod retried;
+mod revocation;
 mod rights;
 mod rotation;
 mod security;
@@ -56,6 +57,7 @@ pub(crate) fn all() -> Vec<Row> {
         renewal::rows(),
         restore::rows(),
         retried::rows(),
+        revocation::rows(),
         rights::rows(),
         rotation::rows(),
         security::rows(),

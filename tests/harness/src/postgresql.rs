@@ -100,3 +100,25 @@ impl Drop for Frozen<'_> {
         }
     }
 }
+
+/// Keeps processes of the server paused until it is dropped.
+#[must_use]
+pub struct Paused(Vec<Pid>);
+
+impl Paused {
+    pub fn new(processes: &[String]) -> Self {
+        let paused = Self(processes.iter().map(|pid| Pid::from_raw(pid.parse().unwrap()).unwrap()).collect());
+        for pid in &paused.0 {
+            kill_process(*pid, Signal::STOP).unwrap();
+        }
+        paused
+    }
+}
+
+impl Drop for Paused {
+    fn drop(&mut self) {
+        for pid in &self.0 {
+            let _ = kill_process(*pid, Signal::CONT);
+        }
+    }
+}

@@ -5,13 +5,14 @@ use std::time::{Duration, Instant};
 use covenant::controlplane::postgresql::MAJORS;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, TENANT};
+use harness::postgresql::Paused;
 use harness::world::synchronous::require_standby;
 use harness::world::wired::is_credential;
 use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{Paused, hold_before_connecting, inspect, processes, until_revoked, world_with};
+use super::{hold_before_connecting, inspect, processes, until_revoked, world_with};
 
 /// Waits until two statements satisfy `condition`, and runs `scenario`, which must not wait for their timeout.
 #[track_caller]

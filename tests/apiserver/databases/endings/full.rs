@@ -5,15 +5,14 @@ use std::sync::mpsc;
 use covenant::controller::database::postgres::Session;
 use covenant::controlplane::postgresql::MAJORS;
 use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::postgresql::Paused;
 use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::new_database;
 use harness::world::synchronous::require_standby;
 use serde_json::json;
 
-use super::{
-    Paused, SMALL, fill, hold_before_connecting, inspect, log_in, processes, until_revoked, world_with,
-};
+use super::{SMALL, fill, hold_before_connecting, inspect, log_in, processes, until_revoked, world_with};
 
 /// These versions differ in how they count and end sessions, so both run for every change.
 const OLDEST_AND_NEWEST: [u32; 2] = [*MAJORS.start(), *MAJORS.end()];

@@ -16,7 +16,6 @@ use harness::postgresql;
 use harness::world::World;
 use harness::world::wire::Wire;
 use harness::world::wired::wired_instance;
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 /// Settings that leave six connections to those who are no superuser.
@@ -92,25 +91,4 @@ fn fill(world: &World, server: &PostgreSql, secret: &Value) -> Vec<Session> {
         json!({"username": "postgres", "password": server.superuser_password, "database": "postgres"});
     sessions.extend((0..2).map(|_| log_in(world, server, &superuser).unwrap()));
     sessions
-}
-
-/// Keeps processes of the server paused until it is dropped.
-struct Paused(Vec<Pid>);
-
-impl Paused {
-    fn new(processes: &[String]) -> Self {
-        let paused = Self(processes.iter().map(|pid| Pid::from_raw(pid.parse().unwrap()).unwrap()).collect());
-        for pid in &paused.0 {
-            kill_process(*pid, Signal::STOP).unwrap();
-        }
-        paused
-    }
-}
-
-impl Drop for Paused {
-    fn drop(&mut self) {
-        for pid in &self.0 {
-            let _ = kill_process(*pid, Signal::CONT);
-        }
-    }
 }
