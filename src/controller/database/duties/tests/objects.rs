@@ -235,6 +235,7 @@ impl Objects {
                             store.record_inspection(
                                 &instance,
                                 Inspection { endpoint: None, result },
+                                false,
                                 Instant::now(),
                             );
                         }
