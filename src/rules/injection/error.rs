@@ -124,12 +124,19 @@ impl Error {
         }
     }
 
+    /// Whether the webhook refuses the Pod. Otherwise the Pod starts without the variables.
+    pub(crate) const fn refuses_pod(&self) -> bool {
+        !matches!(self, Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) | Self::NotNamed(_))
+    }
+
     /// The message followed by its effect on the workload's Pods. The caller puts the workload's name in front.
     pub fn of_workload(&self) -> String {
-        let consequence = match self {
-            Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) => "get no injected variables",
-            Self::NotNamed(_) => "do not get those variables",
-            _ => "are refused",
+        let consequence = if self.refuses_pod() {
+            "are refused"
+        } else if matches!(self, Self::NotNamed(_)) {
+            "do not get those variables"
+        } else {
+            "get no injected variables"
         };
         format!("{self}, so its Pods {consequence}")
     }

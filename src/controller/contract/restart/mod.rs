@@ -5,7 +5,7 @@
 //! counts the Pods that started before the change, and notes what they show about a rollout. `blocks` decides whether a fault
 //! forbids restarting a workload. `observation` combines these into the input of [`plan`], which decides what to report and
 //! which workload to restart. It asks `waits` what one workload waits for, and `order` which workload holds back which.
-//! `messages` has the texts. [`progress`] tracks the rollout of a restart.
+//! `messages` has the texts. [`progress`] tracks the rollout of a restart. `unread` finds the reads that failed for now.
 
 #[cfg(feature = "controller")]
 mod blocks;
@@ -24,6 +24,8 @@ pub mod plan;
 pub mod progress;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "controller")]
+mod unread;
 mod waits;
 
 use jiff::{SignedDuration, Timestamp};

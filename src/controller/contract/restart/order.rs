@@ -6,6 +6,7 @@
 //! 2. Someone else's rollout holds them until its progress deadline, or for an hour if it has left the workload down.
 //! 3. After a revocation, a workload waits only for an earlier running restart that has no ready Pod yet.
 //! 4. A restart that cannot begin holds them too, so that a temporary error cannot change the order.
+//! 5. So does a workload that cannot be read for now, because it may be in any of these states.
 //!
 //! A workload holds back earlier ones only while its restart is running.
 
@@ -32,6 +33,8 @@ pub(super) enum Hold {
     LaterRestart,
     /// It has the next turn.
     GoesFirst,
+    /// It is listed earlier, and a read of it or of its Pods has failed for now.
+    Unread,
 }
 
 impl Hold {
@@ -40,7 +43,7 @@ impl Hold {
         match self {
             Self::EarlierRestart(end) => end,
             Self::EarlierRelease(end) => Some(end),
-            Self::LaterRestart | Self::GoesFirst => None,
+            Self::LaterRestart | Self::GoesFirst | Self::Unread => None,
         }
     }
 }
@@ -127,16 +130,32 @@ impl<'a> Order<'a> {
     }
 
     fn hold(&self, earlier: &Entry<'_>, later: &Workload<'_>) -> Option<Hold> {
-        let Entry { workload, pods, refusal } = earlier;
         if later.replaces_revoked(self.content) {
-            // The later workload's Pods fail already, so one sign that the new password works is enough.
-            let works = workload.rollout.is_some_and(|rollout| pods.has_ready_pod_of_restart(rollout));
-            return (workload.is_restarting() && !works).then_some(Hold::EarlierRestart(None));
+            return self.revocation_hold(earlier);
         }
-        if refusal.is_some() {
+        if earlier.is_unread {
+            return Some(Hold::Unread);
+        }
+        if earlier.refusal.is_some() {
             return Some(Hold::GoesFirst);
         }
         self.restart_hold(earlier).or_else(|| self.release_hold(earlier, later))
+    }
+
+    /// The later workload's Pods fail already, so one sign that the new password works is enough.
+    fn revocation_hold(&self, earlier: &Entry<'_>) -> Option<Hold> {
+        let Entry { workload, pods, is_unread, .. } = earlier;
+        let restart = workload.restart?;
+        let has_new_password = Some(restart.for_change) >= self.content.last_revocation();
+        if !workload.is_restarting() || (*is_unread && !has_new_password) {
+            return None;
+        }
+        let Some(rollout) = workload.rollout else {
+            // Without the workload, its restart is never found to be stuck.
+            let end = after(restart.progress_time, progress::PROGRESS_DEADLINE);
+            return (self.now < end).then_some(Hold::EarlierRestart(Some(end)));
+        };
+        if pods.has_ready_pod_of_restart(rollout) { None } else { Some(Hold::EarlierRestart(None)) }
     }
 
     fn restart_hold(&self, earlier: &Entry<'_>) -> Option<Hold> {

@@ -10,7 +10,7 @@ use crate::rules::facts::Rollout;
 /// if many Secrets get a bad value at once, only the first few workloads are restarted and break.
 const SLOT_KEPT: SignedDuration = SignedDuration::from_hours(1);
 /// The progress deadline for kinds without `progressDeadlineSeconds`. It equals the default of a Deployment.
-const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
+pub(super) const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
 
 /// The time from which a rollout counts as stuck, if it last made progress at `time`.
 pub(super) fn deadline(rollout: &Rollout, time: Timestamp) -> Timestamp {

@@ -46,12 +46,16 @@ impl Workload<'_> {
     }
 
     /// The time of the first change whose restart has not begun.
-    pub(super) fn first_waiting_change(&self, content: &Content) -> Option<Timestamp> {
+    pub(super) fn first_waiting_change(&self, content: &Content, is_unread: bool) -> Option<Timestamp> {
         if !content.restarts {
             return None;
         }
         if self.waiting_since.is_some_and(|since| self.awaits(since) != Some(false)) {
             return self.waiting_since;
+        }
+        if is_unread {
+            // Assume that it waits. Otherwise a further change would put it behind the workloads that were read.
+            return content.changed_time;
         }
         content.changed_time.filter(|changed| self.awaits(*changed) == Some(true))
     }

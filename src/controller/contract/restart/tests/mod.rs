@@ -2,11 +2,17 @@
 
 mod arrival;
 #[cfg(feature = "controller")]
+mod blocks;
+mod busy;
+mod deprecated;
+#[cfg(feature = "controller")]
 mod fault_times;
 mod managed;
 #[cfg(feature = "controller")]
 mod model;
+mod mounts;
 mod order;
+mod pods;
 mod unwell;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -14,9 +20,10 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
+use self::pods::{APP, Moment, TestPod, plan_with_pods, unavailable};
 use super::content::{Mac, Reading};
-use super::count::{self, Count, Pod};
-use super::plan::{self, Plan, RestartsOff, Settings, Workload};
+use super::count::{self, Count, Holder, Listed, Pod};
+use super::plan::{self, Entry, Plan, RestartsOff, Settings, Workload};
 use super::progress::slot_until;
 use crate::api::names::{REVOKED_AT_ANNOTATION, SECRET_CHANGED_ANNOTATION};
 use crate::api::secret_contract::{Content, EffectiveContract, Restart, RestartState, SecretContractStatus};
@@ -169,9 +176,9 @@ fn changed_at(second: i64) -> Content {
 fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
     let counted = |metadata: Value, list: &str, state: &Value, now| {
         let pod = json!({"metadata": metadata, "status": {list: [{"name": "app", "state": state}]}});
-        let mut count = Count::default();
-        count.add(&serde_json::from_value(pod).unwrap(), &["app"], &changed_at(100), at(now));
-        (count.outdated, count.expires.map(|time| time.as_second() - now))
+        let mut listed = Listed::default();
+        listed.add(&serde_json::from_value(pod).unwrap(), &[APP], &changed_at(100), at(now));
+        (listed.count.outdated, listed.count.expires.map(|time| time.as_second() - now))
     };
     let running = |second| json!({"running": {"startedAt": at(second)}});
     let (ended, waiting) = (json!({"terminated": {"startedAt": at(1)}}), json!({"waiting": {}}));
@@ -183,7 +190,7 @@ fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
     assert_eq!(regular(json!({}), &waiting, 101), (1, Some(5)), "its start may not be reported yet");
     assert_eq!(regular(json!({}), &waiting, 200), (0, None));
     assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 200), (1, Some(5)));
-    assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 830), (1, Some(600)));
+    assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 830), (1, Some(120)));
     for (annotated, outdated) in [(99, 1), (100, 0), (999, 1)] {
         let metadata = json!({"annotations": {SECRET_CHANGED_ANNOTATION: at(annotated)}});
         assert_eq!(regular(metadata, &running(1), 200).0, outdated, "{annotated}");
@@ -255,7 +262,7 @@ fn outdated(rollout: &Rollout, restart: Option<Restart>) -> Workload<'_> {
 }
 
 fn planned(workloads: &[Workload<'_>], changed: i64, now: i64) -> Plan {
-    plan::plan(workloads.to_vec(), &changed_at(changed), SETTINGS, at(now))
+    plan_with_pods(workloads.to_vec(), &changed_at(changed), SETTINGS, at(now))
 }
 
 /// The reason of the `PodsCurrent` condition, and the index of the workload to restart next.
@@ -283,8 +290,9 @@ fn a_restart_waits_for_the_delay_the_interval_and_a_rollout() {
 #[test]
 fn revocation_restarts_immediately_and_once() {
     let revoked = |changed| Content { replaced_revoked: true, ..changed_at(changed) };
-    let due =
-        |workload, changed| plan::plan(vec![workload], &revoked(changed), SETTINGS, at(200)).due.is_some();
+    let due = |workload, changed| {
+        plan_with_pods(vec![workload], &revoked(changed), SETTINGS, at(200)).due.is_some()
+    };
     let done = recorded().map(|restart| Restart { state: RestartState::Done, ..restart });
     let (idle, running) = (idle(2), restarted());
     for (rollout, last) in [(&idle, None), (&idle, done), (&running, None), (&running, recorded())] {
@@ -358,7 +366,7 @@ fn new_change_supersedes_an_unfinished_restart_after_the_interval() {
     let settings = Settings { interval: SignedDuration::from_mins(2), ..SETTINGS };
     let due = |now| {
         let both = vec![outdated(&first, None), outdated(&second, recorded())];
-        outcome(&plan::plan(both, &changed_at(200), settings, at(now))).1
+        outcome(&plan_with_pods(both, &changed_at(200), settings, at(now))).1
     };
     assert_eq!([249, 250].map(due), [None, Some(1)]);
 }
@@ -368,7 +376,7 @@ fn no_restart_if_secret_is_invalid_workload_is_blocked_or_restarts_are_off() {
     let rollout = idle(1);
     let invalid = Workload { is_secret_usable: false, ..outdated(&rollout, None) };
     assert_eq!(outcome(&planned(&[invalid], 100, 200)), ("RestartBlocked", None));
-    let off = plan::plan(
+    let off = plan_with_pods(
         vec![outdated(&rollout, None)],
         &changed_at(100),
         Settings { at_once: 0, ..SETTINGS },

@@ -30,7 +30,7 @@ fn a_stuck_restart_holds_later_workloads_while_its_retry_waits() {
     assert_eq!(due(&planned(&both, 800, 830)), Some(0));
 
     let long_interval = Settings { interval: SignedDuration::from_hours(1), ..SETTINGS };
-    assert_eq!(due(&plan::plan(both.to_vec(), &changed_at(800), long_interval, at(900))), None);
+    assert_eq!(due(&plan_with_pods(both.to_vec(), &changed_at(800), long_interval, at(900))), None);
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_later_restart_holds_an_earlier_workload_only_until_its_deadline() {
 
     // Retries for further changes would move that deadline without end.
     let short_interval = Settings { interval: SignedDuration::from_mins(1), ..SETTINGS };
-    assert_eq!(due(&plan::plan(both.to_vec(), &changed_at(300), short_interval, at(400))), None);
+    assert_eq!(due(&plan_with_pods(both.to_vec(), &changed_at(300), short_interval, at(400))), None);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn a_revocation_passes_a_stuck_restart_unless_that_can_be_tried_again() {
         (outdated(&stuck, recorded()), 100, Some(1)),
     ] {
         assert_eq!(
-            due(&plan::plan(vec![first, ledger(&idle)], &revoked(changed), SETTINGS, at(800))),
+            due(&plan_with_pods(vec![first, ledger(&idle)], &revoked(changed), SETTINGS, at(800))),
             expected
         );
     }
@@ -117,7 +117,7 @@ fn a_release_that_comes_with_the_change_holds_later_workloads_until_its_deadline
     }
     // A revocation waits for no release.
     let revoked = Content { replaced_revoked: true, ..changed_at(100) };
-    assert_eq!(due(&plan::plan(vec![first, ledger(&idle)], &revoked, SETTINGS, at(130))), Some(0));
+    assert_eq!(due(&plan_with_pods(vec![first, ledger(&idle)], &revoked, SETTINGS, at(130))), Some(0));
     assert_eq!(due(&planned(&[ledger(&idle), outdated(&release, None)], 100, 130)), Some(0));
 }
 

@@ -2,114 +2,7 @@
 //!
 //! The Secret changes at second 100 unless a test says otherwise, and a progress deadline is 600 seconds.
 
-use super::super::count::Evidence;
-use super::super::plan::Entry;
 use super::*;
-
-/// A Pod's manifest, which the methods complete.
-#[derive(Clone)]
-struct TestPod(Value);
-
-impl TestPod {
-    fn pending(revision: &str, created: i64) -> Self {
-        Self(json!({"status": {"phase": "Pending"}, "metadata": {"name": format!("web-{revision}"),
-            "creationTimestamp": at(created), "labels": {"pod-template-hash": revision}}}))
-    }
-
-    /// A ready Pod from long before the change.
-    fn old() -> Self {
-        Self::pending("old", 1).ready_since(1)
-    }
-
-    /// A Pod of the restart for the change at second 100.
-    fn of_restart(created: i64) -> Self {
-        let mut pod = Self::pending("new", created);
-        pod.0["metadata"]["annotations"] = json!({SECRET_CHANGED_ANNOTATION: at(100)});
-        pod
-    }
-
-    fn ready_since(mut self, second: i64) -> Self {
-        self.0["status"] = json!({"phase": "Running",
-            "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": at(second)}],
-            "containerStatuses": [{"name": "app", "state": {"running": {"startedAt": at(second)}}}]});
-        self
-    }
-
-    fn crashing(mut self) -> Self {
-        self.0["status"] = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}],
-            "containerStatuses": [{"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]});
-        self
-    }
-
-    fn with_failing_init_container(mut self) -> Self {
-        self.0["status"]["initContainerStatuses"] = json!([{"name": "migrate", "restartCount": 3}]);
-        self
-    }
-
-    fn with_grace_until(mut self, second: i64) -> Self {
-        self.0["metadata"]["deletionTimestamp"] = json!(at(second));
-        self
-    }
-}
-
-/// One reconcile of a contract.
-struct Moment {
-    content: Content,
-    now: Timestamp,
-}
-
-impl Moment {
-    fn at(now: i64) -> Self {
-        Self { content: changed_at(100), now: at(now) }
-    }
-
-    fn after_revocation(changed: i64, now: i64) -> Self {
-        Self { content: Content { replaced_revoked: true, ..changed_at(changed) }, now: at(now) }
-    }
-
-    fn web<'a>(&self, rollout: &'a Rollout, restart: Option<Restart>, pods: &[TestPod]) -> Entry<'a> {
-        let mut count = Count::default();
-        let mut evidence = Evidence::without_pods(rollout);
-        for TestPod(pod) in pods {
-            let pod: Pod = serde_json::from_value(pod.clone()).unwrap();
-            let outdated_before = count.outdated;
-            count.add(&pod, &["app"], &self.content, self.now);
-            evidence.add(&pod, count.outdated > outdated_before);
-        }
-        let workload = Workload { count: Ok(count), ..outdated(rollout, restart) };
-        Entry { workload, pods: evidence, refusal: None }
-    }
-
-    /// A StatefulSet with one old Pod.
-    fn queue<'a>(&self, rollout: &'a Rollout, restart: Option<Restart>) -> Entry<'a> {
-        let mut entry = self.web(rollout, restart, &[TestPod::old()]);
-        entry.workload.kind = "StatefulSet";
-        entry.workload.name = "queue";
-        entry
-    }
-
-    fn plan(&self, entries: Vec<Entry<'_>>) -> Plan {
-        plan::plan_entries(entries, &self.content, SETTINGS, self.now)
-    }
-
-    fn due(&self, entries: Vec<Entry<'_>>) -> Option<usize> {
-        outcome(&self.plan(entries)).1
-    }
-
-    /// The plan for `web` with these Pods, followed by an idle `queue`.
-    fn plan_behind(&self, rollout: &Rollout, restart: Option<Restart>, pods: &[TestPod]) -> Plan {
-        self.plan(vec![self.web(rollout, restart, pods), self.queue(&idle(1), None)])
-    }
-
-    fn lets_queue_go(&self, rollout: &Rollout, restart: Option<Restart>, pods: &[TestPod]) -> bool {
-        outcome(&self.plan_behind(rollout, restart, pods)).1 == Some(1)
-    }
-}
-
-/// A rollout that has replaced all Pods, of which some are not available.
-fn unavailable(restarted_for: Option<i64>) -> Rollout {
-    Rollout { generation: 2, restarted_for: restarted_for.map(at), ..Rollout::default() }
-}
 
 fn refused(entry: Entry<'_>) -> Entry<'_> {
     Entry { refusal: Some("frozen".to_owned()), ..entry }
@@ -286,5 +179,19 @@ fn a_stateful_set_that_is_stuck_behind_a_terminating_pod_gets_no_advice_to_delet
         assert_eq!(condition.reason, "RolloutStuck");
         let message = condition.message;
         assert!(message.contains("Pod \"web-old\"") && !message.contains("delete"), "{message}");
+    }
+}
+
+#[test]
+fn the_pods_are_listed_again_within_two_minutes_while_one_is_named_as_overdue() {
+    let rollout = restarted();
+    let moment = Moment::at(10_000);
+    let current = TestPod::of_restart(131).ready_since(135).with_grace_until(160);
+    for pods in
+        [vec![TestPod::old().with_grace_until(160)], vec![current.clone(), TestPod::old()], vec![current]]
+    {
+        let plan = moment.plan(vec![moment.web(&rollout, recorded(), &pods)]);
+        assert!(plan.workloads[0].message.contains("still terminating"), "{plan:?}");
+        assert_eq!(plan.next_change, Some(at(10_120)), "{plan:?}");
     }
 }

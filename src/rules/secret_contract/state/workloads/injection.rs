@@ -8,7 +8,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveWorkload, WorkloadKind};
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{ContractFacts, InjectionFacts, Lookup, PodTemplate};
-use crate::rules::injection::{self, Contract, Contracts, Error, Owner};
+use crate::rules::injection::{self, Contract, Contracts, Coverage, Error, Owner};
 
 /// The remedy if a container's own `env` overrides an injected variable.
 pub(super) const OVERRIDDEN: &str = "remove the variable from the container's env, which wins over injection";
@@ -99,5 +99,24 @@ pub fn apply_injection(contract: &EffectiveContract<'_>, facts: &mut ContractFac
         {
             workload.pod = pod;
         }
+    }
+}
+
+impl InjectionFacts {
+    /// Why the webhook is known to refuse new Pods of one of the contract's workloads.
+    #[cfg_attr(
+        not(feature = "controller"),
+        allow(dead_code, reason = "only the controller restarts workloads")
+    )]
+    pub(crate) fn refusal(
+        &self,
+        contract: &EffectiveContract<'_>,
+        reference: &EffectiveWorkload<'_>,
+        pod: &PodTemplate,
+    ) -> Option<Error> {
+        if !matches!(self.coverage, Lookup::Found(Coverage::Covered)) {
+            return None;
+        }
+        Injector::new(contract, self).inject(reference, pod).errors.into_iter().find(Error::refuses_pod)
     }
 }

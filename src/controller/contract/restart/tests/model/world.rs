@@ -10,9 +10,10 @@ use crate::api::conditions::PodsReason;
 use crate::api::names::{REVOKED_AT_ANNOTATION, SECRET_CHANGED_ANNOTATION};
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::controller::ObjectName;
-use crate::controller::contract::restart::count::{self, Count};
+use crate::controller::contract::restart::count::{self, Holder, Listed};
 use crate::controller::contract::restart::observation::Observation;
 use crate::controller::contract::restart::plan::{self, Settings};
+use crate::controller::contract::restart::unread::Uncounted;
 use crate::rules::facts::{ContractFacts, Lookup, SecretBytes, SecretFacts, WorkloadFacts};
 use crate::rules::secret_contract::state::{self, Report};
 use crate::status::contract::of_report;
@@ -145,9 +146,12 @@ impl Workload {
 impl Pod {
     fn parsed(&self) -> count::Pod {
         let running = json!({"name": "app", "state": {"running": {"startedAt": at(self.started)}}});
-        let metadata = json!({"annotations": {SECRET_CHANGED_ANNOTATION: self.restarted_for.map(at)}});
-        serde_json::from_value(json!({"metadata": metadata, "status": {"containerStatuses": [running]}}))
-            .unwrap()
+        let metadata = json!({"creationTimestamp": at(self.started),
+            "labels": {"pod-template-hash": self.generation.to_string()},
+            "annotations": {SECRET_CHANGED_ANNOTATION: self.restarted_for.map(at)}});
+        let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": at(self.started)});
+        let status = json!({"phase": "Running", "conditions": [ready], "containerStatuses": [running]});
+        serde_json::from_value(json!({"metadata": metadata, "status": status})).unwrap()
     }
 }
 
@@ -202,14 +206,18 @@ impl World {
         let mut recorded = secret.map(|secret| observed.record(facts, secret, &FakeMac(0)));
         let mut inputs = Vec::new();
         for (reference, workload) in contract.workloads.iter().zip(listed) {
-            let count = recorded.as_ref().ok_or((PodsReason::NotEvaluated, String::new())).map(|content| {
-                let mut count = Count::default();
+            let WorkloadFacts { pod: template, rollout, .. } = observed.workload(reference.index).unwrap();
+            let holders = Holder::all(contract, reference, template);
+            let pods = recorded.as_ref().map(|content| {
+                let mut pods = Listed::without_pods(rollout);
                 for pod in &self.workloads[*workload].pods {
-                    count.add(&pod.parsed(), &["app"], content, now);
+                    pods.add(&pod.parsed(), &holders, content, now);
                 }
-                count
+                pods
             });
-            let mut input = observed.plan_input(reference, count, recorded.as_ref(), SETTINGS.delay);
+            let pods = pods.ok_or_else(|| Uncounted::new(PodsReason::NotEvaluated, ""));
+            let mut entry = observed.plan_input(reference, pods, recorded.as_ref(), SETTINGS.delay);
+            let input = &mut entry.workload;
             for (other, Secret { contract, .. }) in self.secrets.iter().enumerate().filter(|it| it.0 != index)
             {
                 let status = contract.status.workloads.iter().find(|status| status.name == input.name);
@@ -217,13 +225,13 @@ impl World {
                     .other_blocks
                     .extend(status.and_then(|it| Some((format!("s{other}"), it.block.clone()?))));
             }
-            inputs.push(input);
+            inputs.push(entry);
         }
         if let Some(content) = &mut recorded {
             observed.record_pods(content, &inputs);
         }
         let content = recorded.or_else(|| stored.content.clone());
-        let mut plan = plan::plan(inputs, &content.clone().unwrap_or_default(), SETTINGS, now);
+        let mut plan = plan::plan_entries(inputs, &content.clone().unwrap_or_default(), SETTINGS, now);
         if starts {
             plan.start();
         }
