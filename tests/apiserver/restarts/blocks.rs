@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use covenant::api::names::REVOKED_AT_ANNOTATION;
+use covenant::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL, REVOKED_AT_ANNOTATION};
 use harness::controller::Controller;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -205,4 +205,34 @@ fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
     app.set("pin", "other");
     app.until_message("SecretContract \"forgotten\" blocks the restart");
     assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
+    let app = Application::with_mail();
+    let metadata =
+        json!({"labels": {INJECT_LABEL: "true"}, "annotations": {CONTRACTS_ANNOTATION: "web,mail"}});
+    app.change_deployment(&json!({"template": {"metadata": metadata}}));
+    app.fake_kubelet(LONG_AGO);
+    app.kubectl("rollout status deployment/web").success();
+    let injects = json!({"spec": {"injection": {"mode": "EnvVars"},
+        "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "containers": ["web"]}]}});
+    let [_, mut mail] = ["web", "mail"].map(|name| app.cluster.patch("sctr", &app.namespace, name, &injects));
+    let mut manifests = app.cluster.manifests("injection").into_iter();
+    let mut configuration = manifests.find(|it| it["kind"] == "MutatingWebhookConfiguration").unwrap();
+    // No webhook runs in this test.
+    configuration["webhooks"][0]["rules"] = json!([]);
+    app.cluster.create(&configuration);
+    let _controller = app.control(&app.flags());
+
+    app.kubectl("delete sctr mail").success();
+    let workload = app.revoke()["workloads"][0].take();
+    assert_eq!(workload["reason"], "RestartBlocked", "{workload}");
+    app.until_message("new Pods would be refused: the workload names SecretContract \"mail\"");
+    assert_eq!(app.generation(), 3);
+
+    mail["metadata"] = json!({"name": "mail", "namespace": app.namespace});
+    app.cluster.create(&mail);
+    app.until_generation(4);
 }

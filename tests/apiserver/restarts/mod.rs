@@ -3,6 +3,7 @@
 
 mod arrival;
 mod blocks;
+mod busy;
 mod guards;
 mod keys;
 mod managed;

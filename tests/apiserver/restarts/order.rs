@@ -3,7 +3,7 @@
 use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Gate, Rig};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -85,9 +85,8 @@ fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
     wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
+/// The contract `zone` has begun a restart of the Deployment. Then the controller has stopped, and the password has changed.
+fn with_unfinished_restart_by_zone() -> Application {
     let app = Application::with_ledger();
     app.cluster.patch(
         "deployment",
@@ -106,8 +105,58 @@ fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
     first.kill();
 
     app.set("password", "second");
+    app
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
+    let app = with_unfinished_restart_by_zone();
     let _second = app.control(&app.flags_with_long_interval());
     app.until_message("for a rollout to end");
+    app.assert_ledger_is_held();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
+    let app = with_unfinished_restart_by_zone();
+    // Only the other contract's record can hold the StatefulSet now.
+    app.change_deployment(&json!({"paused": true}));
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let zone = Gate::default();
+    let dry_run = Gate::default();
+    rig.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
+    rig.on(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
+    let _second =
+        Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags_with_long_interval());
+    dry_run.until_holding();
+
+    zone.open();
+    let version = app.cluster.get("secret", &app.namespace, "web")["metadata"]["resourceVersion"].take();
+    app.cluster.wait_for("sctr", &app.namespace, "zone", |it| {
+        it["status"]["observedSecret"]["resourceVersion"] == version
+    });
+    dry_run.open();
+    app.touch("1");
+    app.assert_ledger_is_held();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_restart_is_not_done_before_min_ready_seconds() {
+    let app = Application::with_ledger();
+    // A rolling update would keep the old Pod, which holds the StatefulSet too.
+    app.use_recreate();
+    app.change_deployment(&json!({"minReadySeconds": 3000, "progressDeadlineSeconds": 3600}));
+    let _controller = app.control(&app.flags());
+    app.set("password", "wrong");
+    app.until_generation(5);
+    app.start_newest_pod();
+    app.cluster.wait_for("deployment", &app.namespace, "web", |it| {
+        it["status"]["updatedReplicas"] == 1 && it["status"]["readyReplicas"] == 1
+    });
+    app.touch("1");
     app.assert_ledger_is_held();
 }
 

@@ -2,9 +2,9 @@
 
 use harness::contracts::condition;
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig, refuse_each_read};
+use harness::fault::{Fault, Rig, refuse_each_read, refuse_each_read_with};
 use harness::lab::uid;
-use harness::{wait_until, wait_until_or};
+use harness::{Finished as _, wait_until, wait_until_or};
 use serde_json::{Value, json};
 
 use super::{Application, LONG_AGO};
@@ -46,6 +46,44 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
         wait_until_or(&format!("{round}: the restart completes"), is_done, status);
         assert_eq!(app.generation(), round.number + 2, "{round}");
         controller.kill();
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429() {
+    let app = Application::with_ledger();
+    app.change_deployment(&json!({"progressDeadlineSeconds": 600}));
+    app.control(&app.flags()).kill();
+    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let status = || app.cluster.get("sctr", &app.namespace, "web")["status"].take();
+    let before = status();
+    refuse_each_read_with(&rig, 429, |round| {
+        app.set("password", &format!("wrong-{}", round.number));
+        let controller = round.start_controller(app.cluster, &app.flags());
+        let is_done = || {
+            assert_eq!(app.ledger_generation(), 1, "{round}: {}", status());
+            app.generation() == round.number + 4
+        };
+        // Without its contract, the controller plans nothing.
+        if !round.refuses("secretcontracts") {
+            app.hurry(|| round.refusals(), is_done);
+        }
+        round.until_done_or_explained(&controller, || status().to_string(), is_done);
+
+        round.allow();
+        app.touch(&round.number.to_string());
+        wait_until(&format!("{round}: the Deployment restarts"), is_done);
+        app.assert_ledger_is_held();
+        controller.kill();
+        assert!(is_done(), "{round}: it has restarted twice");
+
+        // Neither this restart nor the StatefulSet's wait may decide the order of the next round.
+        app.fake_kubelet(LONG_AGO);
+        app.kubectl("rollout status deployment/web").success();
+        for status in [&json!({"content": null}), &before] {
+            app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
+        }
     });
 }
 

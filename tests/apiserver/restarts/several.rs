@@ -7,6 +7,13 @@ use serde_json::json;
 use super::guards::{create_contract, revocation, roll_out};
 use super::{Application, FUTURE, LONG_AGO};
 
+fn only_pod(app: &Application) -> String {
+    eventually("only the new Pod is left", || match &app.cluster.list("pods", &app.namespace)[..] {
+        [pod] => pod["metadata"]["name"].as_str().map(str::to_owned),
+        _ => None,
+    })
+}
+
 #[test]
 #[ignore = "slow"]
 fn the_limit_on_restarts_spans_the_watched_namespaces() {
@@ -60,11 +67,7 @@ fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
     let app = Application::new(false);
     let container = |name| json!({"name": name, "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]});
     roll_out(&app, &json!({"containers": [container("web"), container("worker")]}));
-    let pod =
-        eventually("only the new Pod is left", || match &app.cluster.list("pods", &app.namespace)[..] {
-            [pod] => pod["metadata"]["name"].as_str().map(str::to_owned),
-            _ => None,
-        });
+    let pod = only_pod(&app);
     let running = |name, time| json!({"name": name, "state": {"running": {"startedAt": time}}});
     let status =
         json!({"status": {"containerStatuses": [running("web", LONG_AGO), running("worker", FUTURE)]}});
@@ -73,4 +76,52 @@ fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
 
     let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
     assert_eq!(workload["reason"], "PodsOutdated", "{workload}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stuck_restart_of_another_team_holds_back_only_ordinary_restarts() {
+    let [stuck, locked_out] = [Application::new(true), Application::new(true)];
+    stuck.allow_restarts();
+    locked_out.allow_restarts();
+    let more = ["--restarts-at-once=1", "--watch-namespace", &locked_out.namespace];
+    let _controller = stuck.control(&[&stuck.flags()[..], &more].concat());
+    locked_out.touch("1");
+    stuck.set("password", "wrong");
+    stuck.until_generation(2);
+    locked_out.set("password", "second");
+    locked_out.until_message("waits for its turn");
+    locked_out.close_old_login();
+    locked_out.touch("2");
+    assert_eq!(locked_out.generation(), 1, "the other restart is still running");
+
+    stuck.change_deployment(&json!({"progressDeadlineSeconds": 1}));
+    locked_out.until_generation(2);
+    locked_out.write(&json!({"stringData": {"password": "third"}}));
+    locked_out.until_message("waits for its turn");
+    stuck.fake_kubelet(FUTURE);
+    locked_out.until_generation(3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_newer() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    let mount = json!({"name": "web", "mountPath": "/password", "subPath": "password"});
+    roll_out(
+        &app,
+        &json!({"containers": [{"name": "web", "image": "web", "volumeMounts": [mount]}],
+            "volumes": [{"name": "web", "secret": {"secretName": "web"}}]}),
+    );
+    let status = json!({"status": {"startTime": LONG_AGO,
+        "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": FUTURE}}}]}});
+    app.cluster.patch("pod", &app.namespace, &format!("{}/status", only_pod(&app)), &status);
+    let _controller = app.control(&app.flags());
+    // So far, this is a Pod that has waited for its Secret.
+    app.until("True", "AllPodsCurrent");
+
+    let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
+    assert_eq!(workload["outdatedPods"], 1, "{workload}");
+    app.finish_restart(3);
 }

@@ -15,7 +15,7 @@ use super::{Application, FUTURE, LONG_AGO};
 const OVERDUE: &str = "is still terminating after its grace period";
 
 /// Waits for the next second and returns it. Kubernetes cannot order what happens within one.
-fn next_second() -> String {
+pub(super) fn next_second() -> String {
     let next = Timestamp::from_second(clock::now().as_second() + 1).unwrap();
     wait_until("the next second", || clock::now() >= next);
     next.to_string()
@@ -26,29 +26,29 @@ fn time(value: &Value) -> Timestamp {
 }
 
 impl Application {
-    fn change_deployment(&self, spec: &Value) {
+    pub(super) fn change_deployment(&self, spec: &Value) {
         self.cluster.patch("deployment", &self.namespace, "web", &json!({"spec": spec}));
     }
 
-    fn use_recreate(&self) {
+    pub(super) fn use_recreate(&self) {
         self.change_deployment(&json!({"strategy": {"type": "Recreate", "rollingUpdate": null}}));
     }
 
-    fn flags_with_long_delay(&self) -> [&str; 5] {
+    pub(super) fn flags_with_long_delay(&self) -> [&str; 5] {
         self.flags().map(|flag| if flag == "--restart-delay=1s" { "--restart-delay=1h" } else { flag })
     }
 
     /// Sets `revoked-at` for the Secret's last change, as the end of a Tenant's `maxOverlap` does.
-    fn close_old_login(&self) {
+    pub(super) fn close_old_login(&self) {
         self.write(&json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: clock::now()}}}));
     }
 
-    fn revoke(&self) -> Value {
+    pub(super) fn revoke(&self) -> Value {
         let now = clock::now();
         self.write(&json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: now}}, "stringData": {"password": now}}))
     }
 
-    fn until_pending_pod(&self) -> Value {
+    pub(super) fn until_pending_pod(&self) -> Value {
         eventually("a new Pod", || {
             self.cluster
                 .list("pods", &self.namespace)
@@ -58,7 +58,7 @@ impl Application {
     }
 
     /// Gives a Pod's container this state, as a kubelet would. The Pod is ready if the container runs.
-    fn report(&self, pod: &Value, state: &Value) {
+    pub(super) fn report(&self, pod: &Value, state: &Value) {
         let is_ready = if state["running"].is_object() { "True" } else { "False" };
         let status = json!({"phase": "Running", "containerStatuses": [{"name": "web", "state": state}],
             "conditions": [{"type": "Ready", "status": is_ready, "lastTransitionTime": next_second()}]});
@@ -68,14 +68,14 @@ impl Application {
 
     /// Waits until the message of the workload at `index` in a contract has this text, and returns the workload's entry.
     #[track_caller]
-    fn until_message_of(&self, contract: &str, index: usize, text: &str) -> Value {
+    pub(super) fn until_message_of(&self, contract: &str, index: usize, text: &str) -> Value {
         let says =
             |contract: &Value| contract["status"]["workloads"][index]["message"].to_string().contains(text);
         self.cluster.wait_for("sctr", &self.namespace, contract, says)["status"]["workloads"][index].take()
     }
 
     #[track_caller]
-    fn until_ledger_restarts(&self) {
+    pub(super) fn until_ledger_restarts(&self) {
         wait_until("the StatefulSet restarts", || self.ledger_generation() == 2);
     }
 

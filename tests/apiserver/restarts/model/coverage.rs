@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::steps::{Content, Step};
-use super::untidy::world::{self as untidy_world, Password, Trouble, WEB, WORKER};
+use super::untidy::world::{self as untidy_world, Password, Read, Trouble, WEB, WORKER};
 use super::world::{AUDIT, Kind, PASSWORD, Setting, Workload};
 use super::{EPISODES, SEEDS, draw, is_untidy, parse_seeds, untidy};
 
@@ -85,9 +85,17 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
 
 #[test]
 fn default_seeds_begin_with_full_nodes_and_with_a_recreate_release_that_crashes() {
-    use untidy_world::Step::{Begin, CloseOldLogins, Settle, Write};
+    use untidy_world::Step::{Begin, CloseOldLogins, Settle, Throttle, Write};
     let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_untidy(*seed));
-    let runs: Vec<_> = seeds.map(untidy::draw::run).collect();
+    let mut runs: Vec<_> = seeds.map(untidy::draw::run).collect();
+    let hides_wrong_release = runs.iter().flat_map(|(_, steps)| steps.windows(2)).any(|pair| {
+        matches!(pair, [Throttle(Read::Pods(unread) | Read::Deployment(unread)), Write(Password::Wrong, Some(released))]
+            if unread == released)
+    });
+    assert!(hides_wrong_release, "choose a seed whose release with a wrong password cannot be read");
+    for (_, steps) in &mut runs {
+        steps.retain(|step| !matches!(step, Throttle(_)));
+    }
     let rotates_on_full_nodes = runs.iter().any(|(world, steps)| {
         let rotation =
             [Begin(WORKER, Trouble::FullNodes), Write(Password::Good, None), Settle, CloseOldLogins];

@@ -1,6 +1,7 @@
 //! The controllers of one run. They are installed in the run's namespace, so that they have a Lease of their own, and runs
 //! can share a cluster.
 
+use std::path::Path;
 use std::time::Duration;
 
 use covenant::controlplane::Signal;
@@ -38,7 +39,7 @@ pub fn install(stage: &Stage, namespace: &str) {
 pub struct Leader(Controller);
 
 impl Leader {
-    pub fn start(stage: &Stage, namespace: &str, number: usize, limits: Limits) -> Self {
+    pub fn start(stage: &Stage, kubeconfig: &Path, namespace: &str, number: usize, limits: Limits) -> Self {
         let flags = [
             format!("--namespace={namespace}"),
             format!("--watch-namespace={namespace}"),
@@ -49,12 +50,7 @@ impl Leader {
             "--recheck-interval=1h".to_owned(),
         ];
         let flags = flags.each_ref().map(String::as_str);
-        Self(Controller::start_with(
-            stage.cluster,
-            &stage.kubeconfig,
-            &format!("{namespace}-{number}"),
-            &flags,
-        ))
+        Self(Controller::start_with(stage.cluster, kubeconfig, &format!("{namespace}-{number}"), &flags))
     }
 
     pub fn leads(&self) -> bool {

@@ -32,6 +32,7 @@ use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 
 use covenant::process::clock;
+use harness::fault::Rig;
 use harness::rest::Rest;
 use harness::{Cluster, ClusterGuard, admin_client};
 use serde_json::json;
@@ -83,6 +84,8 @@ struct Stage {
     cluster: &'static Cluster,
     /// For the controller's service account.
     kubeconfig: PathBuf,
+    /// The proxy for the controllers of the untidy runs.
+    rig: Rig,
     client: kube::Client,
     rest: Rest,
     runtime: Runtime,
@@ -98,9 +101,12 @@ impl Stage {
         // A DaemonSet makes a Pod for each node.
         cluster.create(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}));
         let runtime = Runtime::new().unwrap();
+        let rig = Rig::start(cluster, "covenant-controller", "untidy");
+        rig.exempt_from_lag();
         Self {
             cluster,
             kubeconfig: cluster.kubeconfig_of("covenant-system", "covenant-controller"),
+            rig,
             client: runtime.block_on(admin_client(cluster)),
             rest: runtime.block_on(Rest::to(cluster)),
             runtime,

@@ -3,7 +3,7 @@
 //! A status says which contract has restarted a workload, when it decided that, and on which version of its Secret. Whether
 //! the decision was right follows from the test's own writes, and from what the Pods have read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -28,6 +28,8 @@ pub fn check(events: &[&Event], diary: &Diary, kubelet: &FakeKubelet) -> Result<
         decisions: BTreeMap::new(),
         delivered: BTreeMap::new(),
         unfinished: Vec::new(),
+        stuck_until: None,
+        extra: BTreeSet::new(),
         restarts: 0,
     };
     for event in events {
@@ -48,6 +50,13 @@ struct Decision<'a> {
     sent: Option<Timestamp>,
 }
 
+impl Decision<'_> {
+    fn earliest_deadline(&self) -> Timestamp {
+        self.restart.start_time
+            + SignedDuration::from_secs(Workload::named(self.workload).kind.deadline_seconds())
+    }
+}
+
 struct Replay<'a> {
     diary: &'a Diary,
     kubelet: &'a FakeKubelet,
@@ -58,11 +67,18 @@ struct Replay<'a> {
     delivered: BTreeMap<(Name, Name), usize>,
     /// The restarts whose workload has not been complete since, oldest first.
     unfinished: Vec<Decision<'a>>,
+    /// The last time at which a restart may have been stuck.
+    stuck_until: Option<Timestamp>,
+    /// The contracts whose last restart may be a revocation that has passed a stuck one.
+    extra: BTreeSet<Name>,
     restarts: usize,
 }
 
 impl<'a> Replay<'a> {
     fn take(&mut self, event: &Event) -> Result<(), String> {
+        if self.unfinished.iter().any(|decision| decision.earliest_deadline() <= event.time) {
+            self.stuck_until = Some(event.time);
+        }
         match &event.change {
             Change::Contract(name, status) => {
                 self.record_decisions(name, status);
@@ -130,6 +146,11 @@ impl<'a> Replay<'a> {
         let mut result = Err(format!("{ONCE}: no status records the restart of {workload}"));
         // Two contracts can send the same patch at the same time. One good reason is enough then.
         for decision in &senders {
+            if !self.may_replace_revoked(decision, before) {
+                self.extra.remove(decision.contract.name);
+            } else if self.stuck_until >= Some(decision.restart.for_change) {
+                self.extra.insert(decision.contract.name);
+            }
             result = result.or_else(|_| self.check_decision(decision, before, time));
         }
         if let [decision] = senders[..] {
@@ -289,9 +310,8 @@ impl<'a> Replay<'a> {
         let latest: BTreeMap<Name, &Decision<'_>> =
             self.unfinished.iter().chain([decision]).map(|it| (it.workload, it)).collect();
         let mut running: BTreeMap<Name, usize> = BTreeMap::new();
-        for (workload, other) in &latest {
-            let deadline = SignedDuration::from_secs(Workload::named(workload).kind.deadline_seconds());
-            let is_running = decision.restart.start_time < other.restart.start_time + deadline;
+        for other in latest.values().filter(|other| !self.extra.contains(other.contract.name)) {
+            let is_running = decision.restart.start_time < other.earliest_deadline();
             let counts_alone = is_running && !is_revoked && other.contract.name == decision.contract.name;
             *running.entry(other.contract.name).or_default() += usize::from(counts_alone);
         }

@@ -198,7 +198,13 @@ impl Run<'_> {
     }
 
     fn start_controller(&self) -> Leader {
-        Leader::start(self.stage, &self.namespace, self.times.len(), self.world.limits)
+        Leader::start(
+            self.stage,
+            &self.stage.kubeconfig,
+            &self.namespace,
+            self.times.len(),
+            self.world.limits,
+        )
     }
 
     fn wait_for_the_lease(&mut self) {

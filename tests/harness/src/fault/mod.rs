@@ -22,7 +22,7 @@ use proxy::Proxy;
 
 pub use gate::Gate;
 pub use points::{Request, point};
-pub use reads::{Round, names_a_refusal, refuse_each_read};
+pub use reads::{Round, names_a_refusal, refuse_each_read, refuse_each_read_with};
 
 /// A failure that the proxy injects into one request.
 #[derive(Clone)]

@@ -2,7 +2,7 @@
 //!
 //! The reads come from a recorded run, so a read that is added to the product is covered without a change to the tests.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -17,7 +17,9 @@ use crate::{Cluster, wait_until, wait_until_or};
 const SILENCE: Duration = Duration::from_millis(700);
 
 /// The words with which Covenant reports a refusal.
-const REFUSALS: [&str; 7] = [
+const REFUSALS: [&str; 9] = [
+    "status 429",
+    "(429)",
     "status 403",
     "(403)",
     "may not get",
@@ -27,18 +29,20 @@ const REFUSALS: [&str; 7] = [
     "AccessDenied",
 ];
 
-/// What RBAC allows or refuses as one.
+/// The requests that are refused as one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Read {
     verb: &'static str,
     /// The plural, or the whole path if it is not that of a resource.
     resource: String,
     namespace: Option<String>,
+    /// The path and the query. RBAC refuses a whole resource, but a busy server refuses single requests.
+    target: Option<String>,
 }
 
 impl Read {
     /// Returns `None` for leader election, and for the list with which a watch begins.
-    fn of(request: &Request) -> Option<Self> {
+    fn of(request: &Request, code: u16) -> Option<Self> {
         let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
         // Only watches use the requests of `kube`, which begins each query with `&`.
         if is_election(path) || query.starts_with('&') {
@@ -51,7 +55,8 @@ impl Read {
         };
         let namespace = path.split_once("/namespaces/").and_then(|(_, rest)| rest.split_once('/'));
         let namespace = namespace.map(|(namespace, _)| namespace.to_owned());
-        Some(Self { verb, resource: resource.to_owned(), namespace })
+        let target = if code == 403 { None } else { Some(request.target.clone()) };
+        Some(Self { verb, resource: resource.to_owned(), namespace, target })
     }
 
     /// Whether every controller makes this read when it starts: to check its CRDs, or for the webhook's certificate.
@@ -62,7 +67,10 @@ impl Read {
 
 impl fmt::Display for Read {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { verb, resource, namespace } = self;
+        let Self { verb, resource, namespace, target } = self;
+        if let Some(target) = target {
+            return write!(formatter, "{verb} {target}");
+        }
         write!(formatter, "{verb} {resource} in {}", namespace.as_deref().unwrap_or("the cluster"))
     }
 }
@@ -76,17 +84,22 @@ pub fn names_a_refusal(text: &str) -> bool {
 ///
 /// Each time, `flow` sets up its work, and calls [`Round::begin`] or [`Round::start_controller`]. It checks that the work is
 /// correct or waits, calls [`Round::allow`], and checks that the work completes. All rounds must use the same namespaces.
+pub fn refuse_each_read(rig: &Rig, flow: impl FnMut(&Round<'_>)) {
+    refuse_each_read_with(rig, 403, flow);
+}
+
+/// Like [`refuse_each_read`], with the status `code`: 403 or 429.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
-pub fn refuse_each_read(rig: &Rig, mut flow: impl FnMut(&Round<'_>)) {
+pub fn refuse_each_read_with(rig: &Rig, code: u16, mut flow: impl FnMut(&Round<'_>)) {
     rig.exempt_from_lag();
     let mut run = |number, refused: Option<Read>| {
-        let round = Round { number, rig, refused, seen: Arc::default() };
+        let round = Round { number, rig, code, refused, seen: Arc::default() };
         println!("{round}");
         flow(&round);
         assert!(round.is_as_planned(), "{round}: there was no such read");
         std::mem::take(&mut *round.seen.lock().unwrap())
     };
-    for (index, read) in run(0, None).into_iter().enumerate() {
+    for (index, read) in run(0, None).into_keys().enumerate() {
         run(index + 1, Some(read));
     }
 }
@@ -96,14 +109,27 @@ pub struct Round<'a> {
     /// Counts from 0, which is the recorded run. Use it for names and values that must be new.
     pub number: usize,
     rig: &'a Rig,
+    code: u16,
     refused: Option<Read>,
-    seen: Arc<Mutex<BTreeSet<Read>>>,
+    /// How often each read was made.
+    seen: Arc<Mutex<BTreeMap<Read, usize>>>,
 }
 
 impl Round<'_> {
     /// Whether this is the recorded run, in which nothing is refused.
     pub fn is_recorded(&self) -> bool {
         self.refused.is_none()
+    }
+
+    /// Whether this round refuses a read of the resource with this plural.
+    pub fn refuses(&self, resource: &str) -> bool {
+        self.refused.as_ref().is_some_and(|read| read.resource == resource)
+    }
+
+    /// How often the read of this round has been refused.
+    pub fn refusals(&self) -> usize {
+        let seen = self.seen.lock().unwrap();
+        self.refused.as_ref().and_then(|read| seen.get(read).copied()).unwrap_or_default()
     }
 
     /// Records the reads from now on, and refuses that of this round.
@@ -120,10 +146,11 @@ impl Round<'_> {
 
     fn begin_without(&self, is_left_out: fn(&Read) -> bool) {
         let (refused, seen) = (self.refused.clone(), self.seen.clone());
-        self.rig.on_reads(usize::MAX, Fault::Answer(403), move |request| {
-            let Some(read) = Read::of(request).filter(|read| !is_left_out(read)) else { return false };
+        let code = self.code;
+        self.rig.on_reads(usize::MAX, Fault::Answer(code), move |request| {
+            let Some(read) = Read::of(request, code).filter(|read| !is_left_out(read)) else { return false };
             let is_refused = refused.as_ref() == Some(&read);
-            seen.lock().unwrap().insert(read);
+            *seen.lock().unwrap().entry(read).or_default() += 1;
             is_refused
         });
     }
@@ -131,7 +158,7 @@ impl Round<'_> {
     /// Whether the read of this round was refused, or any read was recorded.
     fn is_as_planned(&self) -> bool {
         let seen = self.seen.lock().unwrap();
-        self.refused.as_ref().map_or(!seen.is_empty(), |read| seen.contains(read))
+        self.refused.as_ref().map_or(!seen.is_empty(), |read| seen.contains_key(read))
     }
 
     /// Waits until the work is done, or until the controller has said why it waits and has gone silent. It may say so in

@@ -4,15 +4,17 @@ use std::collections::BTreeSet;
 
 use super::super::draw::Random;
 use super::super::world::Name;
-use super::world::{DEADLINE_SECONDS, LEDGER, Password, Step, Trouble, WEB, WORKER, Workload, World};
+use super::world::{DEADLINE_SECONDS, LEDGER, Password, Read, Step, Trouble, WEB, WORKER, Workload, World};
 
 const EPISODES: usize = 5;
+/// After this time, the controller repeats a failed read.
+const RETRY_SECONDS: u32 = 10;
 
 /// Returns the first state of the world, and its steps. The last ones end all troubles, and bring a good password.
 pub fn run(seed: u64) -> (World, Vec<Step>) {
     let mut random = Random(seed);
     let first = world(&mut random);
-    let mut draw = Draw { random, world: first.clone(), steps: Vec::new() };
+    let mut draw = Draw { random, reads: Random(seed ^ 2), world: first.clone(), steps: Vec::new() };
     for _ in 0..EPISODES {
         draw.disturb();
         draw.change_password();
@@ -43,6 +45,8 @@ fn world(random: &mut Random) -> World {
 
 struct Draw {
     random: Random,
+    /// Draws the refused reads, which thus have no influence on a seed's other steps.
+    reads: Random,
     world: World,
     steps: Vec<Step>,
 }
@@ -74,7 +78,17 @@ impl Draw {
     fn change_password(&mut self) {
         let deployment = self.deployment();
         let release = self.random.pick(&[None, Some(deployment)]);
-        match self.random.below(6) {
+        let kind = self.random.below(6);
+        let is_wrong = kind > 3;
+        let is_throttled = self.reads.below(4) < if is_wrong { 3 } else { 1 };
+        if is_throttled {
+            // The first workload is the one that must stop a wrong value.
+            let name = if is_wrong { self.world.workloads[0].name } else { deployment };
+            let read =
+                self.reads.pick(&[Read::Secret, Read::Deployment(name), Read::Pods(name), Read::Pods(name)]);
+            self.push(Step::Throttle(read));
+        }
+        match kind {
             0 => self.push(Step::Write(Password::Good, release)),
             1 => {
                 self.push(Step::Write(Password::Good, None));
@@ -91,6 +105,9 @@ impl Draw {
             3 => self.push(Step::Write(Password::Revoking, release)),
             _ => {
                 self.push(Step::Write(Password::Wrong, release));
+                if is_throttled {
+                    self.push(Step::Pause(RETRY_SECONDS));
+                }
                 // The value gets the time to move on: a release and then a restart can each miss a deadline.
                 self.push(Step::Pause(if release.is_some() { DEADLINE_SECONDS + 6 } else { 6 }));
                 // Scaling to zero would end a hold, as the manual says.

@@ -1,5 +1,5 @@
-//! A world whose Pods also fail for reasons of their own: full and dead nodes, slow starts, releases, scaling and a policy that
-//! refuses patches. Its checks look at what the Pods have read, and never at Covenant's status.
+//! A world whose Pods also fail for reasons of their own: full and dead nodes, slow starts, releases, scaling, a policy that
+//! refuses patches, and a busy API server. Its checks look at what the Pods have read, and never at Covenant's status.
 //!
 //! - `world` has one Secret, one contract and three workloads, with their troubles. `draw` makes it and its steps from a seed.
 //! - `run` takes the steps, with the manifests in `objects`, and `fake_nodes`.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::process::clock;
+use harness::fault::Fault;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -17,7 +18,7 @@ use super::super::{Model, NODE, Stage};
 use super::fake_nodes::FakeNodes;
 use super::objects;
 use super::outcomes::{Now, Write};
-use super::world::{LIMITS, Password, Step, Trouble, World};
+use super::world::{LIMITS, Password, Read, Step, Trouble, World};
 
 pub struct Run<'a> {
     stage: &'a Stage,
@@ -27,6 +28,8 @@ pub struct Run<'a> {
     history: History,
     nodes: FakeNodes,
     leader: Option<Leader>,
+    /// The proxy's rules for this run.
+    rules: Vec<usize>,
 }
 
 impl Model for Run<'_> {
@@ -45,7 +48,7 @@ impl Model for Run<'_> {
             let incomplete = run.world.workloads.iter().find(|it| !run.history.scene.is_complete(it.name))?;
             Some(format!("the first rollout of {} does not end", incomplete.name))
         });
-        self.leader = Some(Leader::start(self.stage, &self.namespace, 0, LIMITS));
+        self.leader = Some(Leader::start(self.stage, &self.stage.rig.kubeconfig, &self.namespace, 0, LIMITS));
         self.wait_until_read(&secret);
     }
 
@@ -61,13 +64,15 @@ impl Model for Run<'_> {
             Step::Begin(name, Trouble::DeadNode) => self.lose_node(name),
             Step::End(name, Trouble::DeadNode) => self.remove_dead_pod(name),
             Step::Begin(name, _) | Step::End(name, _) | Step::Scale(name, _) => self.apply(name),
+            Step::Throttle(read) => self.throttle(read),
             Step::Pause(seconds) => self.pause(SignedDuration::from_secs(seconds.into())),
             Step::Settle => self.wait(|run| run.now().owed()),
         }
     }
 
     fn summary(&self) -> String {
-        format!("{} Pods", self.nodes.starts())
+        let refused: usize = self.rules.iter().map(|rule| self.stage.rig.hits(*rule)).sum();
+        format!("{} Pods, with {refused} refused reads,", self.nodes.starts())
     }
 
     fn describe(&self) -> Vec<String> {
@@ -94,6 +99,7 @@ impl<'a> Run<'a> {
             history: History::start(stage, namespace),
             nodes: FakeNodes::default(),
             leader: None,
+            rules: Vec::new(),
         }
     }
 
@@ -103,6 +109,19 @@ impl<'a> Run<'a> {
 
     fn apply(&self, workload: Name) {
         self.stage.cluster.apply(&objects::workload(&self.namespace, self.world.workload(workload)));
+    }
+
+    /// Refuses the read often enough to outlast `--restart-delay`. The controller ignores two failed reads of an object.
+    fn throttle(&mut self, read: Read) {
+        let (count, resource, name) = match read {
+            Read::Secret => (3, "secrets", DB),
+            Read::Deployment(name) => (5, "deployments", name),
+            Read::Pods(name) => (3, "pods", name),
+        };
+        let path = format!("/namespaces/{}/{resource}", self.namespace);
+        self.rules.push(self.stage.rig.on_reads(count, Fault::Answer(429), move |request| {
+            request.target.split_once(&path).is_some_and(|(_, rest)| rest.contains(name))
+        }));
     }
 
     /// Evicts one Pod of a workload, if one runs. Only a Pod that is bound to a node stays terminating.

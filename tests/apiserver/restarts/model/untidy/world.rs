@@ -37,6 +37,13 @@ pub enum Password {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Read {
+    Secret,
+    Deployment(Name),
+    Pods(Name),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Writes a password, together with a release of the workload if one is named.
     Write(Password, Option<Name>),
@@ -45,6 +52,8 @@ pub enum Step {
     Begin(Name, Trouble),
     End(Name, Trouble),
     Scale(Name, usize),
+    /// Answers the controller's next few such reads with 429.
+    Throttle(Read),
     Pause(u32),
     /// Waits until the password has reached every workload that it must.
     Settle,
@@ -126,7 +135,7 @@ impl World {
             Step::Begin(name, trouble) => assert!(self.edit(name).troubles.insert(trouble)),
             Step::End(name, trouble) => assert!(self.edit(name).troubles.remove(&trouble)),
             Step::Scale(name, replicas) => self.edit(name).replicas = replicas,
-            Step::Pause(_) | Step::Settle => {}
+            Step::Throttle(_) | Step::Pause(_) | Step::Settle => {}
         }
     }
 

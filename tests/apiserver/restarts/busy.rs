@@ -1,0 +1,139 @@
+//! Tests restarts while a busy API server answers some reads with 429.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use harness::controller::Controller;
+use harness::fault::{Fault, Request, Rig};
+use harness::{Finished as _, wait_until};
+use serde_json::{Value, json};
+
+use super::unwell::next_second;
+use super::{Application, LONG_AGO};
+
+const BUSY: Fault = Fault::Answer(429);
+const ANSWER: &str = "the API server answered with status 429";
+
+fn lists_web(read: &Request) -> bool {
+    read.resource() == ["pods"] && !read.target.contains("ledger")
+}
+
+impl Application {
+    /// Starts a controller behind a proxy, and waits until it has evaluated the contract `web`.
+    fn control_behind_proxy(&self) -> (Rig, Controller) {
+        let rig = Rig::start(self.cluster, "covenant-controller", &self.namespace);
+        let controller =
+            Controller::start_with(self.cluster, &rig.kubeconfig, &self.namespace, &self.flags());
+        self.touch("started");
+        (rig, controller)
+    }
+
+    /// Causes a reconcile after each refused read, until `is_done` or until a restart would have begun. The controller plans
+    /// from the third failure on, and the fourth comes after `--restart-delay`.
+    pub(super) fn hurry(&self, refusals: impl Fn() -> usize, is_done: impl Fn() -> bool) {
+        wait_until("the read is refused five times", || {
+            let count = refusals();
+            let patch = json!({"metadata": {"labels": {"refusals": count.to_string()}}});
+            self.cluster.patch("secret", &self.namespace, "web", &patch);
+            is_done() || count >= 5
+        });
+    }
+
+    fn pods_current(&self) -> Value {
+        let contract = self.cluster.get("sctr", &self.namespace, "web");
+        let mut conditions = contract["status"]["conditions"].as_array().unwrap().iter();
+        conditions.find(|condition| condition["type"] == "PodsCurrent").unwrap().clone()
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
+    let app = Application::with_ledger();
+    let (rig, _controller) = app.control_behind_proxy();
+    let rule = rig.on_reads(usize::MAX, BUSY, |read| read.resource() == ["deployments", "web"]);
+    app.set("password", "second");
+    app.hurry(|| rig.hits(rule), || false);
+    assert_eq!(app.ledger_generation(), 1);
+    assert_eq!(app.until_message(ANSWER)["reason"], "NotEvaluated");
+    let condition = app.pods_current();
+    let named = format!("Deployment \"web\": it cannot be read: {ANSWER}");
+    assert!(
+        condition["status"] != "True" && condition["message"].as_str().unwrap().contains(&named),
+        "{condition}"
+    );
+
+    rig.clear();
+    app.fake_kubelet(LONG_AGO);
+    app.until_ledger_restarts();
+    app.fake_kubelet(LONG_AGO);
+    app.until("True", "AllPodsCurrent");
+
+    // Each reconcile begins with this read.
+    let reads = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
+        read.resource() == ["secretcontracts", "web"]
+    });
+    let mut last = (0, Instant::now());
+    wait_until("the contract sends no request for longer than the delay of a retry", || {
+        if rig.hits(reads) != last.0 {
+            last = (rig.hits(reads), Instant::now());
+        }
+        last.1.elapsed() > Duration::from_secs(12)
+    });
+    assert_eq!([app.generation(), app.ledger_generation()], [3, 2]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_passes() {
+    let app = Application::with_ledger();
+    app.use_recreate();
+    let first = app.control(&app.flags_with_long_delay());
+    app.write(&json!({"stringData": {"password": "wrong"}}));
+    next_second();
+    app.kubectl("set image deployment/web web=next").success();
+    app.report(&app.until_pending_pod(), &json!({"waiting": {"reason": "CrashLoopBackOff"}}));
+    first.kill();
+    let (rig, _second) = app.control_behind_proxy();
+    let held = app.until_message_of("web", 1, "for the rollout of Deployment");
+
+    rig.on_reads(usize::MAX, BUSY, lists_web);
+    app.touch("1");
+    assert_eq!(app.until_message(ANSWER)["reason"], "PodsUnreadable");
+    rig.clear();
+    app.touch("2");
+    assert_eq!(app.ledger_generation(), 1);
+    assert_eq!(app.until_message_of("web", 1, "for the rollout of Deployment"), held);
+
+    rig.on_reads(usize::MAX, BUSY, lists_web);
+    app.revoke();
+    app.until_ledger_restarts();
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_block_of_an_unread_secret_stays_and_holds_a_revocation_only_if_pods_could_not_start() {
+    for prevents_start in [false, true] {
+        let app = Application::with_mail();
+        let (rig, controller) = app.control_behind_proxy();
+        let patch_mail = |patch: Value| app.cluster.patch("secret", &app.namespace, "mail", &patch);
+        app.until_message_of("mail", 0, "before the Secret was written");
+        patch_mail(json!({"data": {"token": if prevents_start { None } else { Some("") }}}));
+        let block = app.until_message_of("mail", 0, "faulty Secret")["block"].take();
+
+        rig.on_reads(usize::MAX, BUSY, |read| read.resource() == ["secrets", "mail"]);
+        patch_mail(json!({"metadata": {"labels": {"touched": "yes"}}}));
+        let unread = app.until_message_of("mail", 0, ANSWER);
+        assert_eq!((&unread["reason"], &unread["block"]), (&json!("NotEvaluated"), &block));
+        let changed = app.write(&json!({"stringData": {"password": "second"}}));
+        assert_eq!(changed["workloads"][0]["reason"], "RestartBlocked");
+
+        let revoked = app.revoke();
+        if prevents_start {
+            assert_eq!(revoked["workloads"][0]["reason"], "RestartBlocked");
+        } else {
+            app.until_generation(3);
+        }
+        controller.kill();
+    }
+}
