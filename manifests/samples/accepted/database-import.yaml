@@ -1,15 +1,15 @@
-# Accepted: an existing database with an existing login. Its name and password are in the Secret `ledger` in the namespace
+# Accepted: an existing database with an existing login. Its name and password are in the Secret `billing` in the namespace
 # covenant-credentials. The database is kept when it is released.
 apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLDatabase
 metadata:
-  name: ledger
+  name: billing
 spec:
   instanceRef:
     name: main
-  database: ledger
-  loginRole: ledger_owner
+  database: billing
+  loginRole: billing_owner
   source: Import
   credentialRef:
     mount: kubernetes
-    path: ledger
+    path: billing

@@ -2,7 +2,7 @@
 apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLTenant
 metadata:
-  name: ledger
+  name: billing
 spec:
   databaseRef:
-    name: ledger
+    name: billing

@@ -25,7 +25,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io
     fs::write(&authority, &database.authority)?;
     fs::write(folder.join("postgresql-server.yaml"), register(database))?;
     fs::write(folder.join("shop.yaml"), include_str!("shop.yaml"))?;
-    fs::write(folder.join("billing.yaml"), include_str!("billing.yaml"))?;
+    fs::write(folder.join("payroll.yaml"), include_str!("payroll.yaml"))?;
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;

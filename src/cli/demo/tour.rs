@@ -26,17 +26,17 @@ pub(super) const SCENES: &[Scene] = &[
     refuses("covenant status secretcontract/web", &["KeysInvalid", "password"]),
     shows("kubectl apply -f manifests/samples/accepted/contract.yaml", &["secret/web configured"])
         .under("The team restores the Secret"),
-    shows("kubectl apply -f postgresql-server.yaml -f billing.yaml", &["/main created", "/billing created"])
+    shows("kubectl apply -f postgresql-server.yaml -f payroll.yaml", &["/main created", "/payroll created"])
         .under("An administrator registers a PostgreSQL server, and a team asks for a database"),
-    shows("kubectl wait --for=condition=Ready pgt/billing --timeout=2m", &["condition met"]),
-    shows("kubectl get secret main-billing-postgresql -o jsonpath='{.data.uri}' | base64 -d >first-uri", &[]),
-    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["billing"]),
-    shows("covenant rotate pgt/billing 2>/dev/null", &["main-billing-postgresql"])
+    shows("kubectl wait --for=condition=Ready pgt/payroll --timeout=2m", &["condition met"]),
+    shows("kubectl get secret main-payroll-postgresql -o jsonpath='{.data.uri}' | base64 -d >first-uri", &[]),
+    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["payroll"]),
+    shows("covenant rotate pgt/payroll 2>/dev/null", &["main-payroll-postgresql"])
         .under("The team rotates the password. The old one works while a Pod may need it"),
-    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["billing"]),
-    shows("kubectl delete pod/billing", &["deleted"])
+    shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["payroll"]),
+    shows("kubectl delete pod/payroll", &["deleted"])
         .under("The last such Pod ends, and Covenant closes the old login"),
-    shows("kubectl wait --for=condition=RotationComplete pgt/billing --timeout=2m", &["condition met"]),
+    shows("kubectl wait --for=condition=RotationComplete pgt/payroll --timeout=2m", &["condition met"]),
     refuses(
         "psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'",
         &["password authentication failed"],
