@@ -18,6 +18,7 @@ const MAY_CALL: &[&str] = &[
     // This calls a deprecated function of a dependency.
     "src/webhook/certificates.rs",
     // The tests of released paths.
+    "src/controller/contract/restart/tests/deprecated.rs",
     "src/controller/database/binding/tests/compat.rs",
     "src/controller/database/duties/tests/compat.rs",
     "tests/library",
