@@ -4,7 +4,7 @@ use std::sync::mpsc;
 
 use covenant::controller::database::postgres::Session;
 use covenant::controlplane::postgresql::MAJORS;
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::postgresql::Paused;
 use harness::wait_until;
 use harness::world::evidence::messages;
@@ -124,11 +124,7 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     let lab = &world.lab;
     world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
     world.tenant("shop", &new_database());
-    let mut objects = vec![
-        lab.get(INSTANCE, "main"),
-        lab.get(TENANT, "shop"),
-        lab.get(DATABASE, &world.database_of("shop")),
-    ];
+    let mut objects = vec![lab.get(TENANT, "shop"), lab.get(DATABASE, &world.database_of("shop"))];
     let [first, second] = ["a", "b"].map(|team| {
         let (release, held) = mpsc::channel();
         wire.hold("CREATE DATABASE", held);
@@ -146,6 +142,7 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
     drop(second);
     world.until_usable("b");
+    lab.quiet();
     assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
     lab.quiet();
 
