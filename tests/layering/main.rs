@@ -28,7 +28,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("pki", &[]),
     ("process", &["status", "rules", "api", "format", "go"]),
     ("cluster", &["process", "status", "rules", "api", "format", "go"]),
-    ("controlplane", &["pki", "process", "api"]),
+    ("controlplane", &["pki", "process", "api", "format"]),
     ("webhook", &["cluster", "process", "pki", "status", "rules", "api", "format", "go"]),
     ("controller", &["cluster", "process", "pki", "status", "rules", "api", "format", "go"]),
     ("cli", &["cluster", "process", "pki", "controlplane", "status", "rules", "api", "format", "go"]),
