@@ -886,6 +886,8 @@ crds/postgresqldatabases.yaml: |
       selectableFields:
       - jsonPath: .spec.tenantRef.uid
       - jsonPath: .spec.instanceRef.name
+      - jsonPath: .spec.database
+      - jsonPath: .spec.loginRole
       served: true
       storage: true
       subresources:

@@ -735,6 +735,8 @@ spec:
     selectableFields:
     - jsonPath: .spec.tenantRef.uid
     - jsonPath: .spec.instanceRef.name
+    - jsonPath: .spec.database
+    - jsonPath: .spec.loginRole
     served: true
     storage: true
     subresources:

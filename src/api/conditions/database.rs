@@ -156,9 +156,10 @@ ready_reasons! {
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
         /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
-        /// the server does not match the identity that Covenant recorded earlier.
+        /// the server does not match the identity that Covenant recorded earlier, or a Database on another Instance may mean
+        /// the same database or role.
         ConflictOnDelete: Degraded
-            => "compare what the message says with the server; once they match, the drop finishes for good",
+            => "check what the message says; removing the cause can finish the drop for good",
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
         /// because the role has privileges in another database. The message lists the completed and the remaining steps.
         DropBlocked: Degraded => "if the drop is wanted, run the statement in the message, which finishes it for good",

@@ -71,6 +71,8 @@ pub const ENCODINGS: &[&str] = &[
     status = "PostgreSQLDatabaseStatus",
     selectable = ".spec.tenantRef.uid",
     selectable = ".spec.instanceRef.name",
+    selectable = ".spec.database",
+    selectable = ".spec.loginRole",
     doc = "A database on a PostgreSQLInstance with its one login role, managed by the platform. It belongs to no \
            namespace and is bound to at most one PostgreSQLTenant. Covenant creates one for a Tenant that asks for a \
            new database; an administrator creates one to import an existing database.",

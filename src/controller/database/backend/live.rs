@@ -13,7 +13,7 @@ use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::cluster::objects;
 use crate::controller::database::binding::Object;
 use crate::controller::database::grants::GuestList;
-use crate::controller::database::objects::{Database, Metadata, Resource, Tenant};
+use crate::controller::database::objects::{Database, Instance, Metadata, Resource, Tenant};
 use crate::rules::facts::Lookup;
 
 const fn failed(message: String) -> Stop {
@@ -97,7 +97,15 @@ impl Worker<'_> {
         self.read(Kind::PostgreSQLDatabase, None, &self.database.metadata.name).await?.ok_or_else(gone)
     }
 
-    async fn read_tenant(&self, database: &Database) -> Result<Option<Tenant>, Stop> {
+    pub(super) async fn read_instance(&self, name: &str) -> Result<Option<Instance>, Stop> {
+        let read = self.read(Kind::PostgreSQLInstance, None, name).await?;
+        Ok(match read.and_then(|instance| self.parse(Resource::Instance, &instance)) {
+            Some(Object::Instance(instance)) => Some(*instance),
+            _ => None,
+        })
+    }
+
+    pub(super) async fn read_tenant(&self, database: &Database) -> Result<Option<Tenant>, Stop> {
         let Some(bound) = &database.tenant_ref else { return Ok(None) };
         let tenant = self.read_named_tenant(&bound.namespace, &bound.name).await?;
         Ok(tenant.filter(|tenant| tenant.metadata.uid == bound.uid))
@@ -125,7 +133,14 @@ impl Worker<'_> {
         }
     }
 
-    fn parse(&self, resource: Resource, object: &Value) -> Option<Object> {
+    /// Lists the objects of `kind` whose selectable `field` has `value`.
+    pub(super) async fn list(&self, kind: Kind, field: &str, value: &str) -> Result<Vec<Value>, Stop> {
+        let list =
+            objects::list(&self.backend.client, &objects::collection(kind, None), &[(field, value)]).await;
+        list.map_err(|failure| failed(format!("The {} cannot be listed: {failure}", kind.plural())))
+    }
+
+    pub(super) fn parse(&self, resource: Resource, object: &Value) -> Option<Object> {
         Object::of_stored(resource, object, &self.backend.installation)
     }
 }

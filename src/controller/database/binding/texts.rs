@@ -110,7 +110,7 @@ pub(super) fn not_bindable(name: &str) -> String {
     Conflict {
         target: &database(name),
         step: "bind",
-        sure: "it does not exist, is not verified, or is not free",
+        sure: "it does not exist, is not verified, is not free, or its Instance is not Ready",
         unsure: "from this namespace which of these applies",
         check: &format!(
             "{IF_DELETED} Check that spec.databaseRef has the object's name and not the name in PostgreSQL, or ask the \

@@ -3,7 +3,7 @@
 //! A drop has a recorded start: a write to the Database's status that is conditional on its resourceVersion. So `abandon`
 //! comes either before the start, and everything is kept, or after it, and the drop stops at its next step.
 
-use super::{Action, Cause, ClusterView, Duty, Remains, ServerView, State};
+use super::{Action, Cause, ClusterView, DropVerdict, Duty, Remains, ServerView, State};
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::grants::Access;
@@ -68,6 +68,14 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     }
     if database.is_abandoned {
         return State::Blocked(Cause::Abandoned(progress(database, server)));
+    }
+    // Once it has started, the drop of a provisioned database closes logins and renames, so it cannot end as with Retain.
+    if database.is_import() || !database.has_started_drop() {
+        match &server.results.drop_verdict {
+            None => return State::Runnable(Action::FindDuplicate),
+            Some(DropVerdict::Spared(spared)) => return State::Blocked(Cause::Spared(spared.clone())),
+            Some(DropVerdict::Allowed) => {}
+        }
     }
     if matches!(next, State::Runnable(_)) && !database.has_recorded_drop() {
         return State::Runnable(Action::StartDrop);

@@ -8,6 +8,9 @@ use crate::format::sql::{identifier, literal};
 
 /// Both names become immutable once the controller starts to bind a Tenant.
 const OTHER_NAMES: &str = "choose other names to start empty (recreate the PostgreSQLTenant for that)";
+/// Deleting the Tenant only releases its Database, which goes on reserving both names.
+const NAMES_STAY: &str = "Before a new tenant or an import can use either name, an administrator must delete this \
+    PostgreSQLDatabase too";
 
 impl Ownership {
     /// Why `role` is not changed, and what an administrator can do. `None` if it does not wait for an administrator.
@@ -21,14 +24,17 @@ impl Ownership {
             Attribution::Foreign(None) => {
                 return Some(format!(
                     "a role {name} exists on the server and was not made for this PostgreSQLDatabase, so it cannot be created. \
-                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import or take over the database"
+                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import or take over the database. \
+                     {NAMES_STAY}"
                 ));
             }
             Attribution::Foreign(Some(other)) => {
                 let advice = if claimant.has_existed() {
                     "Covenant does not know which of the two should have the data. Check which one its team uses".to_owned()
                 } else {
-                    format!("All PostgreSQLInstances for one server share its names, so {OTHER_NAMES}")
+                    format!(
+                        "All PostgreSQLInstances for one server share its names, so {OTHER_NAMES}. {NAMES_STAY}"
+                    )
                 };
                 return Some(format!(
                     "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. {advice}"
@@ -69,7 +75,7 @@ impl Ownership {
         } else {
             format!(
                 ". After a restore, you can instead restore the former PostgreSQLDatabase and hand it back. If the data \
-                 is not yours, {OTHER_NAMES}"
+                 is not yours, {OTHER_NAMES}. {NAMES_STAY}"
             )
         };
         Some(format!(
@@ -106,7 +112,7 @@ impl Ownership {
     pub(crate) fn foreign_database(&self, found: &CatalogDatabase) -> String {
         format!(
             "a database {} exists on the server, belongs to the role {}, and was not made for this PostgreSQLDatabase, so it \
-             cannot be created. Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import it",
+             cannot be created. Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import it. {NAMES_STAY}",
             identifier(&self.database.name),
             identifier(&found.owner)
         )

@@ -8,6 +8,13 @@ use jiff::Timestamp;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::AvailableExtension;
 
+/// When a server started. Unlike the system identifier, this tells it from its clones and standbys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ServerStart {
+    pub(crate) started_at: String,
+    pub(crate) is_writable: bool,
+}
+
 /// A role, as read from `pg_roles`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CatalogRole {

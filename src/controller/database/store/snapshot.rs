@@ -4,7 +4,7 @@
 use super::Store;
 use crate::controller::database::backend::Job;
 use crate::controller::database::binding::{Object, Observation, Sharing, WantedSecret};
-use crate::controller::database::duties::Scope;
+use crate::controller::database::duties::{Namesake, Scope};
 use crate::controller::database::objects::{Database, Instance, Tenant};
 
 /// The reconciled object, and what belongs to it. `job` is `None` while the Database or its Instance is missing.
@@ -16,6 +16,7 @@ pub(crate) enum Snapshot {
         job: Option<Job>,
         sharing: Sharing,
         scope: Scope,
+        namesakes: Vec<Namesake>,
         /// See [`Schedule`](super::schedule::Schedule).
         epoch: u64,
     },
@@ -38,6 +39,7 @@ impl Store {
                 job: self.job(database),
                 sharing: self.graph.sharing(database),
                 scope,
+                namesakes: self.namesakes_of_import(database),
                 epoch: self.check_epoch(database),
             },
             Object::Tenant(tenant) => {
@@ -52,6 +54,20 @@ impl Store {
             }
             Object::Lease(_) => return None,
         })
+    }
+
+    /// The Databases that a new import may duplicate. A stale cache costs no data, because a drop lists them itself.
+    fn namesakes_of_import(&self, own: &Database) -> Vec<Namesake> {
+        if !own.is_new_import() {
+            return Vec::new();
+        }
+        let namesake = |database: &Database| Namesake {
+            database: database.clone(),
+            instance: self.graph.instance(&database.instance).cloned(),
+            is_unwanted: false,
+            server: None,
+        };
+        self.graph.databases().filter(|other| own.is_namesake_of(other)).map(namesake).collect()
     }
 
     /// A check from before the binding has not recorded the Tenant on the server, so it does not allow the first Secret.

@@ -1,5 +1,6 @@
 //! Follows each task of `docs/postgresql-change.md` as written, with the roles that it names, while the webhook runs.
 
+mod other_instance;
 mod pending_drop;
 mod slips;
 mod surprises;

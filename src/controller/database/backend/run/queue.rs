@@ -74,6 +74,18 @@ impl<'a> Run<'a> {
         Ok(connection)
     }
 
+    /// Gives up `read`, which may wait for another server, when the call's inputs change.
+    pub(super) async fn unless_outdated(
+        &self,
+        read: impl Future<Output = Result<(), Stop>>,
+    ) -> Result<(), Stop> {
+        tokio::select! {
+            biased;
+            result = Box::pin(read) => result,
+            () = self.until_outdated(None) => Err(Stop::Postponed),
+        }
+    }
+
     pub(super) fn has_ending(&self, state: &RunState) -> bool {
         // A new database has no access to end. One that was restored without its status has.
         let database = &self.job.database;

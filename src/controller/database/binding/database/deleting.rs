@@ -168,6 +168,11 @@ fn dropped(planner: &Planner<'_>) -> Step {
     if let Err(blocker) = planner.instance() {
         return waits(blocker.reason, &blocker.message);
     }
+    if let Server::Checked(duties) = planner.server
+        && let Some(Cause::Spared(spared)) = duties.cause(Duty::Drop)
+    {
+        return removal::plan_spared(planner, spared);
+    }
     let is_due = matches!(planner.server, Server::Due);
     if !is_due && let Observation::Failed { reason, message } = observation {
         let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);

@@ -30,7 +30,11 @@ const REQUIRED_STEPS: [StepName; 3] =
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let Planner { tenant, graph, context, .. } = *planner;
     if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
-        return Step::Idle;
+        // A Tenant without finalizers is gone, and one without a phase has no status to correct.
+        if tenant.metadata.finalizers.is_empty() || tenant.phase().is_none() {
+            return Step::Idle;
+        }
+        return report_releasing(planner, &texts::held_by_finalizers(&tenant.metadata.finalizers));
     }
     if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.failure(step)) {
         let message = texts::refused("The tenant is being deleted, and a step of that", message);

@@ -232,7 +232,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
     let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
     let missing = text(&alone(tenant_for_legacy()));
     assert!(missing.starts_with(
-        "Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, is not verified, or is not free"
+        "Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, is not verified, is not free, or its Instance is not Ready"
     ));
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with(

@@ -7,8 +7,10 @@ use super::{Conflict, NAMES, database, foreign, from_server, tenant};
 use crate::api::names;
 use crate::api::refs::TenantRef;
 use crate::api::texts::DROP_PENDING;
+use crate::controller::database::duties::Spared;
 use crate::controller::database::objects::Database;
-use crate::rules::commands;
+use crate::format::sql::identifier;
+use crate::rules::{commands, text};
 
 pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
 
@@ -70,6 +72,53 @@ pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) 
         )
     };
     with_abandon_command(&message, database)
+}
+
+/// The last message of a Database whose drop was spared. Its team reads it too, so it does not name the other Database.
+pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> String {
+    let Database { database: name, login_role, .. } = own;
+    let outcome = if is_data_gone { "Nothing was dropped" } else { "The data was kept" };
+    let password = if spared.import_needs_password {
+        "The import needs the new password, because Covenant did not find the current one in its credential \
+         (docs/postgresql-duplicates.md#give-an-import-a-new-password)."
+    } else {
+        "The password stays valid."
+    };
+    let message = format!(
+        "{outcome}, despite reclaimPolicy Delete: a PostgreSQLDatabase on PostgreSQLInstance \"{}\", which leads to the same \
+         server, also names the database \"{name}\" or its role \"{login_role}\". {password}",
+        spared.instance
+    );
+    if !spared.is_database_closed {
+        return message;
+    }
+    format!(
+        "{message} The database refuses connections. To open it, an administrator of the server runs: ALTER DATABASE {} \
+         ALLOW_CONNECTIONS true;",
+        identifier(name)
+    )
+}
+
+/// The administrators' version of [`spared`].
+pub(crate) fn spared_event(message: &str, spared: &Spared) -> String {
+    format!("The drop was spared for {}. {message}", database(&spared.other))
+}
+
+/// The message of a spared Database whose deletion waits. Each attempt decides again whether to spare it.
+pub(crate) fn spared_for_now(spared: &Spared, blocker: &str) -> String {
+    format!(
+        "The data is kept only while its duplicate on PostgreSQLInstance \"{}\" exists. {blocker}",
+        spared.instance
+    )
+}
+
+/// The message of a deleted Tenant that only others' finalizers hold.
+pub(crate) fn held_by_finalizers(finalizers: &[String]) -> String {
+    format!(
+        "The tenant is being deleted, and Covenant no longer checks or updates its Secret. The deletion waits for these \
+         finalizers: {}.",
+        text::listed(finalizers.iter().map(String::as_str), NAMES)
+    )
 }
 
 pub(crate) fn cannot_drop(undropped: &Database) -> String {

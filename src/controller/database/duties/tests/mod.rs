@@ -3,6 +3,7 @@
 //! `parts` tests which part of a database is created or dropped next.
 
 mod compat;
+mod namesakes;
 #[cfg(feature = "controller")]
 mod objects;
 mod parts;
@@ -116,7 +117,7 @@ impl Case {
             username: "shop",
             has_next: false,
             rotation: Rotation::default(),
-            results: ActionResults::default(),
+            results: ActionResults { drop_verdict: Some(DropVerdict::Allowed), ..ActionResults::default() },
         }
     }
 

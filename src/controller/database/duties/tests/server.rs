@@ -68,6 +68,7 @@ fn cell(duties: &Duties, duty: Duty) -> &'static str {
         (_, Some(Cause::NoAttempt)) => "attempt",
         (_, Some(Cause::Binding(_))) => "binding",
         (_, Some(Cause::Abandoned(_))) => "abandoned",
+        (_, Some(Cause::Spared(_))) => "spared",
     }
 }
 

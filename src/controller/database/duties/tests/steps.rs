@@ -204,12 +204,27 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
     assert_eq!(case.next(), None, "a status alone drops nothing");
     case.database.status.conditions.pop();
     case.database.reclaim_policy = ReclaimPolicy::Delete;
+    case.results.drop_verdict = None;
+    assert_eq!(case.next(), Some(Action::FindDuplicate));
+    case.results.drop_verdict = Some(DropVerdict::Allowed);
     assert_eq!(case.next(), Some(Action::StartDrop));
     case.database.status.conditions.push(started);
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
     (case.catalog.role, case.database.is_abandoned) = (role(false), true);
     let left = r#"Done: its logins are closed. Left: the database "shop", the role "shop"."#;
     assert_eq!(case.duties().cause(Duty::Drop), Some(&Cause::Abandoned(left.to_owned())));
+}
+
+#[test]
+fn after_its_start_only_the_drop_of_an_import_looks_for_a_duplicate() {
+    let mut case = Case { tenant: None, scope: Scope::Drop(DropCause::Deletion), ..Case::new() };
+    DROP_STARTED.clone_into(&mut case.database.status.conditions[0].type_);
+    case.database.metadata.is_deleting = true;
+    case.database.reclaim_policy = ReclaimPolicy::Delete;
+    case.results.drop_verdict = None;
+    assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
+    case.database.source = "Import".into();
+    assert_eq!(case.next(), Some(Action::FindDuplicate));
 }
 
 #[test]

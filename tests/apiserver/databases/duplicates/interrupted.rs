@@ -1,0 +1,138 @@
+//! Sparing beside other faults: missing answers, owed revocations and grants, and crashes.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use harness::fault::{Fault, Request};
+use harness::lab::{DATABASE, TENANT, message, uid};
+use harness::wait_until;
+use harness::world::fixtures::until_event;
+use harness::world::new_database;
+use harness::world::wired::{is_credential, killer};
+use serde_json::json;
+
+use super::{WARNING, assert_has_row, import, original, until_spared, without_instance, world};
+
+fn lists_databases(read: &Request) -> bool {
+    read.resource() == ["postgresqldatabases"]
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
+    let world = &world("duplicate-unknown");
+    let lab = &world.lab;
+    let (database, login) = original(world, "shop", "Delete");
+    let (alone, leaked) = original(world, "alone", "Delete");
+    let unselected = lab.rig.on_reads(usize::MAX, Fault::Answer(500), |read| {
+        lists_databases(read) && !read.target.contains("fieldSelector")
+    });
+    lab.rig.on_reads(usize::MAX, Fault::Answer(429), |read| {
+        lists_databases(read) && read.target.contains("spec.loginRole")
+    });
+    import(world, "moved", "alias", &login);
+    lab.until_reason(DATABASE, "moved", "Conflict");
+
+    lab.delete_namespace(&lab.namespace);
+    let waiting = world.until_says(DATABASE, &alone, "429");
+    assert!(waiting.starts_with(WARNING) && waiting.contains("abandon"), "{waiting}");
+    world.ask(DATABASE, &alone, "revoke", "1");
+    lab.until(DATABASE, &alone, "revoked", |database| database["status"]["revocation"] == "1");
+    assert!(!world.logs_in(&leaked));
+    assert_eq!(world.count("alone"), (1, 1));
+    lab.until_namespace_gone(&lab.namespace);
+    assert_eq!(lab.rig.hits(unselected), 0);
+
+    without_instance(world, "alias", || {
+        lab.rig.clear();
+        lab.until_gone(DATABASE, &alone);
+        let waiting = world.until_says(DATABASE, &database, "\"alias\"");
+        for part in [WARNING, "Repair that Instance", "even with reclaimPolicy Retain", "abandon=true"] {
+            assert!(waiting.contains(part), "{waiting}");
+        }
+        assert!(!waiting.contains("moved"), "the team reads this: {waiting}");
+    });
+    until_spared(world, &database, "moved", &login);
+    assert_eq!(world.count("alone"), (0, 0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
+    let world = &world("duplicate-owed");
+    let lab = &world.lab;
+    world.sql(
+        "template1",
+        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+    );
+    let (database, leaked) = original(world, "shop", "Delete");
+    let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
+    lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
+    let mut spec = new_database();
+    spec["delivery"] = json!({"database": "shop"});
+    let guest = world.tenant("reports", &spec);
+    import(world, "moved", "alias", &leaked);
+    // The new password cannot be stored, so the revocation stays owed after the drop is spared.
+    let credential = uid(&lab.get(DATABASE, &database));
+    lab.rig.on(usize::MAX, Fault::Answer(500), move |write| {
+        is_credential(write) && write.target.contains(&credential)
+    });
+    without_instance(world, "main", || {
+        lab.delete(TENANT, "shop");
+        lab.until(DATABASE, &database, "deleted", |database| database["status"]["phase"] == "Deleting");
+        world.ask(DATABASE, &database, "revoke", "1");
+        assert!(world.logs_in(&leaked) && world.logs_in(&guest));
+    });
+
+    let waiting = world.until_says(DATABASE, &database, "The deletion waits for the revocation");
+    assert!(waiting.starts_with("The data is kept"), "{waiting}");
+    lab.rig.clear();
+
+    lab.until_gone(DATABASE, &database);
+    until_event(world, &database, "The import needs the new password");
+    assert!(!world.logs_in(&leaked) && !world.logs_in(&guest));
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'chosen'");
+    let login = json!({"database": "shop", "username": "shop", "password": "chosen"});
+    super::store_credential(world, "moved", &login);
+    lab.until_reason(DATABASE, "moved", "Available");
+    assert_has_row(world, &login);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
+    let world = Arc::new(world("duplicate-crash"));
+    let lab = &world.lab;
+    lab.rig.exempt_from_lag();
+    let (database, login) = original(&world, "shop", "Delete");
+    import(&world, "moved", "alias", &login);
+    // A foreign finalizer keeps the last status in view.
+    let finalizers = json!([lab.get(DATABASE, &database)["metadata"]["finalizers"][0], "example.com/hold"]);
+    lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": finalizers}})).unwrap();
+    lab.quiet();
+
+    // Each controller gets one write further than the last, until one finishes the deletion.
+    let is_released =
+        || lab.get(DATABASE, &database)["metadata"]["finalizers"] == json!(["example.com/hold"]);
+    world.kill();
+    lab.delete(TENANT, "shop");
+    let mut crashes = 0;
+    for passing in [0, 1, 1, 1, 1, 1, 1, 2, usize::MAX] {
+        let seen = AtomicUsize::new(0);
+        let name = database.clone();
+        let rule = lab.rig.on(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
+            write.target.contains(&name) && seen.fetch_add(1, Ordering::Relaxed) == passing
+        });
+        world.start();
+        wait_until("a crash, or the end", || !world.is_running() || is_released());
+        crashes += lab.rig.hits(rule);
+        assert_has_row(&world, &login);
+        if is_released() {
+            break;
+        }
+    }
+    assert!(crashes >= 4, "{crashes}");
+    let last = message(&lab.get(DATABASE, &database));
+    assert!(last.starts_with("The data was kept"), "{last}");
+    assert!(lab.rig.requests().iter().all(|write| !write.body.to_string().contains("DropStarted")));
+}

@@ -1,0 +1,228 @@
+//! Two Databases that mean one database, through two Instances of one server: `main` and `alias`.
+
+mod interrupted;
+mod servers;
+
+use harness::eventually;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
+use harness::world::fixtures::{self, tenant_with_row};
+use harness::world::restores::claim;
+use harness::world::{World, new_database};
+use serde_json::{Value, json};
+
+const WARNING: &str = "The data will be dropped";
+
+fn world(id: &str) -> World {
+    let world = fixtures::world(id);
+    world.instance("alias", &world.server);
+    world.lab.until_reason(INSTANCE, "alias", "Ready");
+    world
+}
+
+/// Creates a Tenant on `main` with one row. Returns the name of its Database, and its login.
+fn original(world: &World, name: &str, policy: &str) -> (String, Value) {
+    tenant_with_row(world, name, &new_database(), policy);
+    (world.database_of(name), world.secret(name))
+}
+
+/// Creates the import `name` of the database in `login`, with the policy Delete.
+fn import(world: &World, name: &str, instance: &str, login: &Value) {
+    store_credential(world, name, login);
+    let spec = json!({"instanceRef": {"name": instance}, "database": login["database"], "loginRole": login["username"],
+        "source": "Import", "credentialRef": {"mount": "kubernetes", "path": name}, "reclaimPolicy": "Delete"});
+    world.lab.create(DATABASE, name, &spec);
+}
+
+fn store_credential(world: &World, name: &str, login: &Value) {
+    world.lab.plane().apply(&json!({"apiVersion": "v1", "kind": "Secret",
+        "metadata": {"name": name, "namespace": "covenant-credentials"},
+        "stringData": {"username": login["username"], "password": login["password"]}}));
+}
+
+/// Runs `work` while Covenant cannot log in through `instance`.
+fn without_instance(world: &World, instance: &str, work: impl FnOnce()) {
+    let set_secret = |name: &str| {
+        world
+            .lab
+            .patch(INSTANCE, instance, &json!({"spec": {"adminCredentialRef": {"name": name}}}))
+            .unwrap();
+    };
+    set_secret("misspelt");
+    world.until_says(INSTANCE, instance, "misspelt");
+    work();
+    set_secret(instance);
+    world.lab.until_reason(INSTANCE, instance, "Ready");
+}
+
+/// Makes an Available duplicate on `alias`. That is possible while the servers cannot be compared.
+fn duplicate(world: &World, name: &str, login: &Value) {
+    without_instance(world, "main", || {
+        import(world, name, "alias", login);
+        world.lab.until_reason(DATABASE, name, "Available");
+    });
+}
+
+/// Waits until `database` is gone without its drop, and returns the note of its Warning about `other`.
+#[track_caller]
+fn until_spared(world: &World, database: &str, other: &str, login: &Value) -> String {
+    world.lab.until_gone(DATABASE, database);
+    assert_has_row(world, login);
+    let event = eventually("the Event that names the other Database", || {
+        let mut events = world.lab.events_in("default").into_iter();
+        events.find(|event| {
+            event["regarding"]["name"] == database
+                && note(event).contains(&format!("for PostgreSQLDatabase \"{other}\""))
+        })
+    });
+    assert!(event["type"] == "Warning" && event["reason"] == "Conflict", "{event}");
+    assert!(note(&event).contains("The data was kept") && !note(&event).contains(WARNING), "{event}");
+    note(&event).to_owned()
+}
+
+fn note(event: &Value) -> &str {
+    event["note"].as_str().unwrap_or_default()
+}
+
+#[track_caller]
+fn assert_has_row(world: &World, login: &Value) {
+    assert_eq!(login["database"], world.sql_as(login, "TABLE rows"));
+}
+
+#[test]
+fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
+    let world = &world("duplicate-move");
+    let (database, login) = original(world, "shop", "Delete");
+    // The drop must find an import that the controller's cache does not have yet.
+    world.lab.rig.hold("postgresqldatabases");
+    import(world, "moved", "alias", &login);
+    world.lab.create(TENANT, "next", &claim("moved"));
+    world.lab.delete(TENANT, "shop");
+
+    let event = until_spared(world, &database, "moved", &login);
+
+    assert!(event.contains("The password stays valid"), "{event}");
+    world.lab.rig.release("postgresqldatabases");
+    world.lab.until_reason(TENANT, "next", "Ready");
+    assert_has_row(world, &world.secret("next"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
+    let world = &world("duplicate-import");
+    let lab = &world.lab;
+    let (database, login) = original(world, "shop", "Retain");
+    let assert_refused = |name: &str| {
+        import(world, name, "alias", &login);
+        let refused = lab.until(DATABASE, name, "checked", |found| {
+            message(found).contains("imported") || found["status"]["phase"] == "Available"
+        });
+        assert!(
+            message(&refused).contains(&database) && refused["status"]["identity"].is_null(),
+            "{refused}"
+        );
+        lab.until_reason(DATABASE, name, "Conflict");
+    };
+    let delete = |name: &str| {
+        lab.delete(DATABASE, name);
+        lab.until_gone(DATABASE, name);
+        assert_has_row(world, &login);
+    };
+    assert_refused("of-bound");
+    delete("of-bound");
+
+    world.release("shop");
+    assert_refused("of-released");
+    delete("of-released");
+
+    // A restored Database has a new UID, and no recorded identity.
+    let spec = lab.get(DATABASE, &database)["spec"].clone();
+    delete(&database);
+    lab.create(DATABASE, &database, &spec);
+    assert!(lab.until_reason(DATABASE, &database, "Released")["status"]["identity"].is_null());
+    assert_refused("of-restored");
+
+    delete(&database);
+    lab.until_reason(DATABASE, "of-restored", "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
+    let world = &world("duplicate-existing");
+    let lab = &world.lab;
+    let (database, login) = original(world, "shop", "Delete");
+    duplicate(world, "second", &login);
+    world.restart_with(Vec::new());
+    assert_has_row(world, &world.tenant("other", &claim("second")));
+
+    // Without the webhook, a Database in use can be deleted. It then awaits its drop, but its Tenant still needs the data.
+    lab.delete(DATABASE, &database);
+    lab.until_reason(DATABASE, &database, "DeletionBlocked");
+    lab.delete(TENANT, "other");
+    until_spared(world, "second", &database, &login);
+
+    duplicate(world, "third", &login);
+    without_instance(world, "main", || {
+        lab.delete(TENANT, "shop");
+        lab.until_gone(TENANT, "shop");
+        lab.delete(DATABASE, "third");
+        lab.until_gone(DATABASE, "third");
+        assert_eq!(world.count("shop"), (0, 1));
+    });
+    lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (0, 0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
+    let world = &world("duplicate-take-over");
+    let lab = &world.lab;
+    for (name, dropped, kept) in [("one", "one-taken", "one-imported"), ("two", "two-imported", "two-taken")]
+    {
+        let imported = format!("{name}-imported");
+        let taken = format!("{name}-taken");
+        let (database, login) = original(world, name, "Retain");
+        let former = uid(&lab.get(DATABASE, &database));
+        world.release(name);
+        lab.delete(DATABASE, &database);
+        lab.until_gone(DATABASE, &database);
+        import(world, &imported, "main", &login);
+        lab.until_reason(DATABASE, &imported, "Available");
+        let mut spec = Lab::database_spec(name);
+        spec["instanceRef"]["name"] = "alias".into();
+        spec["reclaimPolicy"] = "Delete".into();
+        lab.create(DATABASE, &taken, &spec);
+        world.ask(DATABASE, &taken, "former-uid", &former);
+        lab.until_reason(DATABASE, &taken, "Available");
+
+        lab.delete(DATABASE, dropped);
+
+        until_spared(world, dropped, kept, &login);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
+    let world = &world("duplicate-role");
+    let (database, login) = original(world, "shop", "Delete");
+    let import_owned = |name: &str| {
+        world.sql("postgres", &format!("CREATE DATABASE {name} OWNER shop"));
+        let mut owned = login.clone();
+        owned["database"] = name.into();
+        duplicate(world, name, &owned);
+        owned
+    };
+    import_owned("scratch");
+    world.lab.delete(DATABASE, "scratch");
+    world.lab.until_gone(DATABASE, "scratch");
+    assert_eq!(world.count("scratch").0, 0);
+
+    let archive = import_owned("archive");
+    world.lab.delete(TENANT, "shop");
+
+    until_spared(world, &database, "archive", &login);
+    assert!(world.logs_in(&archive));
+}

@@ -1,0 +1,120 @@
+//! A database changes hands: what the former team keeps, and what each status says on the way.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use harness::fault::Fault;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready};
+use harness::wait_until;
+use harness::world::fixtures::world;
+use harness::world::new_database;
+use harness::world::team::rotating_database;
+use harness::world::wired::{is_credential, killer};
+use serde_json::json;
+
+#[test]
+#[ignore = "slow"]
+fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
+    let world = Arc::new(world("reopen-matrix"));
+    let lab = &world.lab;
+    lab.rig.exempt_from_lag();
+    let mut former = "shop".to_owned();
+    world.tenant(&former, &rotating_database());
+    world.ask(TENANT, &former, "rotate", "1");
+    world.until_rotated(&former, "1");
+    let database = world.database_of(&former);
+    let spec = json!({"databaseRef": {"name": database}, "rotation": {}});
+    for (kind, fault) in
+        [("refused", Fault::Answer(500)), ("crashed", Fault::KillAfter(killer(&Arc::downgrade(&world))))]
+    {
+        for position in 0.. {
+            let next = format!("{kind}-{position}");
+            let old = world.secret(&former);
+            let uid = world.release(&former);
+            lab.create(TENANT, &next, &spec);
+            lab.until_reason(TENANT, &next, "NotAvailable");
+            // The re-opening ends with the write that binds the Database. The later ones have the phase Bound.
+            let seen = AtomicUsize::new(0);
+            let rule = lab.rig.on(1, fault.clone(), move |write| {
+                let is_of_database =
+                    write.target.contains("postgresqldatabases") && write.body["status"]["phase"] != "Bound";
+                (is_of_database || is_credential(write)) && seen.fetch_add(1, Ordering::Relaxed) == position
+            });
+
+            lab.reopen(&database, &uid).unwrap();
+
+            wait_until(&format!("{next} is Ready"), || {
+                world.start_if_killed();
+                ready(&lab.get(TENANT, &next)).is_some_and(|(status, _)| status == "True")
+            });
+            lab.rig.clear();
+            assert!(!world.logs_in(&old), "{next}: the former team can log in");
+            assert!(world.logs_in(&world.secret(&next)), "{next}");
+            former = next;
+            if lab.rig.hits(rule) == 0 {
+                assert!(position >= 5, "only {position} writes");
+                break;
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
+    let world = world("held-tenant");
+    let lab = &world.lab;
+    world.tenant("shop", &new_database());
+    let finalizers = json!([lab.get(TENANT, "shop")["metadata"]["finalizers"][0], "example.com/hold"]);
+    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": finalizers}})).unwrap();
+
+    lab.delete(TENANT, "shop");
+
+    let held = lab.until_reason(TENANT, "shop", "Releasing");
+    assert!(held["status"]["phase"] == "Releasing" && message(&held).contains("example.com/hold"), "{held}");
+    lab.quiet();
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
+    let world = world("existing-role");
+    let lab = &world.lab;
+    world.sql("postgres", "CREATE ROLE shop LOGIN");
+    let mut spec = new_database();
+    lab.create(TENANT, "shop", &spec);
+    world.until_says(TENANT, "shop", "must delete this PostgreSQLDatabase too");
+
+    let database = world.database_of("shop");
+    world.release("shop");
+    lab.delete(DATABASE, &database);
+    spec["provision"]["loginRole"] = "shop_app".into();
+
+    assert!(world.logs_in(&world.tenant("shop", &spec)));
+    assert_eq!(world.count("shop"), (1, 1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_available_database_points_to_its_unready_instance() {
+    let world = world("available-unready");
+    let lab = &world.lab;
+    lab.create(DATABASE, "spare", &Lab::database_spec("spare"));
+    let before = message(&lab.until_reason(DATABASE, "spare", "Available"));
+    let set_secret = |name: &str| {
+        lab.patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": name}}})).unwrap();
+    };
+
+    set_secret("misspelt");
+
+    world.until_says(DATABASE, "spare", "PostgreSQLInstance \"main\" is not Ready");
+    let [existing, missing] = ["spare", "absent"].map(|name| {
+        lab.claimant(name, name);
+        let text = message(&lab.until_reason(TENANT, name, "NotAvailable"));
+        lab.delete(TENANT, name);
+        text.replace(name, "NAME")
+    });
+    assert!(existing == missing && existing.contains("or its Instance is not Ready"), "{existing}");
+    set_secret("main");
+    lab.until(DATABASE, "spare", "without the note", |database| message(database) == before);
+}
