@@ -100,6 +100,23 @@ impl ServerState {
         self.is_full = is_full;
     }
 
+    /// An imported role keeps the marker of the Database that created it, but must not be reported as left over.
+    fn forget_imported_roles<'a>(
+        &mut self,
+        info: &ServerInfo,
+        databases: impl Iterator<Item = &'a Database>,
+    ) {
+        let is_imported_here = |database: &&Database| {
+            let identity = database.status.identity.as_ref();
+            database.is_import() && identity.is_some_and(|identity| identity.system_identifier == info.server)
+        };
+        let imported: BTreeSet<_> =
+            databases.filter(is_imported_here).map(|import| &import.login_role).collect();
+        for role in info.roles.iter().filter(|role| imported.contains(&role.name)) {
+            self.markers.remove(&role.comment);
+        }
+    }
+
     /// Records a successful inspection. `known` has the UIDs of all Databases.
     fn record_success(&mut self, instance: &Instance, info: &ServerInfo, known: &BTreeSet<String>) {
         // The notes need the markers of the inspection before, so they come first.
@@ -188,6 +205,7 @@ impl Store {
         let pause = match &inspection.result {
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
+                server.forget_imported_roles(info, self.graph.databases());
                 server.record_success(instance, info, &known);
                 self.inspect_interval
             }

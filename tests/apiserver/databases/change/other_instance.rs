@@ -1,6 +1,7 @@
 //! Follows the manual's steps for moving a database to another Instance of its server.
 
-use harness::lab::{DATABASE, INSTANCE, TENANT};
+use covenant::controller::database::server::marker;
+use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::wait_until;
 use harness::world::people::steps_of;
 use harness::world::team::rotating_database;
@@ -43,4 +44,10 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
     assert_eq!(orders.assert_rows(), before);
     assert_eq!(lab.get(DATABASE, &world.database_of("orders"))["spec"]["instanceRef"]["name"], "alias");
     assert!(!world.logs_in(&twin));
+
+    // A role that really is left over shows that a later inspection has written the note.
+    world.sql("postgres", &format!("CREATE ROLE stray; COMMENT ON ROLE stray IS '{}'", marker("gone")));
+    let note =
+        message(&lab.until(INSTANCE, "main", "the note", |instance| message(instance).contains("stray")));
+    assert!(!note.contains("orders"), "{note}");
 }

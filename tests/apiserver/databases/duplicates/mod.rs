@@ -129,6 +129,14 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
         assert_has_row(world, &login);
     };
     assert_refused("of-bound");
+    without_instance(world, "main", || {
+        world.restart_with(Vec::new());
+        // A later import is not held up, and shows that the new controller has checked the Databases of `alias`.
+        world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'long ago';\nCREATE DATABASE old OWNER old;");
+        import(world, "old", "alias", &json!({"database": "old", "username": "old", "password": "long ago"}));
+        lab.until_reason(DATABASE, "old", "Available");
+    });
+    lab.until_reason(DATABASE, "of-bound", "Conflict");
     delete("of-bound");
 
     world.release("shop");
