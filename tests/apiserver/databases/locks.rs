@@ -35,6 +35,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
         wait_until("the Secret has a new password", || world.secret("shop") != leaked);
         assert_eq!(world.sessions(), "1", "only the session with the lock is left");
         assert!(!world.logs_in(&leaked));
+        world.until_says(TENANT, "shop", "repeat any revocation");
         assert_eq!(waiting(), "1");
 
         drop(lock);

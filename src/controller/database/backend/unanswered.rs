@@ -36,7 +36,8 @@ impl UnansweredLogins {
         };
         if has_waiters {
             let cause = "another transaction has locked the database, and must end first. An administrator of the server \
-                         finds it in pg_locks";
+                         finds it in pg_locks. Logins that wait for that lock outlive a revocation, so repeat any \
+                         revocation afterwards";
             return Err(skipped(database, cause));
         }
         self.0.lock().remove(database);

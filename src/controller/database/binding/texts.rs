@@ -317,8 +317,14 @@ pub(super) fn delivered(secret: &str) -> String {
 pub(super) const PASSWORD_NOT_DELIVERED: &str =
     "The password was replaced on the server, and the new one is not in the Secret yet. It is tried again.";
 
-pub(super) const LOGIN_ENDED: &str =
-    "Covenant has ended the former password, and has not logged in with a new one yet. It is tried again.";
+/// `cause` says why the last attempt has failed, if there was one.
+pub(super) fn login_ended(cause: Option<&str>) -> String {
+    let text = "Covenant has ended the former password, and has not logged in with a new one yet. It is tried again.";
+    match cause {
+        Some(cause) => format!("{text} The last attempt failed: {}", foreign(cause)),
+        None => text.to_owned(),
+    }
+}
 
 /// The message for a Tenant that was not Ready, and whose login or Secret cannot be checked now.
 pub(super) fn not_verified(cause: &str) -> String {
