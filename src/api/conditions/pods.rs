@@ -41,8 +41,8 @@ closed_words! {
         ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
-            => "if this persists, check that the ClusterRole covenant-controller-secrets is up to date and bound in this \
-                namespace",
+            => "this is retried; after a 403, check that the ClusterRole covenant-controller-secrets is up to date and \
+                bound in this namespace",
         /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
             => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
