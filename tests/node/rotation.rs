@@ -255,7 +255,7 @@ fn steps_of_the_recipe() -> Vec<String> {
                 steps.push(format!("cat >{file} <<'EOF'\n{text}EOF"));
             }
             "console" => {
-                steps.extend(text.lines().filter_map(|line| line.strip_prefix("$ ")).map(str::to_owned))
+                steps.extend(text.lines().filter_map(|line| line.strip_prefix("$ ")).map(str::to_owned));
             }
             _ => steps.push(text.to_owned()),
         }
