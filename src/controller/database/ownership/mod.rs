@@ -31,4 +31,6 @@ pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
 pub use messages::reassigned;
 pub use queries::server_notes;
-pub(crate) use queries::{database_of_guest, is_same_database, is_unchanged, marked_uids, markers};
+pub(crate) use queries::{
+    database_of_guest, is_same_database, is_unchanged, marked_uids, markers, markers_of,
+};

@@ -17,6 +17,12 @@ pub(crate) fn markers(server: &ServerInfo) -> BTreeSet<String> {
     server.roles.iter().map(|role| role.comment.clone()).collect()
 }
 
+/// Like [`markers`], but only of the roles with these `names`.
+pub(crate) fn markers_of(server: &ServerInfo, names: &BTreeSet<&str>) -> BTreeSet<String> {
+    let roles = server.roles.iter().filter(|role| names.contains(role.name.as_str()));
+    roles.map(|role| role.comment.clone()).collect()
+}
+
 /// Whether `role` belongs to a Database with one of these UIDs.
 fn belongs_to_any(role: &MarkedRole, uids: &BTreeSet<String>) -> bool {
     marked_uid(&role.comment).is_some_and(|uid| uids.contains(uid))

@@ -111,10 +111,9 @@ impl ServerState {
             database.is_import() && identity.is_some_and(|identity| identity.system_identifier == info.server)
         };
         let imported: BTreeSet<_> =
-            databases.filter(is_imported_here).map(|import| &import.login_role).collect();
-        for role in info.roles.iter().filter(|role| imported.contains(&role.name)) {
-            self.markers.remove(&role.comment);
-        }
+            databases.filter(is_imported_here).map(|import| import.login_role.as_str()).collect();
+        let in_use = ownership::markers_of(info, &imported);
+        self.markers.retain(|marker| !in_use.contains(marker));
     }
 
     /// Records a successful inspection. `known` has the UIDs of all Databases.
