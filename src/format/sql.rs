@@ -25,13 +25,15 @@ pub(crate) fn literal(text: &str) -> String {
 
 /// Escapes `text` for SQL. Each backslash is doubled. Each unprintable character becomes `prefix` followed by the
 /// character's code point in hex. `digits` is the width to which the hex number is padded with zeros.
+///
+/// Characters outside ASCII are escaped too. A database's owner can set a `client_encoding` in which they swallow a backslash.
 fn escaped(text: &str, prefix: &str, digits: usize) -> String {
     let mut escaped = String::new();
     for character in text.chars() {
         let plain = character.to_string();
         if character == '\\' {
             escaped.push_str("\\\\");
-        } else if visible(&plain) == plain {
+        } else if character.is_ascii() && visible(&plain) == plain {
             escaped.push(character);
         } else {
             let _ = write!(escaped, "{prefix}{:0digits$X}", u32::from(character));

@@ -5,22 +5,22 @@ use covenant::api::conditions::DatabaseReason;
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::controller::database::postgres::{PgError, Session};
 use covenant::controller::database::provision::Remains;
-use harness::statements::statements;
+use harness::statements::{shadow_catalog, statements};
 use postgres_protocol::escape::escape_identifier as quoted;
 
 use crate::server::{Names, Server, servers};
 
 /// A provisioned database with its own administrator role, so that grants to that role do not affect other tests.
-struct Fixture<'a> {
+pub struct Fixture<'a> {
     server: &'a Server,
-    names: Names,
+    pub names: Names,
     identity: ServerIdentity,
     user: String,
     administrator: Session,
 }
 
 impl<'a> Fixture<'a> {
-    async fn new(server: &'a Server, test: &str) -> Self {
+    pub async fn new(server: &'a Server, test: &str) -> Self {
         let (names, user) = (Names::of(test), format!("{test}'s administrator"));
         let administrator = new_administrator(server, &user).await;
         let identity = server.provision(&administrator, &names).await;
@@ -31,20 +31,20 @@ impl<'a> Fixture<'a> {
         self.administrator.close_for_drop(&[&self.names.role], &self.names.uid).await
     }
 
-    async fn drop_database(&self) -> Result<(), PgError> {
+    pub async fn drop_database(&self) -> Result<(), PgError> {
         let Names { database, role, uid, .. } = &self.names;
         self.close().await?;
         self.administrator.rename_for_drop(Some(database), role, uid, &self.identity).await?;
         self.administrator.drop_renamed_database(uid).await
     }
 
-    async fn drop_role(&self) -> Result<(), PgError> {
+    pub async fn drop_role(&self) -> Result<(), PgError> {
         self.administrator.drop_renamed_role(&self.names.uid).await
     }
 
     /// Returns the condition reason and message that the controller would report for the failed `step`. Panics if the step
     /// succeeded.
-    async fn report(&self, step: Result<(), PgError>) -> (DatabaseReason, String) {
+    pub async fn report(&self, step: Result<(), PgError>) -> (DatabaseReason, String) {
         let Names { database, role, uid, .. } = &self.names;
         let found = self.administrator.inspect(database, role, uid).await.unwrap();
         #[expect(deprecated, reason = "the only way to `Remains::of` from outside the crate")]
@@ -88,7 +88,8 @@ async fn privileges_in_another_database_block_only_the_role() {
             r#"Done: its logins are closed, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
                 .to_owned()
                 + r#"Privileges remain in the database U&"granted\+00000A""; DROP  ROLE x; --". "#
-                + r#"There, an administrator of the server runs: DROP OWNED BY "covenant-drop-uid-granted";"#
+                + r#"There, an administrator of the server runs: DROP OWNED BY "covenant-drop-uid-granted"; "#
+                + "If a privilege stays, its grantor must revoke it."
         );
         fixture.as_administrator(&other.database, &statements(&message).concat());
         fixture.drop_role().await.unwrap();
@@ -164,7 +165,11 @@ async fn sessions_of_other_roles_have_a_reason_of_their_own() {
         );
         assert!(message.contains(&format!("sessions of \"{visitor}\"")), "{message}");
         assert_eq!(message.contains("pg_signal_backend"), visitor == "analyst", "{message}");
-        server.sql("postgres", &statements(&message).concat());
+        let shadowed = format!("beside_{visitor}");
+        server
+            .sql("postgres", &format!("CREATE ROLE {shadowed}; CREATE DATABASE {shadowed} OWNER {shadowed}"));
+        server.sql(&shadowed, &shadow_catalog(&shadowed));
+        server.sql(&shadowed, &statements(&message).concat());
         fixture.drop_database().await.unwrap();
     }))
     .await;

@@ -50,6 +50,11 @@ pub enum DropBlocker {
     },
 }
 
+impl DropBlocker {
+    /// Starts the name of a `new_owner` that is still to be created: a role without a login or rights, which only keeps objects.
+    pub(crate) const KEEPER_PREFIX: &str = "covenant-kept-";
+}
+
 /// Everything that prevents the role `user` from completing a drop.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DropBlockers {
@@ -162,8 +167,10 @@ impl Remains {
             DropBlocker::Sessions { roles, has_superuser } => {
                 let roles = first_of(roles.iter().map(|role| identifier(role)), NAMES);
                 let remedy = if *has_superuser {
+                    // It may be run in a database whose owner has set search_path.
                     format!(
-                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = {}",
+                        "SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity WHERE datname \
+                         OPERATOR(pg_catalog.=) {}",
                         literal(own)
                     )
                 } else {
@@ -187,31 +194,41 @@ impl Remains {
                 self.superuser_in(own),
                 identifier(name)
             ),
+            // This moves no object inside the database, and no code runs with the rights of a database's owner.
             DropBlocker::OwnedDatabase(database) => format!(
                 "A role owns the database {database}. To keep that one, {user} or a superuser runs: ALTER DATABASE {database} \
                  OWNER TO {user};",
                 database = identifier(database)
             ),
             DropBlocker::Dependencies { database, new_owner } => {
-                let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
-                let (what, statements) = match new_owner {
-                    // The objects are another team's data. If REASSIGN OWNED is refused, DROP OWNED must not run and delete
-                    // them. A transaction would not ensure that, because psql can be set to go on after an error in one.
-                    Some(owner) => {
-                        let owner = identifier(owner);
-                        let block = literal(&format!(
-                            "BEGIN REASSIGN OWNED BY {roles} TO {owner}; DROP OWNED BY {roles}; END"
-                        ));
-                        ("Objects", format!("DO {block};"))
-                    }
-                    None => ("Privileges", format!("DROP OWNED BY {roles};")),
-                };
-                format!(
-                    "{what} remain in the database {}. There, an administrator of the server runs: {statements}",
-                    identifier(database)
-                )
+                self.dependencies_advice(database, new_owner.as_deref())
             }
         }
+    }
+
+    fn dependencies_advice(&self, database: &str, new_owner: Option<&str>) -> String {
+        let database = identifier(database);
+        let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
+        let Some(new_owner) = new_owner else {
+            // DROP OWNED revokes only what an object's owner has granted. The grantors are not visible from another database.
+            return format!(
+                "Privileges remain in the database {database}. There, an administrator of the server runs: DROP OWNED BY \
+                 {roles}; If a privilege stays, its grantor must revoke it."
+            );
+        };
+        let owner = identifier(new_owner);
+        // A managed service's top user can reassign only to a role of which it is a member.
+        let (who, creation) = if new_owner.starts_with(DropBlocker::KEEPER_PREFIX) {
+            ("a superuser", format!("CREATE ROLE {owner} ROLE CURRENT_USER; "))
+        } else {
+            ("an administrator of the server", String::new())
+        };
+        // The objects are another team's data. If REASSIGN OWNED is refused, DROP OWNED must not run and delete them. A
+        // transaction would not ensure that, because psql can be set to go on after an error in one.
+        let block = literal(&format!(
+            "BEGIN {creation}REASSIGN OWNED BY {roles} TO {owner}; DROP OWNED BY {roles}; END"
+        ));
+        format!("Objects remain in the database {database}. There, {who} runs: DO {block};")
     }
 
     /// Returns a phrase such as "In the database x, a superuser runs:". If the drop has blocked connections to `database`,

@@ -26,12 +26,13 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
         return None;
     }
     let names = first_of(owners.iter().map(|(owner, _)| identifier(owner)), 1);
-    // The statement clears search_path so that the superuser cannot run a team's function by accident. It alters tables
-    // before sequences, because altering a table also transfers the sequences that it owns.
+    // The statement clears search_path so that the superuser cannot run a team's function by accident. The variable's type
+    // is resolved before that, so it names its schema. Tables come before sequences, because altering a table also transfers
+    // the sequences that it owns.
     Some(format!(
-        "{} To hand them over, a superuser runs in the database: DO $$DECLARE t regclass; BEGIN SET LOCAL search_path = \
-         ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', t, {}); END \
-         LOOP; END$$;",
+        "{} To hand them over, a superuser runs in the database: DO $$DECLARE t pg_catalog.regclass; BEGIN SET LOCAL \
+         search_path = ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', t, \
+         {}); END LOOP; END$$;",
         summary(count, &names),
         foreign_relations(role),
         literal(role)

@@ -2,6 +2,7 @@
 //! message gives the SQL that transfers the tables to the owner.
 
 use harness::lab::{TENANT, message};
+use harness::statements::shadow_catalog;
 use harness::world::fixtures::import;
 use harness::world::on_each;
 use harness::world::team::rotating_database;
@@ -34,6 +35,7 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
                CREATE SCHEMA "x y"; CREATE VIEW "x y".v AS SELECT 1; ALTER VIEW "x y".v OWNER TO "a""; --";
                CREATE TABLE own (); ALTER TABLE own OWNER TO old"#,
         );
+        world.sql("old", &shadow_catalog("old"));
         world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
         world.restart_with(Vec::new());
         follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");

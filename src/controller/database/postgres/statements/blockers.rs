@@ -24,18 +24,28 @@ ORDER BY 1, 2, 3";
 ///
 /// - `dependency` if the roles have privileges or objects in it. For objects, the detail suggests a new owner.
 ///
+/// A SECURITY DEFINER function or a view runs with its owner's rights. So the new owner is that of the database only if it
+/// reaches nothing beyond that database. Otherwise it is a role to create, whose name starts with `$1`.
+///
 /// A privilege on a tablespace or parameter belongs to no database. It is listed under the current database, because DROP
 /// OWNED can revoke it from there.
 pub const ROLE_DEPENDENCIES: &str = "
-WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2))
+WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2)),
+     privileged AS (SELECT oid FROM pg_roles
+                     WHERE rolsuper OR rolcreaterole OR rolreplication OR rolbypassrls OR starts_with(rolname, $1)
+                        OR (rolname ~ '^pg_' AND rolname <> 'pg_database_owner'))
 SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
 UNION ALL
 SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
-                                   WHEN datdba IN (TABLE ours) THEN current_user::text
+                                   WHEN datdba IN (TABLE ours)
+                                     OR EXISTS (SELECT FROM privileged p WHERE pg_has_role(d.datdba, p.oid, 'MEMBER'))
+                                     OR EXISTS (SELECT FROM pg_database other
+                                                 WHERE other.oid <> d.oid AND pg_has_role(d.datdba, other.datdba, 'MEMBER'))
+                                   THEN concat($1, min(refobjid), '-', d.oid)
                                    ELSE pg_get_userbyid(datdba)::text END
   FROM pg_shdepend JOIN pg_database d ON CASE WHEN dbid <> 0 THEN d.oid = dbid
                                               WHEN classid = d.tableoid THEN d.oid = objid AND deptype <> 'o'
                                               ELSE datname = current_database() END
  WHERE refclassid = 'pg_authid'::regclass AND refobjid IN (TABLE ours)
- GROUP BY datname, datdba
+ GROUP BY d.oid, datname, datdba
 ORDER BY 1, 2";
