@@ -11,6 +11,7 @@ mod duplicates;
 mod endings;
 mod grants;
 mod locks;
+mod mixed_up_keys;
 mod model;
 mod provisioning;
 mod readiness;

@@ -31,7 +31,7 @@ static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| Endpoint {
     address: Some("192.0.2.1".parse().unwrap()),
     port: 5432,
     ssl_mode: SslMode::VerifyFull,
-    authorities: Some("the authority".to_owned()),
+    authorities: Some("-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n".to_owned()),
 });
 
 /// Whether a call to `deliver` wrote to the API server.

@@ -305,12 +305,21 @@ fn an_import_is_read_from_any_mount_and_never_written() {
     assert!(world.logs_in(&secret));
     assert!(secret["uri"].as_str().unwrap().contains(":a%20b%2Bc%2F%40%3A~%2A%22%C3%A9%7B%7B@"));
 
+    let uri = json!({"username": "postgresql://old:canary@db/old", "password": secret["password"]});
+    vault.post("teams/kv/data/shop/old", &json!({"data": uri}));
+    world.restart_with(vault.flags(&[]));
+    platform.until_says(DATABASE, "old", "ImportRefused", "swapped keys");
+    lab.quiet();
+    let shown =
+        [lab.get(DATABASE, "old"), lab.get(TENANT, "shop"), platform.object("externalsecret", DELIVERED)];
+    assert!(!json!(shown).to_string().contains("canary"));
+
     set_password("later");
     world.restart_with(vault.flags(&[]));
     wait_until("the Secret follows", || world.secret("shop")["password"] == "later");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, "old");
-    assert_eq!(vault.get("teams/kv/metadata/shop/old")["current_version"], 2);
+    assert_eq!(vault.get("teams/kv/metadata/shop/old")["current_version"], 3);
 
     world.tenant("other", &new_database());
     import("twin", "secret", &format!("covenant/{}", platform.database_uid("other")));

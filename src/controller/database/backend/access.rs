@@ -11,7 +11,7 @@ use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::controller::database::credentials::Password;
 use crate::controller::database::objects::Instance;
 use crate::controller::database::postgres::Login;
-use crate::controller::database::server::Endpoint;
+use crate::controller::database::server::{Endpoint, redact};
 use crate::rules::facts::Lookup;
 
 /// The endpoint of a PostgreSQL server, and the administrator's credentials for it.
@@ -78,6 +78,9 @@ impl Access {
             Some(key) => Some(text(key)),
             None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
         };
+        // Teams get the comments of a bundle too. Going line by line spares a certificate that `passwordKey` names.
+        let authorities = authorities
+            .map(|ca| ca.split_inclusive('\n').map(|line| redact(line, password.expose())).collect());
         if !missing.is_empty() {
             return Err(not_found(format!("{description} has no text in {}", missing.join(" and "))));
         }

@@ -16,7 +16,6 @@ use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::ownership::{FormerCredential, Inquiry, Ownership, Predecessor};
-use crate::controller::database::postgres::Login;
 
 impl Worker<'_> {
     /// Reads what the credential store and the cluster have under a predecessor's UID.
@@ -76,8 +75,7 @@ impl Worker<'_> {
         credential: &Credential,
     ) -> Result<bool, Stop> {
         let database = &self.database.database;
-        let login = Login { user: &credential.username, password: credential.password.expose(), database };
-        match connection.log_in(&login).await {
+        match self.log_in_with(connection, credential, database).await {
             Ok(_) => Ok(true),
             // The server checks connection limits after the password.
             Err(error) if error.is_connection_limit() => Ok(true),

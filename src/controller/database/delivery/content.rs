@@ -97,7 +97,8 @@ impl<'a> Delivery<'a> {
     /// that libpq and common service binding libraries read.
     fn standard_content(&self) -> Content<'static> {
         let username = &self.credential.username;
-        let Endpoint { host, address, port, ssl_mode, authorities } = self.endpoint;
+        let Endpoint { host, address, port, ssl_mode, authorities: _ } = self.endpoint;
+        let authorities = self.endpoint.public_ca();
         let ca_in_use = if *ssl_mode == SslMode::Disable { None } else { authorities.as_ref() };
         let uri_host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
         let database = self.spec.database.as_deref().unwrap_or(self.database);

@@ -118,10 +118,9 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         Some(secret) if secret.is_other_working => State::Blocked(Cause::Failed(
             DatabaseReason::CredentialRefused,
             format!(
-                "The stored credential is for the role {:?}, but the Tenant's Secret has a working login of {other:?}: one \
+                "The stored credential is for another role, but the Tenant's Secret has a working login of {other:?}: one \
                  of them was restored from a backup. The Secret is kept, and both logins stay open. An administrator sets a \
                  new one: {}",
-                login.username,
                 Request::Rotate.on_database(&database.metadata.name)
             ),
         )),

@@ -77,7 +77,7 @@ impl Session {
         let opened = timeout(LOGIN, work).await.unwrap_or_else(|_| Err(no_answer(LOGIN)));
         opened.map_err(|error| {
             let error = PgError { message: redact(&error.message, login.password), ..error };
-            LoginFailure { error: error.while_trying(&format!("cannot log in to {endpoint}")), peer }
+            LoginFailure { error: error.while_logging_in(endpoint), peer }
         })
     }
 

@@ -58,10 +58,12 @@ fn stored(delivery: &Delivery<'_>, change: impl FnOnce(&mut Value)) -> StoredSec
     StoredSecret::of_json(secret.to_string().as_bytes(), delivery.namespace, delivery.secret).unwrap()
 }
 
+const CA: &str = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
+
 #[test]
 fn keys_follow_the_service_binding_spec_and_urls_are_escaped() {
     let credential = credential("p:w/d?");
-    let endpoint = Endpoint { authorities: Some("PEM".to_owned()), ..ENDPOINT.clone() };
+    let endpoint = Endpoint { authorities: Some(CA.to_owned()), ..ENDPOINT.clone() };
     let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data().unwrap();
     let data: Vec<_> = data.iter().map(|(key, value)| (*key, std::str::from_utf8(value).unwrap())).collect();
     assert_eq!(
@@ -81,8 +83,8 @@ fn keys_follow_the_service_binding_spec_and_urls_are_escaped() {
             ("jdbc-url", "jdbc:postgresql://main.db.example.com:5433/shop%2F1?sslmode=verify-full"),
             ("sslmode", "verify-full"),
             ("hostaddr", "2001:db8::1"),
-            ("ca.crt", "PEM"),
-            ("root.crt", "PEM"),
+            ("ca.crt", CA),
+            ("root.crt", CA),
             ("sslrootcert", "ca.crt"),
         ]
     );
@@ -155,7 +157,7 @@ fn placeholders_in_custom_keys_are_expanded_once() {
     let endpoint = Endpoint {
         host: "::1".to_owned(),
         address: None,
-        authorities: Some("P".repeat(9000)),
+        authorities: Some(CA.repeat(150)),
         ..ENDPOINT.clone()
     };
     let render = |value: &str| {
