@@ -4,6 +4,7 @@
 pub mod backup;
 pub mod evidence;
 pub mod fixtures;
+pub mod held_login;
 pub mod people;
 pub mod restores;
 pub mod standby;
