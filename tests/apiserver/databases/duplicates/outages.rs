@@ -1,0 +1,54 @@
+//! A duplicate import while the Instance of the original is not Ready.
+
+use harness::fault::Fault;
+use harness::lab::{DATABASE, INSTANCE, ready};
+use harness::wait_until;
+use serde_json::json;
+
+use super::{duplicate, import, original, without_instance, world};
+
+#[test]
+#[ignore = "slow"]
+fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
+    let world = &world("duplicate-edited");
+    let lab = &world.lab;
+    let (_, login) = original(world, "shop", "Retain");
+    import(world, "second", "alias", &login);
+    lab.until_reason(DATABASE, "second", "Conflict");
+
+    without_instance(world, "main", || {
+        let edited = lab.patch(DATABASE, "second", &json!({"spec": {"reclaimPolicy": "Retain"}})).unwrap();
+
+        let checked = lab.until(DATABASE, "second", "checked", |database| {
+            database["status"]["observedGeneration"] == edited["metadata"]["generation"]
+        });
+        assert_eq!(ready(&checked).unwrap().1, "Conflict");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_credential() {
+    let world = &world("duplicate-restart");
+    let lab = &world.lab;
+    let (_, login) = original(world, "shop", "Retain");
+    world.server.stop().unwrap();
+    world.restart_with(Vec::new());
+    lab.until_reason(INSTANCE, "main", "ServerUnreachable");
+    // An Instance is not inspected while it lacks its finalizer, so only `alias` learns that the server is back.
+    let refusal = lab
+        .rig
+        .on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["postgresqlinstances", "main"]);
+    lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
+    wait_until("the finalizer is refused", || lab.rig.hits(refusal) > 0);
+    import(world, "second", "alias", &login);
+
+    world.server.restart().unwrap();
+
+    lab.until_reason(DATABASE, "second", "Conflict");
+    assert_eq!(ready(&lab.get(INSTANCE, "main")).unwrap().1, "ServerUnreachable");
+
+    // The credential that the controller has read before would still work, and reveal this duplicate.
+    lab.rig.clear();
+    duplicate(world, "third", &login);
+}
