@@ -1,10 +1,11 @@
-//! Finds the shell commands and SQL statements in a message, so that they are never wrapped or cut.
+//! Finds the shell commands and SQL statements in a message, so that they are never wrapped or cut. Also finds its notes.
 //!
 //! A condition's message is a plain string, so a command is recognised by its wording.
 
 use std::ops::Range;
 
 use super::text;
+use crate::api::texts::{OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN};
 
 /// The beginnings of shell commands. A message introduces them with a colon. Only earlier releases wrote the last one.
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
@@ -61,6 +62,28 @@ pub(crate) fn cut(mut message: String, limit: usize) -> String {
         .find(|sentence| (sentence.start..=sentence.end).contains(&end));
     message.truncate(broken.map_or(end, |sentence| sentence.start));
     message + text::ELLIPSIS
+}
+
+/// The notes that follow `message`. A quoted name cannot begin or end one.
+pub(crate) fn notes(message: &str) -> Vec<&str> {
+    let mut notes = Vec::new();
+    let mut next = split_at_note(message);
+    while let Some((_, rest)) = next {
+        next = split_at_note(rest);
+        notes.push(next.map_or(rest, |(note, _)| note));
+    }
+    notes
+}
+
+fn split_at_note(message: &str) -> Option<(&str, &str)> {
+    unquoted(message, &["\""])
+        .find_map(|(before, rest)| Some((before, rest.strip_prefix(text::NOTE_SEPARATOR)?)))
+}
+
+/// The notes of `message` that say who else can connect to a database.
+pub(crate) fn connect_notes(message: &str) -> Vec<String> {
+    let openings = [OTHER_ROLES, OTHER_ROLES_UNKNOWN, OPEN_TO_ALL];
+    notes(message).into_iter().filter(|note| starts_with_any(note, &openings)).map(str::to_owned).collect()
 }
 
 /// Whether `message` suggests a shell command.

@@ -9,6 +9,7 @@ mod commands;
 mod drops;
 mod duplicates;
 mod endings;
+mod exposure;
 mod grants;
 mod locks;
 mod mixed_up_keys;

@@ -41,5 +41,5 @@ pub fn plan_database(database: &Database, graph: &Graph, context: &Context, now:
         }
         _ => Server::Checked(&none),
     };
-    binding::database::plan(database, graph, context, server, now).0
+    binding::database::plan(database, graph, context, server, None, now).0
 }

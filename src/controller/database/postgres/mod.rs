@@ -8,6 +8,7 @@ mod certificate;
 mod commit;
 mod drop;
 mod error;
+mod exposure;
 mod inspect;
 mod locks;
 mod logins;

@@ -144,6 +144,14 @@ pub struct ServerInfo {
     pub connect_role: Option<(String, ConnectRole)>,
 }
 
+#[cfg(feature = "controller")]
+impl ServerInfo {
+    /// The entry that [`Self::access`] has while PUBLIC may connect to `template1`.
+    pub(crate) fn open_template() -> (String, String) {
+        ("template1".to_owned(), "PUBLIC".to_owned())
+    }
+}
+
 /// What the server has under the name in an Instance's `spec.connectRole`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ConnectRole {

@@ -1,6 +1,7 @@
 //! Tests of when the store schedules a backend call, and of which objects each result enqueues.
 
 mod endings;
+mod exposure;
 mod inspection;
 
 use serde_json::{Value, json};

@@ -111,10 +111,12 @@ fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
         world.tenant("shop", &new_database());
 
         let log = world.server.log();
-        let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains("AS wanted (place")).collect();
-        assert!(!plans.is_empty());
-        for plan in plans {
-            assert!(!plan.contains("Seq Scan on pg_auth"), "PostgreSQL {major}: {plan}");
+        for statement in ["AS wanted (place", "WITH RECURSIVE reached"] {
+            let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains(statement)).collect();
+            assert!(!plans.is_empty());
+            for plan in plans {
+                assert!(!plan.contains("Seq Scan on pg_auth"), "PostgreSQL {major}: {plan}");
+            }
         }
     }
 }

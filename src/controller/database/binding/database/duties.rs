@@ -18,6 +18,7 @@ use crate::controller::database::duties::{
     self, Cause, ClusterView, DropCause, Duties, Duty, Scope, Server, State,
 };
 use crate::controller::database::objects::{Database, REVOKED};
+use crate::controller::database::server::Exposure;
 
 /// The next step for a Database, and what the backend may do if that step calls it.
 pub(crate) fn plan(
@@ -25,12 +26,13 @@ pub(crate) fn plan(
     graph: &Graph,
     context: &Context,
     server: Server<'_>,
+    exposure: Option<&Exposure>,
     now: Timestamp,
 ) -> (Step, Scope) {
     if let Some(step) = requests::record_on_database(database) {
         return (step, Scope::Access);
     }
-    let planner = Planner { database, graph, context, server, duties: &Duties::default(), now };
+    let planner = Planner { database, graph, context, server, exposure, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
     let is_concerned = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
     let untrusted = if is_concerned { planner.instance().err() } else { None };

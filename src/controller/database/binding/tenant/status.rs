@@ -53,6 +53,7 @@ fn report(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) ->
     if phase != TenantPhase::Bound {
         notes.extend(rotation::note(planner, database, &fields).map(Note::from));
         notes.extend(inherited_password(planner));
+        notes.extend(planner.evidence.exposure_notes.iter().cloned().map(Note::from));
     }
     let ready = match verdict {
         ReadyVerdict::Holds => {

@@ -1,0 +1,41 @@
+//! Gathers the facts about access that Covenant has not given.
+
+use super::job::Worker;
+use super::pool::Connection;
+use crate::controller::database::credentials::Credential;
+use crate::controller::database::ownership::Ownership;
+use crate::controller::database::server::{Exposure, ExposureFacts};
+use crate::process::clock;
+
+impl Worker<'_> {
+    /// Records the database's exposure in the journal. Uses the admin role's open session, so call this before a login test
+    /// gives that back. A failure only becomes a note.
+    pub(super) async fn read_exposure(
+        &self,
+        connection: &Connection<'_>,
+        credential: &Credential,
+        ownership: &Ownership,
+    ) {
+        let database = self.database;
+        let mut logins = vec![database.login_role.as_str()];
+        if ownership.twin.is_ours() {
+            logins.push(&ownership.twin.name);
+        }
+        let mut roles = None;
+        if let Some(session) = connection.session() {
+            roles = session.related_roles(&database.database, &logins, database.is_import()).await.ok();
+        }
+        let guests = database.status.guest_roles.iter().chain(&self.instance.spec.connect_role);
+        let rotation = &credential.rotation;
+        let is_revoked =
+            rotation.is_reset && (rotation.tenant.revoke.is_some() || rotation.database.revoke.is_some());
+        self.journal.lock().exposure = Some(Exposure::of(&ExposureFacts {
+            database: &database.database,
+            is_public: ownership.database.found.as_ref().is_some_and(|found| found.is_public),
+            roles,
+            expected: guests.map(String::as_str).chain(logins).collect(),
+            has_tenant: self.tenant.is_some(),
+            since_revocation: is_revoked.then(|| clock::now().duration_since(credential.changed_at)),
+        }));
+    }
+}

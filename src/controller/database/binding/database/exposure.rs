@@ -1,0 +1,53 @@
+//! Chooses which notes about its [`Exposure`] a Database shows.
+
+use super::Planner;
+use crate::api::conditions::DatabaseReason;
+use crate::api::texts::OTHER_ROLES_UNKNOWN;
+use crate::controller::database::binding::observation::Observation;
+use crate::controller::database::server::Exposure;
+use crate::rules::commands;
+
+/// The notes of an Available or Bound Database, except the one about PUBLIC.
+pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
+    let Some(exposure) = planner.exposure else { return Vec::new() };
+    let database = planner.database;
+    let mut notes: Vec<String> = exposure.reach.iter().cloned().collect();
+    // A waiting Tenant binds a re-opened Database at once, before anyone has read the note of the Available one.
+    let has_first_tenant = database.tenant_ref.is_some() && database.status.last_release.is_none();
+    let is_reach_unknown = database.is_import() && exposure.is_unknown;
+    if !has_first_tenant || exposure.is_after_revocation || is_reach_unknown {
+        notes.extend(exposure.other_roles.clone());
+    }
+    notes
+}
+
+/// The notes of a Released Database. Only a reading from after the release replaces the stored ones, so they outlast an outage
+/// and a restart of the controller.
+pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
+    if let Some(exposure) = planner.exposure
+        && !exposure.had_tenant
+        && !exposure.is_unknown
+    {
+        return exposure.connect_notes();
+    }
+    let mut notes = commands::connect_notes(planner.database.message().unwrap_or_default());
+    if notes.is_empty() {
+        notes = planner.exposure.map(Exposure::connect_notes).unwrap_or_default();
+    }
+    if notes.is_empty() && has_check_failed(planner) {
+        notes.push(OTHER_ROLES_UNKNOWN.to_owned());
+    }
+    notes
+}
+
+/// Whether a check has failed that will be repeated, and can then remove the note about its failure.
+fn has_check_failed(planner: &Planner<'_>) -> bool {
+    if planner.database.is_import() || planner.database.status.identity.is_none() {
+        return false;
+    }
+    match &planner.context.observation {
+        Observation::Unreachable { .. } => true,
+        Observation::Failed { reason, .. } => *reason != DatabaseReason::DatabaseLost,
+        _ => false,
+    }
+}

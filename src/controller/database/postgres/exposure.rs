@@ -1,0 +1,44 @@
+//! Reads access that Covenant has not given.
+
+use tokio_postgres::types::{ToSql, Type};
+
+use super::inspect::Lossy;
+use super::session::{SHORT, Session};
+use super::{PgError, statements};
+use crate::controller::database::server::{RelatedRole, RelatedRoles};
+
+impl Session {
+    /// Reads who was let into `database`, directly or through its `logins`. For an import, also reads the roles of its owner.
+    /// The session must be the admin role's.
+    pub(crate) async fn related_roles(
+        &self,
+        database: &str,
+        logins: &[&str],
+        is_import: bool,
+    ) -> Result<RelatedRoles, PgError> {
+        let client = self.client.lock().await;
+        let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
+        let work = async {
+            let mut roles = RelatedRoles::default();
+            for row in client.query_typed(statements::EXPOSURE, &parameters).await? {
+                let role = RelatedRole {
+                    name: Lossy::text(&row, 0)?,
+                    is_admin_role: row.try_get(2)?,
+                    is_superuser: row.try_get(3)?,
+                    has_replication_or_bypassrls: row.try_get(4)?,
+                    can_join_any_role: row.try_get(5)?,
+                    owns_another_database: row.try_get(6)?,
+                };
+                let is_reached: bool = row.try_get(1)?;
+                if is_reached {
+                    roles.reached.push(role);
+                } else {
+                    roles.admitted.push(role);
+                }
+            }
+            Ok(roles)
+        };
+        self.within(SHORT, "cannot read who may connect", work).await
+    }
+}
