@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::api::conditions::DatabaseReason;
-use crate::api::texts::OTHER_ROLES_UNKNOWN;
+use crate::api::texts::{OPEN_TO_ALL, OTHER_ROLES_UNKNOWN};
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::Exposure;
 use crate::rules::commands;
@@ -34,8 +34,9 @@ pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
     if notes.is_empty() {
         notes = planner.exposure.map(Exposure::connect_notes).unwrap_or_default();
     }
-    if notes.is_empty() && has_check_failed(planner) {
-        notes.push(OTHER_ROLES_UNKNOWN.to_owned());
+    let mentions_other_roles = notes.iter().any(|note| !note.starts_with(OPEN_TO_ALL));
+    if !mentions_other_roles && has_check_failed(planner) {
+        notes.insert(0, OTHER_ROLES_UNKNOWN.to_owned());
     }
     notes
 }
@@ -48,6 +49,6 @@ fn has_check_failed(planner: &Planner<'_>) -> bool {
     match &planner.context.observation {
         Observation::Unreachable { .. } => true,
         Observation::Failed { reason, .. } => *reason != DatabaseReason::DatabaseLost,
-        _ => false,
+        _ => planner.exposure.is_some_and(|exposure| exposure.is_unknown),
     }
 }
