@@ -61,6 +61,27 @@ async fn the_admin_role_gets_a_second_database_but_not_the_functions_in_it() {
 }
 
 #[tokio::test]
+async fn tables_go_to_the_new_role_without_a_superuser() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "managed").await;
+        let role = quoted(&fixture.names.role);
+        fixture.as_administrator("postgres", "CREATE DATABASE of_admin");
+        server.sql(
+            "of_admin",
+            &format!("CREATE TABLE precious AS SELECT 7; ALTER TABLE precious OWNER TO {role}"),
+        );
+        fixture.drop_database().await.unwrap();
+        let (_, message) = fixture.report(fixture.drop_role().await).await;
+        assert!(message.contains("CREATE ROLE"), "{message}");
+
+        fixture.as_administrator("of_admin", &statements(&message).concat());
+
+        fixture.drop_role().await.unwrap();
+        fixture.as_administrator("of_admin", "TABLE precious");
+    }
+}
+
+#[tokio::test]
 async fn a_privilege_from_a_third_role_is_left_to_its_grantor() {
     for server in servers() {
         let fixture = Fixture::new(server, "passed on").await;

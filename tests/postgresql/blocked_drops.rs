@@ -53,7 +53,7 @@ impl<'a> Fixture<'a> {
         remains.report(&blockers, &step.unwrap_err().message)
     }
 
-    fn as_administrator(&self, database: &str, sql: &str) {
+    pub fn as_administrator(&self, database: &str, sql: &str) {
         let output = self.server.psql_as(&self.user, "secret", database, sql);
         assert!(output.is_success(), "{sql}: {}", output.stderr);
     }

@@ -85,6 +85,20 @@ mod tests {
     }
 
     #[test]
+    #[cfg(feature = "controller")]
+    fn a_withheld_value_does_not_make_the_delivered_endpoint_an_earlier_one() {
+        let with = |ca: &str| Endpoint {
+            host: "db".to_owned(),
+            address: None,
+            port: 5432,
+            ssl_mode: crate::api::postgresql_instance::effective::SslMode::Disable,
+            authorities: Some(ca.to_owned()),
+        };
+        assert!(with("").is_delivered_like(&with("hunter2")));
+        assert!(!with("").is_delivered_like(&with(CA)));
+    }
+
+    #[test]
     fn a_private_key_is_left_out_even_if_it_is_damaged() {
         for label in ["PRIVATE KEY", "EC PRIVATE KEY", "ENCRYPTED PRIVATE KEY"] {
             let key = CA.replace("CERTIFICATE", label);
