@@ -38,8 +38,17 @@ pub enum Command {
     /// Secrets, ExternalSecrets, SealedSecrets, Certificates and other kinds. No value is printed. Nothing is sent anywhere,
     /// unless --server asks your cluster.
     ///
-    /// Examples: covenant scan .; covenant scan . --base origin/main; helm template . | covenant scan -; covenant scan
-    /// --server -A; covenant scan deploy --contracts
+    /// Examples:
+    ///
+    /// covenant scan .
+    ///
+    /// covenant scan . --base origin/main
+    ///
+    /// helm template . | covenant scan -
+    ///
+    /// covenant scan --server -A
+    ///
+    /// covenant scan deploy --contracts
     ///
     /// Flags that belong to a repository can be kept in its .covenant.yaml.
     ///
@@ -54,7 +63,11 @@ pub enum Command {
     /// YAML is read as kubectl reads it: by YAML 1.1, where a plain yes, on or 0777 is a boolean or a number. If a key
     /// appears twice in one map, the last one counts, with a warning; in a Secret or an object of Covenant it is an error.
     ///
-    /// Examples: covenant check deploy; helm template . | covenant check -
+    /// Examples:
+    ///
+    /// covenant check deploy
+    ///
+    /// helm template . | covenant check -
     ///
     /// Exit code: 0 without errors, 1 with at least one error, 2 when a flag is wrong, something cannot be read, or no
     /// document at all is in a PATH or in standard input.
@@ -92,13 +105,22 @@ pub enum Command {
     ///
     /// Asks first, then waits until the Tenant has its Secret. You need the RBAC verb reopen.
     ///
-    /// Examples: covenant hand-back pgdb/orders; covenant hand-back --all
+    /// Examples:
+    ///
+    /// covenant hand-back pgdb/orders
+    ///
+    /// covenant hand-back --all
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     HandBack(request::HandBackFlags),
     /// Explain a term in Covenant's output, or a field of a kind.
     ///
-    /// Examples: covenant explain KeysInvalid; covenant explain contract/env-name-grammar; covenant explain
-    /// sctr.spec.requiredKeys.pattern
+    /// Examples:
+    ///
+    /// covenant explain KeysInvalid
+    ///
+    /// covenant explain contract/env-name-grammar
+    ///
+    /// covenant explain sctr.spec.requiredKeys.pattern
     Explain {
         /// A term such as a condition's reason, or KIND.field.path; upper or lower case. By default all terms are listed.
         #[arg(value_name = "WORD|KIND.FIELD")]

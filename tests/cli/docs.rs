@@ -155,6 +155,15 @@ fn every_command_and_flag_exists() {
 }
 
 #[test]
+fn help_has_one_example_a_line() {
+    for command in covenant::cli::args::Arguments::command().get_subcommands() {
+        let help = command.get_long_about().map(ToString::to_string).unwrap_or_default();
+        let call = format!("covenant {} ", command.get_name());
+        assert!(help.lines().all(|line| line.matches(&call).count() <= 1), "{help}");
+    }
+}
+
+#[test]
 fn the_first_examples_of_scan_and_check_are_true() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readme");
     std::fs::create_dir_all(&folder).unwrap();
