@@ -41,13 +41,18 @@ pub struct Unread {
 
 impl Unread {
     /// Returns one note about everything that could not be listed, or `None` if nothing failed.
-    pub fn note(&self) -> Option<Finding> {
+    pub fn note(&self, scans_all_namespaces: bool) -> Option<Finding> {
         let count = self.forbidden.len() + self.unavailable.len();
         if count == 0 {
             return None;
         }
+        let permission = if scans_all_namespaces {
+            "ask for the permission, or scan one namespace with -n"
+        } else {
+            "ask for the permission"
+        };
         let causes = [
-            (&self.forbidden, "you may not list", "ask for the permission, or scan one namespace with -n"),
+            (&self.forbidden, "you may not list", permission),
             (
                 &self.unavailable,
                 "the cluster cannot serve",

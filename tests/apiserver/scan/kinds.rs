@@ -209,6 +209,8 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
     let (found, messages) = findings(&run.json());
     assert!(found.contains(&"error KeyNotMade key".to_owned()), "{messages}");
     assert!(!messages.contains("which nothing uses"), "a kind that was not read may use it: {messages}");
+    assert!(!run.out.contains("with -n"), "the scan has a namespace already: {}", run.out);
+    assert!(covenant(&reader, &["scan", "--server", "-A", "-o", "json"], "").out.contains("with -n"));
 }
 
 #[test]
