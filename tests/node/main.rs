@@ -21,3 +21,4 @@ mod rotation;
 mod steps;
 mod team;
 mod uninstall;
+mod upgrade_recipe;
