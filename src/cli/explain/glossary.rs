@@ -1,6 +1,6 @@
 //! The words that the manual and the messages use in a special sense.
 
-/// Each word of the glossary with its meaning, in alphabetical order.
+/// Words of the glossary with their meanings, in alphabetical order.
 pub const GLOSSARY: [(&str, &str); 18] = [
     (
         "abandon",
@@ -79,8 +79,33 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
 ];
 
+/// The other words. The length of [`GLOSSARY`] is part of its released type, so new words go here.
+const FURTHER_WORDS: &[(&str, &str)] = &[
+    (
+        "duplicate",
+        "A Database that refers to the same database or role as another one, through a second Instance of the same server.",
+    ),
+    (
+        "spared",
+        "Describes a database that was not dropped despite the policy Delete, because a duplicate still refers to it. The \
+         deletion ends as with Retain.",
+    ),
+];
+
+/// All words with their meanings, in alphabetical order.
+fn entries() -> Vec<(&'static str, &'static str)> {
+    let mut entries = [GLOSSARY.as_slice(), FURTHER_WORDS].concat();
+    entries.sort_unstable();
+    entries
+}
+
+/// All words, in alphabetical order.
+pub(super) fn words() -> Vec<&'static str> {
+    entries().into_iter().map(|(word, _)| word).collect()
+}
+
 /// Looks up a word and its meaning. Case, spaces and hyphens are ignored, so `reopen` finds `re-open`.
 pub(super) fn find(topic: &str) -> Option<(&'static str, &'static str)> {
     let letters = |word: &str| word.replace([' ', '-'], "").to_ascii_lowercase();
-    GLOSSARY.into_iter().find(|(word, _)| letters(word) == letters(topic))
+    entries().into_iter().find(|(word, _)| letters(word) == letters(topic))
 }

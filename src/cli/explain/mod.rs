@@ -64,7 +64,7 @@ fn word_text(word: &Word) -> String {
 }
 
 fn unknown(topic: &str, known: &[Word]) -> Failure {
-    let names = || known.iter().map(|word| word.word.as_str()).chain(GLOSSARY.map(|(word, _)| word));
+    let names = || known.iter().map(|word| word.word.as_str()).chain(glossary::words());
     let end = format!("/{}", topic.to_ascii_lowercase());
     let near = names()
         .find(|name| name.ends_with(&end))
@@ -85,7 +85,7 @@ fn listed() -> String {
          covenant explain sctr.spec.rotation.maxAge\n\nKINDS\n{}",
         paragraphs(&kinds, 4, Style::of_output().width)
     );
-    let glossary = GLOSSARY.map(|(word, _)| word).join(", ");
+    let glossary = glossary::words().join(", ");
     let _ = write!(text, "\nGLOSSARY\n{}", paragraphs(&glossary, 4, Style::of_output().width));
     let words = words::all();
     for heading in words::HEADINGS {
@@ -163,6 +163,8 @@ mod tests {
             ("database.ayatori.ddupan.top/tenant-uid", "(label)"),
             ("keys unknown", "it is not known whether"),
             ("unknown", "Nothing in the input creates"),
+            ("duplicate", "a second Instance"),
+            ("spared", "not dropped"),
             ("claim", "A Tenant or a Database"),
             ("ServerReached", "reason of ServerReachable"),
             ("Tenant", "Rule for spec.databaseRef: cannot be changed"),

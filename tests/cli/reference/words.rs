@@ -1,6 +1,6 @@
 //! Generates the reference pages for conditions, reasons, phases and rules from the terms that `covenant explain` knows.
 
-use covenant::cli::explain::GLOSSARY;
+use covenant::cli::explain::explain;
 use covenant::cli::words::{self, Word};
 use regex::Regex;
 
@@ -62,8 +62,23 @@ fn rules() {
 #[test]
 fn glossary() {
     let mut page = Page::new("Glossary", "`covenant explain WORD` shows the same texts.");
-    page.table(["Word", "Meaning"], GLOSSARY.map(|(word, meaning)| [word.to_owned(), meaning.to_owned()]));
+    let words = explained(None, "GLOSSARY\n");
+    let row = |word: &str| [word.to_owned(), explained(Some(word), "(glossary)\n")];
+    page.table(["Word", "Meaning"], words.split(", ").map(row));
     page.assert_current("glossary.md");
+}
+
+/// The paragraph that `covenant explain` prints below `heading`, on one line.
+fn explained(topic: Option<&str>, heading: &str) -> String {
+    let text = explain(topic).unwrap();
+    let (_, below) = text.split_once(heading).unwrap();
+    below
+        .trim_start()
+        .lines()
+        .take_while(|line| !line.is_empty())
+        .map(str::trim)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// Reasons, conditions and phases are declared with two macros, so this finds a list that `words::all` has missed.
