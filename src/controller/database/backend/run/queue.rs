@@ -46,7 +46,7 @@ impl<'a> Run<'a> {
 
     /// Whether the call must return soon, so that its new password reaches the Tenant's Secret.
     pub(super) const fn must_deliver(&self) -> bool {
-        self.has_set_password && self.outdated.is_some() && self.created.is_none()
+        self.has_set_password && self.superseded.is_some() && self.created.is_none()
     }
 
     /// Waits for a connection, and reads the catalog.
@@ -68,21 +68,21 @@ impl<'a> Run<'a> {
         let mut connection = tokio::select! {
             biased;
             connection = self.wait_for_permit(Priority::Ordinary) => connection?,
-            () = self.until_outdated(self.overlap_left(state)) => return Err(Stop::Postponed),
+            () = self.until_superseded(self.overlap_left(state)) => return Err(Stop::Postponed),
         };
         self.find(&mut connection, state).await?;
         Ok(connection)
     }
 
     /// Gives up `read`, which may wait for another server, when the call's inputs change.
-    pub(super) async fn unless_outdated(
+    pub(super) async fn unless_superseded(
         &self,
         read: impl Future<Output = Result<(), Stop>>,
     ) -> Result<(), Stop> {
         tokio::select! {
             biased;
             result = Box::pin(read) => result,
-            () = self.until_outdated(None) => Err(Stop::Postponed),
+            () = self.until_superseded(None) => Err(Stop::Postponed),
         }
     }
 
@@ -106,15 +106,15 @@ impl<'a> Run<'a> {
         self.pool.connection(&self.job.instance, namespace, priority).await.map_err(Stop::Unreachable)
     }
 
-    async fn until_outdated(&self, overlap_left: Option<Duration>) {
-        let Some(outdated) = &self.outdated else { return pending().await };
+    async fn until_superseded(&self, overlap_left: Option<Duration>) {
+        let Some(superseded) = &self.superseded else { return pending().await };
         if self.may_create() {
             return pending().await;
         }
         match overlap_left {
             // If `maxOverlap` is over already, this call has had its chance to end it.
-            None | Some(Duration::ZERO) => outdated.cancelled().await,
-            Some(left) => timeout(left, outdated.cancelled()).await.unwrap_or_default(),
+            None | Some(Duration::ZERO) => superseded.cancelled().await,
+            Some(left) => timeout(left, superseded.cancelled()).await.unwrap_or_default(),
         }
     }
 
