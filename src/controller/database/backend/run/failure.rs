@@ -1,0 +1,53 @@
+//! Decides whether a failed action blocks only its own duty, or ends the whole call.
+
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::grants::GrantReason;
+use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::duties::{Action, ActionResults, Cause, Duty};
+use crate::controller::database::grants::Obstacle;
+use crate::controller::database::rotation::Waiting;
+use crate::process::clock;
+
+/// Blocks `duty` for the rest of the call. Returns `stop` instead if the other duties cannot go on either.
+pub(super) fn record(
+    results: &mut ActionResults,
+    duty: Duty,
+    action: &Action,
+    stop: Stop,
+) -> Result<(), Stop> {
+    // Even a timeout says nothing about the owner's login, so the database still counts as verified.
+    if matches!(duty, Duty::EndGrants | Duty::Admit) {
+        results.failures.push((duty, grant_failure(stop.message())));
+        return Ok(());
+    }
+    let cause = match stop {
+        Stop::Failed(reason, message) => failure(duty, reason, message),
+        // One database may hang while the server answers, so the other duties go on and are reported.
+        Stop::Unreachable(message) if *action == Action::Verify => Cause::Server(message),
+        stop => return Err(stop),
+    };
+    results.failures.push((duty, cause));
+    Ok(())
+}
+
+/// Blocks `duty`, because its action may not run on a full server.
+pub(super) fn record_refusal(results: &mut ActionResults, duty: Duty, message: String) {
+    let cause = if duty == Duty::Admit { grant_failure(&message) } else { Cause::Server(message) };
+    results.failures.push((duty, cause));
+}
+
+fn grant_failure(cause: &str) -> Cause {
+    let message = format!("The last attempt has failed, and is repeated: {cause}");
+    Cause::Grant(Obstacle::new(GrantReason::GrantFailed, message))
+}
+
+/// A failed step of a rotation with overlap blocks the rotation, but the database still counts as verified.
+fn failure(duty: Duty, reason: DatabaseReason, mut message: String) -> Cause {
+    if !matches!(duty, Duty::Retire | Duty::Switch) {
+        return Cause::Failed(reason, message);
+    }
+    if !message.ends_with(['.', ';']) {
+        message.push('.');
+    }
+    Cause::Waiting(Waiting::blocked(&[message], clock::now()))
+}
