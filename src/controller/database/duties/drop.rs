@@ -105,7 +105,7 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     if step == DropAction::CloseLogins {
         return State::Runnable(Action::Drop(step));
     }
-    // An earlier attempt may have closed the logins, but failed to end their sessions.
+    // Logins may be under way, and an earlier attempt may have failed to end the sessions.
     if !server.results.has_ended_access {
         return State::Runnable(Action::EndSessions);
     }

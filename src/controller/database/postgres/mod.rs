@@ -12,6 +12,7 @@ mod exposure;
 mod inspect;
 mod locks;
 mod logins;
+mod lost_membership;
 mod manage;
 mod members;
 mod privileges;
@@ -19,6 +20,7 @@ pub(super) mod session;
 mod settings;
 pub(super) mod statements;
 mod stream;
+mod unfinished_logins;
 mod x509;
 
 pub(crate) use commit::{Commit, Durability, STANDBY_WAIT};
@@ -27,6 +29,7 @@ pub use logins::LoginChange;
 pub(crate) use privileges::{Batch, Transactions};
 pub(crate) use session::LoginFailure;
 pub use session::Session;
+pub(crate) use unfinished_logins::{Signal, UnfinishedLogin};
 
 /// The user, password and database for opening a [`Session`].
 #[derive(Clone, Copy)]

@@ -44,6 +44,12 @@ impl Waiting {
         Self { message, ..Self::blocked(&[], now) }
     }
 
+    /// Reports that the old login is closed, but logins that began before are not over yet.
+    #[cfg(feature = "controller")]
+    pub(crate) fn closing(message: String, now: Timestamp) -> Self {
+        Self { reason: RotationReason::OverlapRunning, message, until: after(now, SHORTEST_PAUSE) }
+    }
+
     /// Reports that the rotation is waiting for the new login to reach the Tenant's Secret. `changed_at` is when Covenant
     /// switched to that login.
     pub fn undelivered(changed_at: Timestamp, now: Timestamp) -> Self {

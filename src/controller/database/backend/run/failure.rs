@@ -22,6 +22,10 @@ pub(super) fn record(
     }
     let cause = match stop {
         Stop::Failed(reason, message) => failure(duty, reason, message),
+        Stop::AwaitsLogins(_, message) if duty == Duty::Retire => {
+            Cause::Waiting(Waiting::closing(message, clock::now()))
+        }
+        Stop::AwaitsLogins(reason, message) => Cause::Failed(reason, message),
         // One database may hang while the server answers, so the other duties go on and are reported.
         Stop::Unreachable(message) if *action == Action::Verify => Cause::Server(message),
         stop => return Err(stop),

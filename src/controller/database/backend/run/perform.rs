@@ -93,7 +93,13 @@ impl<'a> Run<'a> {
         let sets_password = matches!(action, Action::SetPassword { .. });
         let commits_before = self.journal.lock().unconfirmed.len();
         let result = self.worker().act(action, connection, state).await;
-        if ends_login {
+        if matches!(result, Err(Stop::AwaitsLogins(..))) {
+            self.awaits_logins = true;
+            // The wait follows the closing of a login, but precedes a new password.
+            if ends_login && !sets_password {
+                self.login = self.login.after(true, true);
+            }
+        } else if ends_login {
             let has_committed = self.journal.lock().unconfirmed.len() > commits_before;
             self.login = self.login.after(result.is_ok(), has_committed);
         }

@@ -1,0 +1,239 @@
+//! Keeps closed roles closed until the logins that began before are over.
+//!
+//! A login reads the verifier, exchanges the password, checks LOGIN, locks its database, and only then shows its user. So NOLOGIN
+//! misses a login that is past that check, and also a login whose exchange lasts until the role is opened again. Revocations,
+//! re-openings, ends of rotations and drops therefore finish a *closing* before they go on:
+//!
+//! 1. List the unfinished logins, signal those that have a database, and end the roles' sessions. Nobody is inside after that.
+//! 2. Remove the passwords once more, because one of those sessions may have set its own.
+//! 3. List the unfinished logins for the last time, and wait until these are over. A fresh list might never be empty.
+//!
+//! A login without a database can be neither attributed nor ended, so anybody's stalled exchange delays step 3. The server ends
+//! it after `authentication_timeout`, which also bounds the wait for a login that cannot be signalled.
+//!
+//! A closing is kept only in memory. Starting it again is always safe, because the roles are still closed.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+use super::ChangeKind;
+use super::job::Worker;
+use super::logins::end_sessions;
+use super::pool::Connection;
+use super::stop::Stop;
+use crate::api::texts::LOGIN_MAY_SURVIVE;
+use crate::controller::database::postgres::{PgError, Session, Signal, UnfinishedLogin};
+use crate::rules::text::first_of;
+
+/// What the status says about an unfinished closing.
+pub(super) const AWAITS_LOGINS: &str = "Covenant waits for the logins that began earlier, which may be any client's. That takes \
+    up to the server's authentication_timeout, one minute by default.";
+/// How long the call that starts a closing usually waits for it, before it reports the wait.
+pub(super) const PATIENCE: Duration = Duration::from_secs(2);
+/// The pause between two rounds. Other calls have the connection meanwhile.
+const PAUSE: Duration = Duration::from_millis(50);
+/// The time that a login gets beyond `authentication_timeout`, for its other steps.
+const MARGIN: Duration = Duration::from_secs(3);
+const MAX_NAMED: usize = 5;
+
+/// How far a closing is.
+#[derive(Clone, PartialEq, Eq)]
+#[must_use]
+pub(super) enum Progress {
+    Waiting,
+    /// The roles may be opened or dropped. `warning` names the logins that could not be ended.
+    Finished {
+        warning: Option<String>,
+    },
+}
+
+#[derive(Clone)]
+struct Closing {
+    roles: Vec<String>,
+    /// When the server started. No login outlives its server.
+    server_start: String,
+    /// `None` if the next round takes a new list.
+    list: Option<LoginList>,
+    has_removed_passwords: bool,
+    progress: Progress,
+}
+
+#[derive(Clone)]
+struct LoginList {
+    logins: Vec<UnfinishedLogin>,
+    deadline: Instant,
+}
+
+/// What one round has left.
+struct Round {
+    /// The process IDs of the logins that have a database, and could not be signalled.
+    unsignalled: Vec<i32>,
+    /// Whether the list is empty, or its deadline has passed.
+    is_last: bool,
+}
+
+/// The last closing of each Database, by its UID. A finished one is kept, so that the retries of a later step do not wait again.
+#[derive(Default)]
+pub(super) struct Closings(Mutex<HashMap<String, Closing>>);
+
+impl Closings {
+    /// The roles of the Database's closing, if that is unfinished.
+    pub(super) fn waiting_roles(&self, uid: &str) -> Vec<String> {
+        match self.0.lock().get(uid) {
+            Some(Closing { roles, progress: Progress::Waiting, .. }) => roles.clone(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Forgets the closing of `role`, which has got LOGIN or a password since. Returns whether there was one.
+    pub(super) fn forget_role(&self, uid: &str, role: &str) -> bool {
+        let mut closings = self.0.lock();
+        let is_void = closings.get(uid).is_some_and(|closing| closing.covers(&[role]));
+        if is_void {
+            closings.remove(uid);
+        }
+        is_void
+    }
+
+    pub(super) fn forget(&self, uid: &str) {
+        self.0.lock().remove(uid);
+    }
+
+    fn find(&self, uid: &str, roles: &[&str]) -> Option<Closing> {
+        self.0.lock().get(uid).filter(|closing| closing.covers(roles)).cloned()
+    }
+
+    fn keep(&self, uid: &str, closing: &Closing) {
+        self.0.lock().insert(uid.to_owned(), closing.clone());
+    }
+}
+
+impl Closing {
+    fn new(roles: &[&str], server_start: String) -> Self {
+        let roles = roles.iter().copied().map(str::to_owned).collect();
+        Self { roles, server_start, list: None, has_removed_passwords: false, progress: Progress::Waiting }
+    }
+
+    fn covers(&self, roles: &[&str]) -> bool {
+        roles.iter().all(|role| self.roles.iter().any(|own| own == role))
+    }
+
+    /// Takes the logins off the list that are over or somebody else's, and signals the others.
+    async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
+        let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
+        let started_at = Instant::now();
+        let mut current = session.unfinished_logins(&roles).await?;
+        let deadline = if let Some(list) = &self.list {
+            current.retain(|login| list.logins.iter().any(|listed| listed.is_same_as(login)));
+            list.deadline
+        } else {
+            Instant::now() + session.authentication_timeout().await? + MARGIN
+        };
+        let mut logins = Vec::new();
+        let mut unsignalled = Vec::new();
+        for login in current {
+            if login.has_database {
+                match session.end_login(&login, &roles).await? {
+                    Signal::Sent => {}
+                    Signal::Refused => continue,
+                    Signal::Impossible => unsignalled.push(login.pid),
+                }
+            }
+            logins.push(login);
+        }
+        let is_last = logins.is_empty() || started_at >= deadline;
+        self.list = Some(LoginList { logins, deadline });
+        // This comes last, because a login that is over may have become a session.
+        end_sessions(session, &roles).await?;
+        Ok(Round { unsignalled, is_last })
+    }
+}
+
+impl Worker<'_> {
+    /// Whether an earlier attempt has closed `roles`, and has left only the wait.
+    pub(super) fn is_closing(&self, roles: &[&str]) -> bool {
+        self.backend
+            .closings
+            .find(self.uid(), roles)
+            .is_some_and(|closing| closing.progress == Progress::Waiting)
+    }
+
+    /// Starts or continues the closing of `roles`, whose NOLOGIN has committed. Only the call that starts it waits, for up to
+    /// `patience`.
+    pub(super) async fn await_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        roles: &[&str],
+        patience: Duration,
+    ) -> Result<Progress, Stop> {
+        let closings = &self.backend.closings;
+        let server_start = connection.session().ok_or(Stop::Outdated)?.server_start().await?.started_at;
+        let (mut closing, give_up_at) = match closings.find(self.uid(), roles) {
+            Some(closing) if closing.server_start == server_start => (closing, Instant::now()),
+            _ => (Closing::new(roles, server_start), Instant::now() + patience),
+        };
+        loop {
+            let result = Box::pin(self.advance(connection, &mut closing)).await;
+            closings.keep(self.uid(), &closing);
+            result?;
+            if closing.progress != Progress::Waiting || Instant::now() >= give_up_at {
+                return Ok(closing.progress);
+            }
+            connection.lend_during(self.database.tenant_namespace(), tokio::time::sleep(PAUSE)).await;
+            if connection.administrator().await?.server_start().await?.started_at != closing.server_start {
+                return Err(Stop::Outdated);
+            }
+        }
+    }
+
+    /// Takes all steps of `closing` that need no waiting.
+    async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
+        while closing.progress == Progress::Waiting {
+            let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
+            if round.unsignalled.is_empty() && !closing.has_removed_passwords {
+                self.remove_passwords(connection, &closing.roles).await?;
+                closing.has_removed_passwords = true;
+                closing.list = None;
+            } else if round.is_last {
+                closing.progress = Progress::Finished { warning: self.warn_of(&round.unsignalled) };
+            } else {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn remove_passwords(&self, connection: &Connection<'_>, roles: &[String]) -> Result<(), Stop> {
+        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
+        let session = connection.session().ok_or(Stop::Outdated)?;
+        match session.remove_passwords_of_closed(&roles, || self.backend.fence.is_open()).await {
+            Ok(true) => Ok(()),
+            Ok(false) => Err(Stop::Outdated),
+            Err(error) => {
+                Err(self.with_prepared_transaction(connection, &error).await.unwrap_or(error).into())
+            }
+        }
+    }
+
+    /// Announces the logins that may survive, and returns the warning. `None` if there are none.
+    fn warn_of(&self, pids: &[i32]) -> Option<String> {
+        if pids.is_empty() {
+            return None;
+        }
+        let pids = first_of(pids.iter().map(i32::to_string), MAX_NAMED);
+        let remedy = if self.database.has_started_drop() {
+            "A superuser of the server can end it."
+        } else {
+            "It may be waiting for a lock. Revoke again once it has finished."
+        };
+        let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
+        self.changed_with_advice(
+            ChangeKind::LoginClosed,
+            "Stopped waiting for logins",
+            &format!(" {warning}"),
+        );
+        Some(warning)
+    }
+}

@@ -1,0 +1,126 @@
+//! Lists and signals the logins that are under way. `backend::closing` decides when.
+
+use std::time::Duration;
+
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Transaction};
+
+use super::lost_membership::begin_as_member;
+use super::session::{LONG, SHORT, Session, commit_if};
+use super::statements::closing;
+use super::{PgError, PgErrorKind};
+
+/// A login that does not show its user yet.
+#[derive(Clone, Default)]
+pub(crate) struct UnfinishedLogin {
+    pub(crate) pid: i32,
+    /// Tells the login from a later process with the same ID.
+    virtual_transaction: String,
+    /// Whether it has passed the checks of its password and of LOGIN. Only then can its role signal it.
+    pub(crate) has_database: bool,
+}
+
+impl UnfinishedLogin {
+    pub(crate) fn is_same_as(&self, other: &Self) -> bool {
+        self.pid == other.pid && self.virtual_transaction == other.virtual_transaction
+    }
+}
+
+/// The result of signalling a login.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Signal {
+    /// The login has got the signal, or was over already.
+    Sent,
+    /// The login is another role's.
+    Refused,
+    /// The signal could not be tried, so the login may be anybody's.
+    Impossible,
+}
+
+impl Session {
+    /// The logins under way that may be those of `roles`. Empty if the admin role may not read `pg_locks`.
+    pub(crate) async fn unfinished_logins(&self, roles: &[&str]) -> Result<Vec<UnfinishedLogin>, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let mut logins = Vec::new();
+            for row in client.query_typed(closing::UNFINISHED_LOGINS, &[(&roles, Type::TEXT_ARRAY)]).await? {
+                logins.push(UnfinishedLogin {
+                    pid: row.try_get(0)?,
+                    virtual_transaction: row.try_get(1)?,
+                    has_database: row.try_get(2)?,
+                });
+            }
+            Ok(logins)
+        };
+        match self.within(SHORT, "cannot read the logins that are under way", work).await {
+            Err(error) if error.kind == PgErrorKind::NotPermitted => Ok(Vec::new()),
+            result => result,
+        }
+    }
+
+    pub(crate) async fn authentication_timeout(&self) -> Result<Duration, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let seconds: i64 =
+                client.query_typed_one(closing::AUTHENTICATION_TIMEOUT, &[]).await?.try_get(0)?;
+            Ok(Duration::from_secs(seconds.unsigned_abs()))
+        };
+        self.within(SHORT, "cannot read authentication_timeout", work).await
+    }
+
+    /// Signals `login` as each of the closed `roles`, so that the server decides whether it is theirs.
+    pub(crate) async fn end_login(&self, login: &UnfinishedLogin, roles: &[&str]) -> Result<Signal, PgError> {
+        let mut client = self.client.lock().await;
+        let work = async {
+            let mut result = Signal::Refused;
+            for role in roles {
+                match signal_as(&mut client, role, login).await {
+                    Ok(Signal::Sent) => return Ok(Signal::Sent),
+                    Ok(Signal::Refused) => {}
+                    Err(error) if error.kind == PgErrorKind::Closed => return Err(error),
+                    Ok(Signal::Impossible) | Err(_) => result = Signal::Impossible,
+                }
+            }
+            Ok(result)
+        };
+        self.within(SHORT, "cannot end a login that is under way", work).await
+    }
+
+    /// Removes the passwords of `roles`. Changes nothing and returns false unless they are all closed and `is_still_wanted`
+    /// agrees. Both are checked while the roles are locked.
+    pub(crate) async fn remove_passwords_of_closed(
+        &self,
+        roles: &[&str],
+        is_still_wanted: impl FnOnce() -> bool,
+    ) -> Result<bool, PgError> {
+        let mut client = self.client.lock().await;
+        let work = async {
+            let transaction = client.transaction().await?;
+            transaction.batch_execute(&closing::remove_passwords(roles)).await?;
+            let row = transaction.query_typed_one(closing::ARE_CLOSED, &[(&roles, Type::TEXT_ARRAY)]).await?;
+            let are_closed: bool = row.try_get(0)?;
+            commit_if(transaction, are_closed && is_still_wanted()).await
+        };
+        self.within(LONG, "cannot change the login", work).await
+    }
+}
+
+async fn signal_as(client: &mut Client, role: &str, login: &UnfinishedLogin) -> Result<Signal, PgError> {
+    let transaction = begin_as_member(client, &[role]).await?;
+    transaction.batch_execute(&closing::act_as(role)).await?;
+    // A role that may not run the statement gets the same SQLSTATE as for a refused signal. So first try it on no process.
+    signal(&transaction, &UnfinishedLogin::default()).await?;
+    let result = signal(&transaction, login).await;
+    transaction.rollback().await?;
+    match result {
+        Err(error) if error.kind == PgErrorKind::NotPermitted => Ok(Signal::Refused),
+        result => result,
+    }
+}
+
+async fn signal(transaction: &Transaction<'_>, login: &UnfinishedLogin) -> Result<Signal, PgError> {
+    let parameters: [(&(dyn ToSql + Sync), Type); 2] =
+        [(&login.pid, Type::INT4), (&login.virtual_transaction, Type::TEXT)];
+    let rows = transaction.query_typed(closing::END_OWN_LOGIN, &parameters).await?;
+    Ok(if rows.is_empty() { Signal::Impossible } else { Signal::Sent })
+}
