@@ -23,3 +23,4 @@ mod restores;
 mod revocation;
 mod rotation;
 mod synchronous;
+mod unfinished_logins;

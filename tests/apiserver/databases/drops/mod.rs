@@ -1,6 +1,7 @@
 //! Tests dropping databases. Data is dropped only on request. Logins are disabled first, even if the drop is then blocked,
 //! and the status reports the progress.
 
+mod announced;
 mod guards;
 
 use std::sync::Arc;

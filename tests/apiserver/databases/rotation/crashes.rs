@@ -155,7 +155,7 @@ fn a_revocation_is_finished_after_a_crash() {
     let (world, wire) = wired_world_on("revoke-crash", *majors().last().unwrap());
     world.tenant("shop", &rotating_database());
     for (word, fault) in faults(&world) {
-        for skipped in [0, 1] {
+        for skipped in [0, 1, 2] {
             let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
             wire.fail_after(skipped, "COMMIT", fault.clone());
             world.ask(TENANT, "shop", "revoke", &case);

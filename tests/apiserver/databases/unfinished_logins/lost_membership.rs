@@ -1,0 +1,47 @@
+//! Before PostgreSQL 16, a team can revoke the admin role's membership of its role.
+
+use harness::lab::DATABASE;
+use harness::world::{World, new_database};
+
+use super::{NEVER, blocked_login, lock_lobby, set_authentication_timeout};
+
+fn is_member(world: &World) -> bool {
+    world.sql("postgres", "SELECT pg_has_role('administrator', 'shop', 'MEMBER')") == "t"
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_only_borrows_the_membership() {
+    let world = World::new("borrowed", 14);
+    set_authentication_timeout(&world, NEVER);
+    let leaked = world.tenant("shop", &new_database());
+    let _session = world.session(&leaked, "shop", "REVOKE shop FROM administrator");
+    let _lock = lock_lobby(&world);
+    let login = blocked_login(&world, &leaked, "lobby");
+
+    world.revoke("shop", "1");
+
+    assert_eq!(world.sessions(), "1", "only the session with the lock is left");
+    assert!(!login.works());
+    assert!(!is_member(&world));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_drop_takes_the_membership_back_unless_that_brings_a_foreign_group() {
+    let world = World::new("regained", 14);
+    let secret = world.tenant("shop", &new_database());
+    let _session = world.session(&secret, "shop", "REVOKE shop FROM administrator");
+    world.sql("postgres", "CREATE ROLE rds_iam ROLE shop");
+
+    let database = world.drop_tenant("shop");
+
+    world.lab.until_reason(DATABASE, &database, "DropBlocked");
+    assert_eq!(world.sessions(), "0");
+    assert!(!is_member(&world));
+
+    world.sql("postgres", "REVOKE rds_iam FROM shop");
+
+    world.lab.until_gone(DATABASE, &database);
+    assert_eq!(world.count("shop"), (0, 0));
+}

@@ -1,0 +1,94 @@
+//! The end of a rotation closes one role, while the application uses the other.
+
+use harness::lab::{DATABASE, TENANT};
+use harness::wait_until;
+use harness::world::held_login::HeldLogin;
+use harness::world::team::rotating_database;
+use harness::world::{World, new_database, on_each};
+use serde_json::Value;
+
+use super::{NEVER, WAITING, blocked_login, blocked_pids, lock_lobby, set_authentication_timeout};
+
+/// Rotates, and returns the new login. The old one stays open until the Pod `worker` is deleted.
+fn begin_overlap(world: &World, request: &str) -> Value {
+    world.pod("worker", &["uri"]);
+    world.ask(TENANT, "shop", "rotate", request);
+    world.until_rotation("shop", "PodsOutdated", "worker");
+    world.secret("shop")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retired_owner_loses_its_login_and_the_twin_keeps_its_own() {
+    on_each("retired-owner", |world| {
+        set_authentication_timeout(world, NEVER);
+        let owner = world.tenant("shop", &rotating_database());
+        let twin = begin_overlap(world, "1");
+        let lock = lock_lobby(world);
+        let [old, new] = [owner, twin].map(|secret| blocked_login(world, &secret, "lobby"));
+
+        world.delete_pod("worker");
+
+        world.until_rotated("shop", "1");
+        drop(lock);
+        assert!(!old.works());
+        assert!(new.works());
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retired_twin_signals_nobody_and_does_not_delay_a_revocation() {
+    on_each("retired-twin", |world| {
+        set_authentication_timeout(world, NEVER);
+        world.tenant("shop", &rotating_database());
+        world.ask(TENANT, "shop", "rotate", "1");
+        let twin = world.until_rotated("shop", "1");
+        let owner = begin_overlap(world, "2");
+        let _lock = lock_lobby(world);
+        let _logins = [owner, twin].map(|secret| blocked_login(world, &secret, "lobby"));
+
+        world.delete_pod("worker");
+
+        world.until_rotation("shop", "OverlapRunning", WAITING);
+        assert_eq!(blocked_pids(world).lines().count(), 2);
+        world.revoke("shop", "1");
+        assert_eq!(blocked_pids(world), "");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotate_on_the_database_does_not_open_a_retired_owner_early() {
+    on_each("reset-while-retiring", |world| {
+        set_authentication_timeout(world, NEVER);
+        let login = HeldLogin::start(&world.server, &world.tenant("shop", &rotating_database()));
+        let database = world.database_of("shop");
+        world.ask(TENANT, "shop", "rotate", "1");
+        world.until_rotation("shop", "OverlapRunning", WAITING);
+
+        world.ask(DATABASE, &database, "rotate", "1");
+
+        world.until_says(DATABASE, &database, WAITING);
+        assert!(world.logs_in(&world.secret("shop")));
+        assert!(!login.works());
+        wait_until("the owner's new password is delivered", || world.secret("shop")["username"] == "shop");
+        world.until_usable("shop");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn rotate_on_a_bound_database_keeps_sessions_and_awaits_no_login() {
+    on_each("plain-reset", |world| {
+        set_authentication_timeout(world, NEVER);
+        let secret = world.tenant("shop", &new_database());
+        let _session = world.session(&secret, "shop", "SELECT 1");
+        let login = HeldLogin::start(&world.server, &secret);
+
+        world.rotate("shop", "1");
+
+        assert_eq!(world.sessions(), "1");
+        assert!(login.works());
+    });
+}

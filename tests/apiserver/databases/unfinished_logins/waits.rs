@@ -1,0 +1,150 @@
+//! When the list of logins is kept, taken anew and given up.
+
+use harness::lab::{TENANT, message};
+use harness::wait_until;
+use harness::world::held_login::HeldLogin;
+use harness::world::wired::{hold, wired_world};
+use harness::world::{World, majors, new_database, on_each};
+
+use super::{NEVER, WAITING, begin_waiting_revocation, has_login, set_authentication_timeout};
+
+/// Waits until the controller has read the logins several more times, or has opened the role.
+fn until_looked_again(world: &World) {
+    let looks = || world.server.log().matches("SELECT pid, virtualtransaction, database").count();
+    let before = looks();
+    wait_until("the logins are read again", || looks() > before + 2 || has_login(world, "shop"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_does_not_wait_for_later_logins() {
+    on_each("kept-list", |world| {
+        set_authentication_timeout(world, NEVER);
+        world.tenant("shop", &new_database());
+        let earlier = HeldLogin::start(&world.server, &world.administrator());
+        begin_waiting_revocation(world, "shop");
+
+        let later = HeldLogin::start(&world.server, &world.administrator());
+        assert!(earlier.works());
+
+        world.until_usable("shop");
+        assert!(later.works());
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_role_stays_closed_across_a_crash() {
+    for major in majors() {
+        let world = World::new(&format!("crashed-wait-{major}"), major);
+        set_authentication_timeout(&world, NEVER);
+        let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
+        begin_waiting_revocation(&world, "shop");
+
+        world.kill();
+        world.start();
+
+        until_looked_again(&world);
+        assert!(!login.works());
+        world.until_usable("shop");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn closing_a_role_that_was_opened_meanwhile_takes_a_new_list() {
+    on_each("opened-meanwhile", |world| {
+        set_authentication_timeout(world, NEVER);
+        let mut secret = world.tenant("shop", &new_database());
+        let first = HeldLogin::start(&world.server, &secret);
+        begin_waiting_revocation(world, "shop");
+        world.sql("postgres", "ALTER ROLE shop PASSWORD 'by hand'");
+        secret["password"] = "by hand".into();
+        let second = HeldLogin::start(&world.server, &secret);
+
+        world.sql("postgres", "ALTER ROLE shop LOGIN");
+
+        wait_until("the role is closed again", || !has_login(world, "shop"));
+        drop(first);
+        until_looked_again(world);
+        assert!(!second.works());
+        world.until_usable("shop");
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn another_start_of_the_server_takes_a_new_list() {
+    let (world, wire) = wired_world("other-server");
+    world.sql("postgres", "ALTER SYSTEM SET log_statement = 'all'");
+    set_authentication_timeout(&world, NEVER);
+    let mut secret = world.tenant("shop", &new_database());
+    let _first = HeldLogin::start(&world.server, &secret);
+    begin_waiting_revocation(&world, "shop");
+
+    // Like a promoted standby, the server has a login with an old password before the controller sees it.
+    let held = hold(&wire, "pg_terminate_backend", || ());
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    wire.redirect(silent.local_addr().unwrap().port());
+    world.server.restart().unwrap();
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'old'");
+    secret["password"] = "old".into();
+    let second = HeldLogin::start(&world.server, &secret);
+    wire.redirect(world.server.port);
+    drop((held, silent));
+
+    until_looked_again(&world);
+    assert!(!second.works());
+    world.until_usable("shop");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_password_that_a_session_sets_just_before_its_end_is_useless() {
+    let (world, wire) = wired_world("last-password");
+    let mut secret = world.tenant("shop", &new_database());
+    let stalled = HeldLogin::start(&world.server, &world.administrator());
+    let held = hold(&wire, "pg_terminate_backend", || world.ask(TENANT, "shop", "revoke", "1"));
+    world.sql("postgres", "SET ROLE shop; ALTER ROLE shop PASSWORD 'mine'");
+    drop(held);
+    world.until_says(TENANT, "shop", WAITING);
+
+    secret["password"] = "mine".into();
+    let unlisted = HeldLogin::start(&world.server, &secret);
+    drop(stalled);
+
+    world.until_usable("shop");
+    assert!(!unlisted.works());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_process_without_a_database_is_forgotten_at_the_bound() {
+    on_each("bound", |world| {
+        world.tenant("shop", &new_database());
+        // This exchange keeps its own timeout, and so stands for a process that the server never ends.
+        set_authentication_timeout(world, NEVER);
+        let endless = HeldLogin::start(&world.server, &world.administrator());
+        set_authentication_timeout(world, "3s");
+
+        world.revoke("shop", "1");
+
+        let message = message(&world.lab.until_reason(TENANT, "shop", "Ready"));
+        assert!(!message.contains("survive"), "{message}");
+        assert!(endless.works());
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_works_without_pg_locks() {
+    on_each("hidden-locks", |world| {
+        let leaked = world.tenant("shop", &new_database());
+        let _session = world.session(&leaked, "shop", "SELECT 1");
+        world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
+
+        world.revoke("shop", "1");
+
+        assert_eq!(world.sessions(), "0");
+    });
+}
