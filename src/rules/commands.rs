@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use super::text;
-use crate::api::texts::{OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN};
+use crate::api::texts::{LOGIN_MAY_SURVIVE, OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN};
 
 /// The beginnings of shell commands. A message introduces them with a colon. Only earlier releases wrote the last one.
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
@@ -82,7 +82,7 @@ fn split_at_note(message: &str) -> Option<(&str, &str)> {
 
 /// The notes of `message` that say who else can connect to a database.
 pub(crate) fn connect_notes(message: &str) -> Vec<String> {
-    let openings = [OTHER_ROLES, OTHER_ROLES_UNKNOWN, OPEN_TO_ALL];
+    let openings = [LOGIN_MAY_SURVIVE, OTHER_ROLES, OTHER_ROLES_UNKNOWN, OPEN_TO_ALL];
     notes(message).into_iter().filter(|note| starts_with_any(note, &openings)).map(str::to_owned).collect()
 }
 

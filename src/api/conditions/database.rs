@@ -65,7 +65,8 @@ closed_words! {
         /// False: some Pods that use the Secret were created before it had the new login. The old login keeps working.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
         /// False: the new login is in the Secret, and the old login keeps working at least until `minOverlap` has passed.
-        OverlapRunning => "wait for the end of minOverlap",
+        /// Or the old login is disabled, and logins that began earlier are not over yet.
+        OverlapRunning => "wait; the message says for what",
         /// False: clients are still connected with the old login, so Covenant has not disabled it yet.
         SessionsOpen
             => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",

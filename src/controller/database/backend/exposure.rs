@@ -29,13 +29,15 @@ impl Worker<'_> {
         let rotation = &credential.rotation;
         let is_revoked =
             rotation.is_reset && (rotation.tenant.revoke.is_some() || rotation.database.revoke.is_some());
-        self.journal.lock().exposure = Some(Exposure::of(&ExposureFacts {
+        let exposure = Exposure::of(&ExposureFacts {
             database: &database.database,
             is_public: ownership.database.found.as_ref().is_some_and(|found| found.is_public),
             roles,
             expected: guests.map(String::as_str).chain(logins).collect(),
             has_tenant: self.tenant.is_some(),
             since_revocation: is_revoked.then(|| clock::now().duration_since(credential.changed_at)),
-        }));
+        });
+        let survivors = self.backend.survivors.lock().get(self.uid()).cloned();
+        self.journal.lock().exposure = Some(Exposure { survivors, ..exposure });
     }
 }

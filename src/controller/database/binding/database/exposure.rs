@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::api::conditions::DatabaseReason;
-use crate::api::texts::{OPEN_TO_ALL, OTHER_ROLES_UNKNOWN};
+use crate::api::texts::{LOGIN_MAY_SURVIVE, OPEN_TO_ALL, OTHER_ROLES_UNKNOWN};
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::Exposure;
 use crate::rules::commands;
@@ -11,7 +11,7 @@ use crate::rules::commands;
 pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
     let Some(exposure) = planner.exposure else { return Vec::new() };
     let database = planner.database;
-    let mut notes: Vec<String> = exposure.reach.iter().cloned().collect();
+    let mut notes: Vec<String> = exposure.survivors.iter().chain(&exposure.reach).cloned().collect();
     // A waiting Tenant binds a re-opened Database at once, before anyone has read the note of the Available one.
     let has_first_tenant = database.tenant_ref.is_some() && database.status.last_release.is_none();
     let is_reach_unknown = database.is_import() && exposure.is_unknown;
@@ -34,7 +34,8 @@ pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
     if notes.is_empty() {
         notes = planner.exposure.map(Exposure::connect_notes).unwrap_or_default();
     }
-    let mentions_other_roles = notes.iter().any(|note| !note.starts_with(OPEN_TO_ALL));
+    let mentions_other_roles =
+        notes.iter().any(|note| !note.starts_with(OPEN_TO_ALL) && !note.starts_with(LOGIN_MAY_SURVIVE));
     if !mentions_other_roles && has_check_failed(planner) {
         notes.insert(0, OTHER_ROLES_UNKNOWN.to_owned());
     }
