@@ -35,7 +35,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
         wait_until("the Secret has a new password", || world.secret("shop") != leaked);
         assert_eq!(world.sessions(), "1", "only the session with the lock is left");
         assert!(!world.logs_in(&leaked));
-        world.until_says(TENANT, "shop", "repeat any revocation");
+        world.until_says(TENANT, "shop", "has locked the database");
         assert_eq!(waiting(), "1");
 
         drop(lock);
@@ -45,6 +45,37 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
         });
         world.until_usable("shop");
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
+    let world = World::new("locked-restart", *majors().last().unwrap());
+    // Its workers would wait for the lock too.
+    world.sql("postgres", "ALTER SYSTEM SET autovacuum = off; SELECT pg_reload_conf()");
+    world.tenant("shop", &new_database());
+    world.lab.quiet();
+    let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
+    let _lock =
+        world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
+    world.restart_with(Vec::new());
+    wait_until("a test login waits", || waiting() == "1");
+
+    world.restart_with(Vec::new());
+
+    wait_until("a login is skipped", || {
+        assert_eq!(waiting(), "1");
+        messages(&world.lab.get(TENANT, "shop")).contains("has locked the database")
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn logins_are_tested_on_a_server_that_hides_its_locks() {
+    let world = World::new("hidden-locks", *majors().last().unwrap());
+    world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
+
+    assert!(world.logs_in(&world.tenant("shop", &new_database())));
 }
 
 #[test]

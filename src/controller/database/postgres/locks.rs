@@ -12,7 +12,7 @@ pub(crate) struct PreparedTransaction {
 }
 
 impl Session {
-    /// Whether a process waits for the lock on `database`, which every login needs.
+    /// Whether a login waits for the lock on `database`.
     pub(crate) async fn has_lock_waiters(&self, database: &str) -> Result<bool, PgError> {
         let client = self.client.lock().await;
         let work = async {

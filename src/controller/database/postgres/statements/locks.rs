@@ -1,10 +1,10 @@
 //! The queries about locks that keep a login or a change of a role waiting.
 
-/// Whether a process waits for the lock on the database `$1`. A login that waits there has no user in `pg_stat_activity` yet, or
-/// no row at all.
+/// Whether a login waits for the lock on the database `$1`. It has no user in `pg_stat_activity` yet, or no row at all, so it is
+/// recognised by the lock's mode. Other waiters, such as `COMMENT ON DATABASE`, need not be in the way of a login.
 pub const HAS_LOCK_WAITERS: &str = "
 SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON classid = d.tableoid AND objid = d.oid
-                WHERE locktype = 'object' AND NOT granted AND datname = $1)";
+                WHERE locktype = 'object' AND mode = 'RowExclusiveLock' AND NOT granted AND datname = $1)";
 
 /// Finds the database and the name of the prepared transaction that has most likely changed one of the roles `$2`, whose
 /// database is `$1`.
