@@ -1,6 +1,7 @@
 //! Two Databases that mean one database, through two Instances of one server: `main` and `alias`.
 
 mod interrupted;
+mod limited;
 mod outages;
 mod servers;
 

@@ -1,0 +1,22 @@
+//! Both Instances use one admin role that has a connection limit.
+
+use harness::lab::{DATABASE, message};
+
+use super::{import, original, world};
+
+#[test]
+#[ignore = "slow"]
+fn servers_are_compared_although_idle_sessions_use_up_the_limit() {
+    let world = &world("duplicate-limit");
+    world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
+    let (database, login) = original(world, "shop", "Retain");
+    world.lab.quiet();
+
+    import(world, "again", "alias", &login);
+
+    let checked = world.lab.until(DATABASE, "again", "checked", |found| {
+        message(found).contains(&database) || found["status"]["phase"] == "Available"
+    });
+    assert_ne!(checked["status"]["phase"], "Available");
+    world.lab.until_reason(DATABASE, "again", "Conflict");
+}
