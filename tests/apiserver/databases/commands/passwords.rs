@@ -36,6 +36,7 @@ fn a_team_revokes_and_rotates_its_password() {
     let _session = world.session(&leaked, "shop", "SELECT 1");
     let confirmed = team.answer(&format!("revoke {tenant}"), "y");
     assert_eq!(confirmed.code, 0, "{}", confirmed.out);
+    assert!(confirmed.out.contains("standby") && confirmed.out.contains("pooler"), "{}", confirmed.out);
     assert_replaced(&world, &leaked);
     assert_eq!(world.sessions(), "0");
     assert!(

@@ -8,6 +8,7 @@ mod locks;
 mod nightly;
 mod obstacles;
 mod privileges;
+mod revoked;
 mod takeover;
 mod unconfirmed;
 mod withdrawn;

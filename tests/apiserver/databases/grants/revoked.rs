@@ -1,0 +1,19 @@
+//! A guest's password is revoked.
+
+use harness::world::fixtures::until_event;
+use harness::world::{World, majors};
+
+use super::owner_and_reader;
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_on_poolers_names_the_shared_database_too() {
+    let world = World::new("revoked-guest", *majors().last().unwrap());
+    owner_and_reader(&world);
+
+    world.revoke("reports", "1");
+
+    let database = world.database_of("reports");
+    until_event(&world, &database, "KILL reports; RESUME reports;");
+    until_event(&world, &database, "disconnects its owner and every guest: KILL orders; RESUME orders;");
+}
