@@ -6,6 +6,7 @@ use serde_json::Value;
 mod environment;
 mod injection;
 mod keys;
+mod pattern_quoting;
 mod references;
 mod shape;
 pub mod state;

@@ -9,5 +9,6 @@ mod input;
 mod others;
 mod output;
 mod pasting;
+mod patterns;
 mod people;
 mod typing;
