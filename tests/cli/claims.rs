@@ -180,3 +180,34 @@ fn releasing_database_cannot_change_its_policy_or_role() {
     let (code, results) = check(&[new], Some(&[known]));
     assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
 }
+
+#[test]
+fn without_an_old_status_a_change_that_is_refused_in_use_gets_a_warning() {
+    let tenant = with(&tenant("shop", "orders"), "/spec/extensions", json!(["citext"]));
+    let exported = with(&tenant, "/status", json!({"observedGeneration": 0}));
+    let pending = with(&tenant, "/status", json!({"phase": "Pending"}));
+    let database = database("legacy", "orders", "owner");
+    for (old, pointer, value, expected) in [
+        (&tenant, "/spec/provision/database", json!("other"), &["warning spec.provision"][..]),
+        (&exported, "/spec/secretName", json!("other"), &["warning spec.secretName"]),
+        (&tenant, "/spec/extensions", json!(["hstore"]), &["warning spec.extensions"]),
+        (&database, "/spec/loginRole", json!("other"), &["warning spec.loginRole"]),
+        (&tenant, "/spec/extensions", json!(["citext", "hstore"]), &[]),
+        (&pending, "/spec/provision/database", json!("other"), &[]),
+    ] {
+        let (code, results) = check(&[with(old, pointer, value)], Some(std::slice::from_ref(old)));
+        assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
+        assert_eq!(severities_and_fields(&results[0].2), expected, "{results:?}");
+    }
+}
+
+#[test]
+fn a_change_that_is_always_refused_is_reported_once_and_hides_no_warning() {
+    let moved = with(&database("legacy", "other", "owner"), "/spec/instanceRef/name", json!("spare"));
+    let (_, results) = check(&[moved], Some(&[database("legacy", "orders", "owner")]));
+    assert_eq!(severities_and_fields(&results[0].2), ["error spec.instanceRef", "warning spec.database"]);
+}
+
+fn severities_and_fields(findings: &[String]) -> Vec<&str> {
+    findings.iter().map(|line| line.split_once(':').unwrap().0).collect()
+}
