@@ -13,6 +13,7 @@ mod calls;
 mod helm;
 mod injection;
 mod kustomize;
+mod late_crds;
 mod picture;
 mod platforms;
 mod release;

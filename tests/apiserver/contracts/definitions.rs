@@ -4,9 +4,10 @@
 use std::path::Path;
 
 use harness::audit::audit;
+use harness::certificates::{CertificateSetup, LEAF, SYSTEM};
 use harness::contracts::MANIFESTS;
 use harness::controller::Controller;
-use harness::{Cluster, ClusterGuard, Finished as _, eventually, wait_until};
+use harness::{Cluster, ClusterGuard, Finished as _, cluster, eventually, wait_until};
 use serde_json::{Value, json};
 
 fn shipped(plural: &str) -> Value {
@@ -113,4 +114,54 @@ fn crds_of_another_version_stop_reconciliation() {
         found["status"]["phase"] == "Bound"
     });
     assert_eq!(controller.stop(), Some(0));
+}
+
+/// Installs a CRD as an earlier version might have had it, and waits until the API server publishes that.
+fn define_without_status(plane: &Cluster, plural: &str) {
+    let definition = shipped(plural);
+    let patch = r#"[{"op": "remove", "path": "/spec/versions/0/subresources"}]"#;
+    plane
+        .kubectl(&[
+            "patch",
+            "crd",
+            definition["metadata"]["name"].as_str().unwrap(),
+            "--type=json",
+            "-p",
+            patch,
+        ])
+        .success();
+    let document = format!("/openapi/v3/apis/{}/v1alpha1", definition["spec"]["group"].as_str().unwrap());
+    wait_until("the old CRD is published", || {
+        !plane.get_path(&document).body.to_string().contains(&format!("/{plural}/{{name}}/status"))
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_standby_is_ready_only_with_current_crds() {
+    let leader = Controller::start("leader", &[]);
+    leader.ready();
+    for plural in ["secretcontracts", "postgresqldatabases"] {
+        define_without_status(cluster(), plural);
+        let standby = Controller::start("standby", &[]);
+        wait_until("it has read the Lease", || standby.http("/readyz/election").0 == 200);
+        until_check_fails(&standby, "definitions", &format!("{plural} is from another version"));
+        assert_eq!(standby.http("/readyz").0, 503);
+
+        define(cluster(), &shipped(plural));
+        standby.ready();
+        assert_eq!(standby.stop(), Some(0));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_webhook_gets_its_certificate_while_the_crds_are_old() {
+    let setup = CertificateSetup::new();
+    setup.apply_configuration();
+    define_without_status(setup.plane, "secretcontracts");
+    setup.start_controller(&["--certificates=self-managed"]);
+    setup.plane.wait_for("secret", SYSTEM, LEAF, |secret| {
+        secret["data"]["tls.crt"].as_str().is_some_and(|certificate| !certificate.is_empty())
+    });
 }
