@@ -311,6 +311,12 @@ impl Report {
         self.conditions.iter().find(|(known, _)| *known == condition).map(|(_, verdict)| verdict)
     }
 
+    /// Whether KeysValid is False, and would be Unknown without the faults that it reports.
+    #[cfg(feature = "controller")]
+    pub(crate) fn hides_unevaluated_rules(&self) -> bool {
+        self.notes.iter().any(|(_, note)| note == keys::UNEVALUATED)
+    }
+
     /// Appends a note to the whole message of `condition`, after any remedy.
     #[cfg(feature = "controller")]
     pub(crate) fn add_note(&mut self, condition: ContractCondition, note: &str) {

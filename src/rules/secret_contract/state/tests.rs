@@ -1,5 +1,8 @@
 //! Table tests of the conditions that result from evaluating a contract against a Secret.
 
+#[cfg(feature = "cluster")]
+mod expired;
+
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
