@@ -460,8 +460,9 @@ spec:
                 properties:
                   addedKeys:
                     description: >-
-                      The keys of `envFromKeys` that were added to the Secret later. Pods that
-                      started before a key's time never had it.
+                      The keys that were added to the Secret later: those of `envFromKeys`, and those
+                      that were reported missing. A volume that requires such a key dates from the
+                      key's time. Pods that started earlier never had it through `envFrom`.
                     items:
                       description: A change of one key of the Secret.
                       properties:

@@ -30,7 +30,8 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub env_from_keys: Vec<String>,
-    /// The keys of `envFromKeys` that were added to the Secret later. Pods that started before a key's time never had it.
+    /// The keys that were added to the Secret later: those of `envFromKeys`, and those that were reported missing. A volume
+    /// that requires such a key dates from the key's time. Pods that started earlier never had it through `envFrom`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), extend("x-kubernetes-list-type" = "atomic"))]
     pub added_keys: Vec<KeyChange>,

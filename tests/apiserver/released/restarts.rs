@@ -1,6 +1,7 @@
 //! Upgrade tests for the restarts and blocks that earlier releases have stored.
 
 use harness::controller::Controller;
+use harness::eventually;
 use serde_json::{Value, json};
 
 use super::rotations::{assert_no_ready_has_changed, upgraded};
@@ -69,5 +70,58 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
         // A restart is recorded before it happens.
         let unchanged = if namespace == "proven" { "/status/workloads/0" } else { "/status/workloads" };
         assert_eq!(now.pointer(unchanged), stored.pointer(unchanged), "{namespace}");
+    }
+}
+
+/// Each namespace of this state has a Deployment `web` with one old Pod, and a contract `web` that is not Ready. Except in
+/// `unchanged`, the Secret has changed, and the restart is blocked.
+///
+/// - In `renewed`, `manual` and `unchanged`, a bundle has an expired CA beside a valid one, which violates `minValidity`.
+///   `manual` lacks `restartOnChange`.
+/// - In `expired`, the new leaf has expired.
+/// - In `revoked`, `mistyped` and `rotated`, a required key has always been missing. The first two have a revoked password,
+///   and in `mistyped` the new one is too short.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_ad3e5d5_restarts_once_what_only_a_warning_or_an_old_violation_has_blocked() {
+    let cluster = StoredRelease::start(include_str!("ad3e5d5-restarts.jsonl"));
+    let plane = cluster.plane();
+    plane.wait_for_definitions();
+    let flags = ["--leader-elect=false", "--restart-delay=1s", "--restart-interval=0s"];
+    let _controller = Controller::start_as(plane, "covenant-controller", "upgraded", &flags);
+    for namespace in ["renewed", "revoked"] {
+        let pod = eventually("a new Pod", || {
+            plane.list("pods", namespace).into_iter().find(|pod| pod["status"]["phase"] == "Pending")
+        });
+        let running = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
+            "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": pod["metadata"]["creationTimestamp"]}}}]}});
+        plane.patch(
+            "pod",
+            namespace,
+            &format!("{}/status", pod["metadata"]["name"].as_str().unwrap()),
+            &running,
+        );
+    }
+
+    for (namespace, reason, restarts) in [
+        ("renewed", "AllPodsCurrent", 1),
+        ("revoked", "AllPodsCurrent", 1),
+        ("manual", "PodsOutdated", 0),
+        ("unchanged", "NoRecord", 0),
+        ("expired", "RestartBlocked", 0),
+        ("mistyped", "RestartBlocked", 0),
+        ("rotated", "RestartBlocked", 0),
+    ] {
+        let touched =
+            plane.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
+        plane.wait_for("sctr", namespace, "web", |contract| {
+            contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
+                && contract["status"]["workloads"][0]["reason"] == reason
+        });
+        assert_eq!(
+            plane.get("deployment", namespace, "web")["metadata"]["generation"],
+            1 + restarts,
+            "{namespace}"
+        );
     }
 }

@@ -57,7 +57,7 @@ impl Application {
     }
 }
 
-fn revocation(data: &Value) -> Value {
+pub(super) fn revocation(data: &Value) -> Value {
     json!({"metadata": {"annotations": {REVOKED_AT_ANNOTATION: "2026-01-01T00:00:00Z"}}, "stringData": data})
 }
 

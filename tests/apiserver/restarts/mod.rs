@@ -2,6 +2,7 @@
 //! running. `tests/node/restarts.rs` tests restarts with real Pods.
 
 mod arrival;
+mod awaited;
 mod blocks;
 mod busy;
 mod guards;
@@ -12,6 +13,7 @@ mod order;
 mod refusals;
 mod several;
 mod unwell;
+mod warnings;
 
 use std::sync::Arc;
 

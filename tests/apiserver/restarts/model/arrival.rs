@@ -81,15 +81,15 @@ impl Arrival {
             let secret = &world.secrets[contract.secret];
             let is_own = contract.name == restarting.name;
             let violations = contract.violations(secret);
-            if !workload.can_start_with(secret) || (is_own && !violations.is_empty()) {
+            if !workload.can_start_with(secret) || (is_own && !violations.is_empty() && !is_revoked) {
                 return true;
             }
             let may_block = |key: Name| {
                 let is_taken = workload.takes(secret.name, key);
                 let is_emptied = is_taken && secret.value(key) == Some("");
                 let is_removed = is_taken && secret.value(key).is_none();
-                let is_faulty = is_emptied || is_removed || violations.contains(&key);
-                (is_faulty && !is_revoked) || (is_emptied && is_own)
+                let is_unfit = is_emptied || violations.contains(&key);
+                ((is_unfit || is_removed) && !is_revoked) || (is_unfit && is_own)
             };
             let times = KEYS
                 .into_iter()

@@ -84,6 +84,17 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
 }
 
 #[test]
+fn a_default_seed_begins_with_a_revocation_beside_an_old_violation() {
+    let mut seeds = parse_seeds(SEEDS).into_iter().filter(|seed| !is_untidy(*seed));
+    let is_covered = seeds.any(|seed| {
+        let (_, steps) = draw::run(seed, EPISODES);
+        matches!(steps[..], [Step::TurnOn(contract, Setting::StrictToken), _, Step::Revoke(secret), Step::Settle, ..]
+            if contract == secret)
+    });
+    assert!(is_covered, "choose a seed that tightens a contract, and then revokes its password");
+}
+
+#[test]
 fn default_seeds_begin_with_full_nodes_and_with_a_recreate_release_that_crashes() {
     use untidy_world::Step::{Begin, CloseOldLogins, Settle, Throttle, Write};
     let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_untidy(*seed));

@@ -168,7 +168,7 @@ impl<'a> Replay<'a> {
     ) -> Result<(), String> {
         let is_revoked = self.may_replace_revoked(decision, before);
         let objections = [
-            (NO_FAULT, self.visible_fault(decision, is_revoked, time)),
+            (NO_FAULT, self.visible_fault(decision, before, time)),
             (HELD_BACK, self.holder(decision, is_revoked)),
             (ONCE, self.lack_of_need(decision, before)),
             (AT_ONCE, self.excess(decision, is_revoked)),
@@ -197,14 +197,23 @@ impl<'a> Replay<'a> {
         })
     }
 
+    /// Whether a Pod may have had a revoked password. During a rollout, it may have gone since the controller counted it.
+    fn may_be_locked_out(&self, decision: &Decision<'_>, before: Rollout) -> bool {
+        self.diary.last_revocation(decision.view, decision.contract.name).is_some_and(|view| {
+            let seen = self.diary.views[view].seen;
+            let readings = self.kubelet.readings(&self.scene, decision.workload);
+            !before.is_complete || readings.iter().any(|reading| !is_clearly_before(seen, reading.started))
+        })
+    }
+
     /// A fault that blocks the restart, if every view has one that the decision can be based on.
-    fn visible_fault(&self, decision: &Decision<'_>, is_revoked: bool, time: Timestamp) -> Option<String> {
+    fn visible_fault(&self, decision: &Decision<'_>, before: Rollout, time: Timestamp) -> Option<String> {
         let views = &self.diary.views;
         let first = views.iter().rposition(|view| view.visible <= decision.restart.start_time).unwrap_or(0);
         let last = views.iter().rposition(|view| view.begun <= time)?;
         let fault = |view: usize| {
             let mut contracts = views[view].world.contracts_of(decision.workload);
-            contracts.find_map(|contract| self.fault(view, contract, decision, is_revoked))
+            contracts.find_map(|contract| self.fault(view, contract, decision, before))
         };
         (first.max(decision.view)..=last).map(fault).collect::<Option<Vec<_>>>()?.pop()
     }
@@ -215,8 +224,9 @@ impl<'a> Replay<'a> {
         view: usize,
         contract: &Contract,
         decision: &Decision<'_>,
-        is_revoked: bool,
+        before: Rollout,
     ) -> Option<String> {
+        let is_revoked = self.may_replace_revoked(decision, before);
         let workload = Workload::named(decision.workload);
         let secret = self.diary.secret(view, contract.name);
         let violations = contract.violations(secret);
@@ -224,7 +234,7 @@ impl<'a> Replay<'a> {
         if !workload.can_start_with(secret) {
             return Some(format!("new Pods cannot start with Secret {}", secret.name));
         }
-        if is_own && !violations.is_empty() {
+        if is_own && !violations.is_empty() && !self.may_be_locked_out(decision, before) {
             return Some(format!("{violations:?} violate the contract"));
         }
         for reading in self.kubelet.readings(&self.scene, workload.name) {
@@ -233,8 +243,8 @@ impl<'a> Replay<'a> {
                 let is_emptied = is_lost && secret.value(key) == Some("");
                 let is_removed =
                     is_lost && secret.value(key).is_none() && self.is_known_to_have(reading, contract, key);
-                let is_faulty = is_emptied || is_removed || violations.contains(&key);
-                if (is_faulty && !is_revoked) || (is_emptied && is_own) {
+                let is_unfit = is_emptied || violations.contains(&key);
+                if ((is_unfit || is_removed) && !is_revoked) || (is_unfit && is_own) {
                     let name = contract.name;
                     return Some(format!(
                         "{key} is faulty for {name}, and {} has an earlier value",

@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 
 use super::world::{Contract, DELAY, Data, Pod, Secret, Way, Workload, World};
 
-const OTHER: usize = 0;
-const LOGIN: usize = 1;
+pub(super) const OTHER: usize = 0;
+pub(super) const LOGIN: usize = 1;
 
 /// A Deployment that takes two Secrets through `envFrom`. The contract `OTHER` ignores the key `hash` and restarts nothing.
-fn shop(further_keys: &[Value]) -> World {
+pub(super) fn shop(further_keys: &[Value]) -> World {
     let data: Data = ["password", "token"].map(|key| (key, "first".to_owned())).into();
     let pod = Pod { generation: 1, restarted_for: None, started: 5, data: Vec::new() };
     let takes = [(OTHER, Way::EnvFrom), (LOGIN, Way::EnvFrom)].into();
@@ -29,14 +29,14 @@ fn shop(further_keys: &[Value]) -> World {
 
 impl World {
     /// Lets ten seconds pass, and reconciles both contracts.
-    fn observe(&mut self) {
+    pub(super) fn observe(&mut self) {
         self.now += 10;
         self.reconcile(OTHER, false);
         self.reconcile(LOGIN, false);
     }
 
     /// Writes a key of `OTHER` while no controller looks. As on an API server, a removal leaves no time.
-    fn write_unseen(&mut self, key: &'static str, value: Option<&str>) {
+    pub(super) fn write_unseen(&mut self, key: &'static str, value: Option<&str>) {
         self.now += 10;
         let secret = &mut self.secrets[OTHER];
         if let Some(value) = value {
@@ -47,18 +47,18 @@ impl World {
         }
     }
 
-    fn write(&mut self, key: &'static str, value: Option<&str>) {
+    pub(super) fn write(&mut self, key: &'static str, value: Option<&str>) {
         self.write_unseen(key, value);
         self.observe();
     }
 
-    fn release(&mut self) {
+    pub(super) fn release(&mut self) {
         self.now += 10;
         self.workloads[0].generation += 1;
         assert!(self.advance_rollouts());
     }
 
-    fn replace_leader(&mut self) {
+    pub(super) fn replace_leader(&mut self) {
         self.secrets[OTHER].contract.leader_since = self.now + 10;
         self.observe();
     }
@@ -71,7 +71,7 @@ impl World {
     }
 
     /// Changes the password of `LOGIN`, and returns whether its restart becomes due.
-    fn password_arrives(&mut self) -> bool {
+    pub(super) fn password_arrives(&mut self) -> bool {
         self.now += 10;
         self.secrets[LOGIN].data.insert("password", format!("at {}", self.now));
         self.secrets[LOGIN].written = self.now;

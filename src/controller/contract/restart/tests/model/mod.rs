@@ -1,7 +1,9 @@
 //! Runs the planners against random changes, faults, repairs and edits. The checks compare what the Pods have read with what
 //! the Secrets hold, and use nothing of the controller's record. A failure prints its seed and steps.
 
+mod added_keys;
 mod faults;
+mod own_faults;
 mod world;
 
 use std::collections::{BTreeMap, BTreeSet};

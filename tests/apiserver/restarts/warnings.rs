@@ -1,0 +1,46 @@
+//! Tests the restarts that run although their contract is not Ready.
+
+use covenant::pki::{Authority, LeafRequest};
+use covenant::process::clock;
+use harness::contracts::until;
+use jiff::SignedDuration;
+use serde_json::json;
+
+use super::Application;
+use super::blocks::revocation;
+
+#[test]
+#[ignore = "slow"]
+fn beside_an_ageing_ca_a_renewed_leaf_is_rolled_out_and_an_expired_one_is_not() {
+    let in_hours = |hours| clock::now() + SignedDuration::from_hours(hours);
+    let ca = Authority::new("CA", in_hours(-48), in_hours(240)).unwrap();
+    let with_leaf = |hours| {
+        let leaf = ca.issue(LeafRequest::serving("web", in_hours(-48), in_hours(hours))).unwrap();
+        json!({"stringData": {"tls.crt": leaf.cert_pem + &ca.cert_pem()}})
+    };
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.cluster.patch("secret", &app.namespace, "web", &with_leaf(1));
+    app.edit(&json!({"requiredKeys": [{"name": "tls.crt", "minValidity": "336h"}]}));
+    let _controller = app.control(&app.flags());
+    assert_eq!(app.write(&with_leaf(-1))["workloads"][0]["reason"], "RestartBlocked");
+
+    app.write(&with_leaf(2160));
+    app.finish_restart(2);
+    until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_violation_that_the_pods_have_already_blocks_a_change_but_no_revocation() {
+    let app = Application::new(true);
+    app.allow_restarts();
+    app.edit(&json!({"requiredKeys": [{"name": "password"}, {"name": "forgotten"}]}));
+    let _controller = app.control(&app.flags());
+    let changed = app.write(&json!({"stringData": {"password": "second"}}));
+    assert_eq!(changed["workloads"][0]["reason"], "RestartBlocked");
+
+    app.write(&revocation(&json!({"password": "third"})));
+    app.finish_restart(2);
+    until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
+}
