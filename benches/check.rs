@@ -4,6 +4,9 @@
 //! `cargo bench --profile bar --bench check` prints one line for each result, and fails if memory exceeds its limit. Only
 //! the ratio of the two run times is meaningful. Memory is measured for three inputs: contracts like the shipped sample,
 //! minimal contracts, and the sample contracts wrapped in one `List`.
+//!
+//! It also fails if CPU time grows faster than the number of missing Secrets or of broken documents. To run only that part,
+//! which needs no optimised build: `cargo test --bench check -- --bench growth`.
 
 #![allow(
     clippy::expect_used,
@@ -11,6 +14,9 @@
     missing_docs,
     reason = "a program for people who measure"
 )]
+
+#[expect(dead_code, reason = "the benchmarks of the scan use the rest")]
+mod support;
 
 use std::fmt::Write as _;
 use std::io::{Read as _, Write as _};
@@ -20,6 +26,8 @@ use std::time::{Duration, Instant};
 use covenant::api::Kind;
 use covenant::cli::input::yaml;
 use covenant::rules::schema;
+use support::repository::{new_folder, write};
+use support::usage::cost_of;
 
 /// The number of contracts to generate. Each gets its own Secret.
 const CONTRACTS: usize = 10_000;
@@ -30,12 +38,74 @@ const ROUNDS: usize = 5;
 const UNREAD_BYTES: u64 = 256 << 10;
 /// The benchmark fails if peak memory exceeds this multiple of the input size.
 const MAX_MEMORY_RATIO: f64 = 40.0;
+/// The benchmark fails if ten times the faults take more than this multiple of the CPU time.
+const MAX_GROWTH: f64 = 12.0;
 
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
+    let mut within_limit = grows_linearly("missing Secrets", 100, missing_secret, 0);
+    within_limit &= grows_linearly("broken documents", 300, broken_document, 2);
+    if !std::env::args().any(|argument| argument == "growth") {
+        within_limit &= measure_speed_and_memory();
+    }
+    if within_limit { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Compares the CPU time for `count` faults with that for ten times as many. `check` must exit with `code`.
+fn grows_linearly(what: &str, count: usize, fault: fn(usize) -> String, code: i32) -> bool {
+    let seconds = |count: usize| cpu_time(&(0..count).map(fault).collect::<String>(), code);
+    let mut few = f64::MAX;
+    let mut many = f64::MAX;
+    for _ in 0..ROUNDS {
+        few = few.min(seconds(count));
+        many = many.min(seconds(10 * count));
+    }
+    let growth = many / few;
+    println!(
+        "growth\t{count} and {} {what}: {few:.3} and {many:.3} s of CPU time, {growth:.1} times\tat most {MAX_GROWTH} times",
+        10 * count
+    );
+    growth <= MAX_GROWTH
+}
+
+/// A contract without its Secret, and another Secret that it might have meant.
+fn missing_secret(number: usize) -> String {
+    format!(
+        "---\napiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {{name: web-{number}}}\n\
+         spec: {{secretRef: {{name: web-{number}}}}}\n---\napiVersion: v1\nkind: Secret\nmetadata: {{name: other-{number}}}\n"
+    )
+}
+
+/// The errors differ in how they are explained, and in whether a correction is tried.
+fn broken_document(number: usize) -> String {
+    let error = match number % 3 {
+        0 => "type: \"\\q\"",
+        1 => "type: a\n\tdata: {}",
+        _ => "data: {a: b",
+    };
+    format!("---\napiVersion: v1\nkind: Secret\nmetadata: {{name: web-{number}}}\n{error}\n")
+}
+
+/// The CPU time that `check` takes for a folder with `input`, in seconds. The clock is coarse, so short runs are repeated.
+fn cpu_time(input: &str, code: i32) -> f64 {
+    let folder = new_folder("check-growth");
+    write(&folder, "all.yaml", input);
+    let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
+    command.arg("check").arg(&folder).stdout(Stdio::null());
+    let mut seconds = 0.0;
+    let mut runs = 0.0;
+    while seconds < 0.5 {
+        seconds += cost_of(|| assert_eq!(command.status().expect("it runs").code(), Some(code))).cpu;
+        runs += 1.0;
+    }
+    seconds / runs
+}
+
+/// Returns whether memory stays within its limit.
+fn measure_speed_and_memory() -> bool {
     let input = input(&SAMPLE);
     let (mut baseline, mut full) = (Duration::MAX, Duration::MAX);
     for _ in 0..ROUNDS {
@@ -67,7 +137,7 @@ fn main() -> ExitCode {
         );
         within_limit &= peak / size <= MAX_MEMORY_RATIO;
     }
-    if within_limit { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    within_limit
 }
 
 /// YAML fragments for the generated input: `rules` is each contract's `requiredKeys`, and `values` is its Secret's

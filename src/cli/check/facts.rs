@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::classify::is_fact;
+use super::names::Names;
 use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
@@ -14,7 +15,6 @@ use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFa
 use crate::rules::scan::makers::{self, Maker, Makers};
 use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{ObjectRef, without_hash};
-use crate::rules::suggestion;
 
 /// Kind, name and namespace of an object. The namespace is empty for cluster-scoped kinds.
 pub type Key = (String, String, String);
@@ -38,6 +38,8 @@ pub fn referred(contract: &EffectiveContract<'_>, namespace: &str) -> Vec<Key> {
 #[derive(Default)]
 pub struct InputFacts {
     facts: BTreeMap<Key, Fact>,
+    /// The names in `facts`, by kind and namespace.
+    names: BTreeMap<(String, String), Names>,
     makers: Makers,
     /// The manifests of the [compared](is_compared) makers that are not facts, such as Certificates.
     other_makers: BTreeMap<Key, Object>,
@@ -62,6 +64,7 @@ impl InputFacts {
             self.insert_makers(&fact.object, namespace);
         }
         if let Some(name) = fact.object.name() {
+            self.names.entry((fact.object.kind().to_owned(), namespace.to_owned())).or_default().insert(name);
             self.facts.insert(key(fact.object.kind(), namespace, name), fact);
         }
     }
@@ -199,22 +202,23 @@ impl InputFacts {
     /// Finds the object whose name is most similar to `name`, to suggest it for a typo. Short names get no suggestion,
     /// because they are often similar by chance.
     pub fn nearest(&self, kind: &str, namespace: &str, name: &str) -> Option<&Object> {
-        /// The maximum number of names to compare, which bounds the time on large inputs.
-        const COMPARED: usize = 1_000;
         if name.len() < SHORTEST {
             return None;
         }
-        let names = self.of_kind(kind).filter(|((_, _, of), _)| of == namespace).take(COMPARED);
-        let nearest = suggestion::nearest(name, names.map(|((_, name, _), _)| name.as_str()))?;
-        self.get(kind, namespace, nearest).map(|fact| &fact.object)
+        let nearest = self.names(kind, namespace)?.nearest(name)?;
+        self.get(kind, namespace, &nearest).map(|fact| &fact.object)
     }
 
     /// Finds the Secret whose name is `name` plus the hash suffix that kustomize appends to generated Secrets.
     pub fn generated(&self, namespace: &str, name: &str) -> Option<&Object> {
-        let named = self.facts.range(key("Secret", "", name)..);
-        let mut named = named.take_while(|((kind, other, _), _)| kind == "Secret" && other.starts_with(name));
-        let found = named.find(|((_, other, of), _)| of == namespace && without_hash(other) == Some(name));
-        found.map(|(_, fact)| &fact.object)
+        let prefix = format!("{name}-");
+        let mut longer = self.names("Secret", namespace)?.starting_with(&prefix);
+        let found = longer.find(|other| without_hash(other) == Some(name))?;
+        self.get("Secret", namespace, found).map(|fact| &fact.object)
+    }
+
+    fn names(&self, kind: &str, namespace: &str) -> Option<&Names> {
+        self.names.get(&(kind.to_owned(), namespace.to_owned()))
     }
 
     /// Whether the input has any object of this kind.
