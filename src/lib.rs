@@ -35,6 +35,8 @@ pub mod controller;
 #[cfg(feature = "demo")]
 #[doc(hidden)]
 pub mod controlplane;
+#[cfg(test)]
+mod mutation;
 #[cfg(feature = "cluster")]
 #[doc(hidden)]
 pub mod pki;

@@ -51,8 +51,8 @@ closed_words! {
         /// The CLI cannot tell whether a PostgreSQL object will be Ready. Only the controller can. With `--server`, the CLI
         /// shows the object's status from the cluster instead, if that status exists.
         ReadyNotJudged,
-        /// A YAML map has the same key twice. The last value wins, as in kubectl. In a Secret or a Covenant object, a
-        /// duplicate key is an error instead.
+        /// A YAML map has the same key twice. The last value wins, as in kubectl. In a Secret or a Covenant object, two
+        /// different values are an error instead.
         DuplicateKey,
         /// A file is a kustomize patch or a Helm template, not a complete object, so it is not validated. Check the output
         /// of kustomize or Helm instead.

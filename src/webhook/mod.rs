@@ -12,6 +12,8 @@ mod flags;
 mod handler;
 mod inject;
 mod metrics;
+#[cfg(test)]
+mod mutation_tests;
 mod review;
 mod run;
 mod server;

@@ -26,6 +26,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("rules", &["api", "format", "go"]),
     ("status", &["rules", "api", "format", "go"]),
     ("pki", &[]),
+    ("mutation", &[]),
     ("process", &["status", "rules", "api", "format", "go"]),
     ("cluster", &["process", "status", "rules", "api", "format", "go"]),
     ("controlplane", &["pki", "process", "api", "format"]),

@@ -1,6 +1,9 @@
 //! Reads files, folders and standard input, and splits them into objects.
 
 pub(crate) mod builds;
+pub(crate) mod encoding;
+#[cfg(test)]
+mod mutation_tests;
 pub mod object;
 pub mod source;
 pub mod yaml;

@@ -12,7 +12,7 @@ use crate::tools::KUBECTL;
 #[track_caller]
 pub(super) fn compare(files: &str) -> bool {
     let fixture = Fixture::new(files);
-    let real = Command::new(&*KUBECTL).arg("kustomize").arg(fixture.path("top")).output().unwrap();
+    let real = kustomize(&fixture);
     let repository = fixture.read_in("top", &[]);
     let root = &repository.roots[0];
     let error = String::from_utf8_lossy(&real.stderr);
@@ -37,6 +37,10 @@ pub(super) fn compare(files: &str) -> bool {
         );
     }
     real.status.success()
+}
+
+fn kustomize(fixture: &Fixture) -> std::process::Output {
+    Command::new(&*KUBECTL).arg("kustomize").arg(fixture.path("top")).output().unwrap()
 }
 
 fn lines(objects: impl Iterator<Item = Value>) -> Vec<String> {
@@ -85,5 +89,51 @@ fn builds_that_fail_in_kustomize_also_fail_here() {
             == top/repeated-key.yaml\n{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {}, spec: {}}\n\
             == top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
         assert!(!compare(&format!("== top/kustomization.yaml\n{fields}\n{others}")), "{fields}");
+    }
+}
+
+#[test]
+fn repeated_keys_tabs_and_renames_in_patches_are_as_in_kustomize() {
+    assert!(compare(include_str!("overlays/surprises.txt")));
+}
+
+const POD: &str = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n";
+
+fn utf16(text: &str) -> Vec<u8> {
+    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
+/// Builds a kustomization of `fields` with one `file`. Returns kustomize's output if it succeeds, and our messages.
+fn build_with_file(fields: &str, file: &[u8]) -> (Option<String>, Vec<String>) {
+    let fixture = Fixture::new(&format!("== top/kustomization.yaml\n{fields}"));
+    std::fs::write(fixture.path("top/file"), file).unwrap();
+    let real = kustomize(&fixture);
+    let repository = fixture.read_in("top", &[]);
+    let messages = repository.roots[0].problems.iter().map(|problem| problem.message.to_string()).collect();
+    (real.status.success().then(|| String::from_utf8_lossy(&real.stdout).into_owned()), messages)
+}
+
+#[test]
+fn documents_that_kustomize_drops_from_utf_16_are_reported() {
+    let (one, messages) = build_with_file("resources: [file]", &utf16(&format!("---\n{POD}---\n")));
+    assert!(one.is_some() && messages.is_empty(), "{messages:?}");
+
+    let text = format!("{POD}---\n{}", POD.replace("web", "worker"));
+    let (two, messages) = build_with_file("resources: [file]", &utf16(&text));
+    assert_eq!(two, one);
+    assert!(messages[0].contains("is UTF-16, so kustomize drops this document"), "{messages:?}");
+}
+
+#[test]
+fn an_encoding_that_kustomize_refuses_is_named() {
+    let generator = "secretGenerator: [{name: mail, envs: [file]}]";
+    for (fields, file, words) in [
+        (generator, utf16("token=a\r\n"), "is UTF-16"),
+        (generator, b"# f\xfcr\ntoken=a\n".to_vec(), "is not UTF-8"),
+        ("resources: [file]", [POD.as_bytes(), b"# f\xfcr\n"].concat(), "is not UTF-8"),
+    ] {
+        let (real, messages) = build_with_file(fields, &file);
+        assert_eq!(real, None, "{fields}");
+        assert!(messages[0].contains(words), "{messages:?}");
     }
 }

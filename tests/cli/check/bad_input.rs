@@ -44,7 +44,7 @@ const BROKEN: &[(&str, u32, &str)] = &[
     ("apiVersion: v1\nkind:\u{a0}Secret\nmetadata: {name: web}\n", 2, "no-break space"),
     ("{“apiVersion”: “v1”}\n", 1, "curly quote"),
     ("{\n  \"kind\": \"Secret\", // the password\n  \"apiVersion\": \"v1\"\n}\n", 2, "comments"),
-    ("a: 1\n---\n\u{feff}a: 2\n", 3, "byte-order mark"),
+    ("a: 1\n\u{feff}b: 2\n", 2, "byte-order mark"),
     ("kind: List\napiVersion: v1\nitems: {a: b}\n", 3, "must have items"),
     ("kind: List\napiVersion: v1\nitem: []\n", 1, "must have items"),
     ("kind: List\napiVersion: v1\nitems:\n- kind: Pod\n-\n", 5, "not an object"),
@@ -202,7 +202,7 @@ fn binary_input_is_reported_with_its_line() {
     let mut program = std::fs::read(env!("CARGO_BIN_EXE_covenant")).unwrap();
     program.truncate(300_000);
     folder.file("program.yaml", &program);
-    folder.file("latin.yaml", [GOOD.as_bytes(), b"# caf\xe9\n"].concat());
+    folder.file("latin.yaml", [GOOD.as_bytes(), b"a: caf\xe9\n"].concat());
     folder.file("utf16.yaml", GOOD.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>());
     let run = folder.check(&["-o", "json", "."]);
     assert_eq!(run.code, 2);

@@ -244,7 +244,7 @@ fn no_value_of_a_secret_is_in_any_output() {
     let broken = [
         format!("{secret}\n  other: \"CANARY-3f1\n"),
         format!("{secret}: x\n"),
-        format!("{secret}\n  token: CANARY-3f1\n"),
+        format!("{secret}\n  token: CANARY-9a2\n"),
         format!("{secret}\n  bad: *CANARY-3f1\n"),
         format!("{secret}\n  bad: !!int CANARY-3f1\n"),
         format!("{secret}\n CANARY-3f1\n"),
@@ -287,5 +287,15 @@ fn files_can_be_passed_with_the_filename_flag() {
     for arguments in [&["-f", "good.yaml", "-f", "bad.yaml"][..], &["--filename=good.yaml", "bad.yaml"]] {
         let run = folder.check(arguments);
         assert_eq!((run.code, run.out), (expected.code, expected.out.clone()), "{arguments:?}");
+    }
+}
+
+#[test]
+fn an_error_in_a_kubeconfig_does_not_quote_a_misplaced_token() {
+    let folder = Folder::new("misplaced-token");
+    for user in ["exec:\n      interactiveMode: Never\n        CANARY", "{CANARY, CANARY, exec: 1}"] {
+        folder.file("config", format!("users:\n- name: dev\n  user:\n    {user}\n"));
+        let run = folder.check(&["--server", "--kubeconfig", "config", "-"]);
+        assert!(run.err.contains(": line ") && !run.err.contains("CANARY"), "{}", run.err);
     }
 }

@@ -6,6 +6,8 @@ mod formats;
 pub(crate) mod harness;
 mod incidents;
 mod input;
+#[cfg(feature = "demo")]
+mod kubectl;
 mod others;
 mod output;
 mod pasting;

@@ -112,7 +112,7 @@ fn duplicate_key_in_an_unvalidated_object_is_a_warning() {
     let run = check_input(&["-o", "json", "-"], &list(&[GOOD, claim, SECRET]));
     let summary = run.json()["summary"].clone();
     assert_eq!(json!([run.code, summary["warnings"], summary["unknown"]]), json!([0, 1, 0]), "{}", run.out);
-    let twice = SECRET.replace("stringData", "type: Opaque\ntype: Opaque\nstringData");
+    let twice = SECRET.replace("stringData", "type: Opaque\ntype: Other\nstringData");
     let run = check_input(&["-o", "json", "-"], &list(&[GOOD, &twice, claim]));
     let summary = run.json()["summary"].clone();
     assert_eq!(

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use granit_parser::{Event, Options, Parser, ScalarStyle, Span, StrInput, StructureStyle};
 use serde_json::Value;
 
-use super::lenient::corrected_document;
 use super::node::{Entry, Node, Origin};
 use super::problem::{self, RepeatedKey, Unreadable, line_of};
 use super::resolve::{self, Dialect};
@@ -31,47 +30,18 @@ pub(crate) struct Tree {
     pub repeated: Vec<RepeatedKey>,
 }
 
-/// Parses the documents of a YAML text that starts on `first_line` of its file. `origin` is called once for each document.
-pub(super) fn trees(
-    text: &str,
-    first_line: u32,
-    dialect: Dialect,
-    mut origin: impl FnMut() -> Option<Arc<Origin>>,
-) -> impl Iterator<Item = Result<Tree, Unreadable>> {
-    let mut remaining = Some(parser_of(text));
-    let mut texts = HashSet::new();
-    std::iter::from_fn(move || {
-        let parser = remaining.as_mut()?;
-        let origin = origin();
-        let error =
-            match Composer::new(parser, text, first_line, dialect, origin.clone(), &mut texts).document()? {
-                Ok(tree) => return Some(Ok(tree)),
-                Err(error) => error,
-            };
-        // Skip the rest of a broken document, up to the next `---`.
-        if !matches!(parser.proceed_next_document(), Ok(true)) {
-            remaining = None;
-        }
-        let mut retried = None;
-        if [problem::QUOTES, problem::ADJACENT_COMMENT, problem::LONE_DASH].contains(&error.problem)
-            && let Some((offset, corrected)) = corrected_document(text, error.line.saturating_sub(first_line))
-        {
-            let parser = &mut parser_of(&corrected);
-            retried = Composer::new(parser, &corrected, first_line + offset, dialect, origin, &mut texts)
-                .document();
-        }
-        Some(retried.unwrap_or(Err(error)).map_err(|error| error.explained(text, first_line)))
-    })
-}
-
-fn parser_of(text: &str) -> Parser<'_, StrInput<'_>> {
+pub(super) fn options() -> Options {
     let mut options = Options::default();
     options.set_emit_comments(false);
-    Parser::new_from_str_with_options(text, options)
+    options
+}
+
+pub(super) fn parser_of(text: &str) -> Parser<'_, StrInput<'_>> {
+    Parser::new_from_str_with_options(text, options())
 }
 
 /// Builds the node tree of one YAML document from parser events.
-struct Composer<'p, 'a> {
+pub(super) struct Composer<'p, 'a> {
     parser: &'p mut Parser<'a, StrInput<'a>>,
     text: &'a str,
     /// The line of the file on which `text` begins.
@@ -86,7 +56,7 @@ struct Composer<'p, 'a> {
 }
 
 impl<'p, 'a> Composer<'p, 'a> {
-    fn new(
+    pub fn new(
         parser: &'p mut Parser<'a, StrInput<'a>>,
         text: &'a str,
         first_line: u32,
@@ -108,7 +78,7 @@ impl<'p, 'a> Composer<'p, 'a> {
     }
 
     /// Reads the next document. Returns `None` at the end of the text.
-    fn document(self) -> Option<Result<Tree, Unreadable>> {
+    pub fn document(self) -> Option<Result<Tree, Unreadable>> {
         loop {
             match self.parser.next_event()? {
                 Ok((Event::DocumentStart(..), _)) => return Some(self.root()),
@@ -281,6 +251,10 @@ impl<'p, 'a> Composer<'p, 'a> {
                     is_harmless,
                 });
             }
+        }
+        if self.dialect == Dialect::Kustomize {
+            // Of a key that is written twice in a patch, kustomize takes the first value.
+            entries.dedup_by(|((later, _), _), ((earlier, _), is_merged)| later == earlier && !*is_merged);
         }
         Ok(entries.into_iter().map(|(entry, _)| entry).collect())
     }

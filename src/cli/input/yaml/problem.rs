@@ -17,6 +17,16 @@ pub struct Unreadable {
 
 pub const SYNTAX: Message = Message::new("is not valid YAML or JSON here", "");
 pub const TAB: Message = Message::new("a tab is used where YAML requires spaces", "indent with spaces");
+pub const STRAY_TAB: Message = Message::new(
+    "kubectl cannot parse the tab at the start of this line",
+    "remove it, or replace it with spaces",
+);
+pub const INDICATOR: Message = Message::new(
+    "in braces or brackets, kubectl cannot parse a value with a ? or a leading colon",
+    "put the value in quotes",
+);
+pub const UNQUOTED: Message =
+    Message::new("a brace or bracket in a value is read as YAML", "put the value in single quotes");
 pub const INDENTATION: Message = Message::new("the indentation does not match any line above", "");
 pub const QUOTES: Message = Message::new(
     "a quoted string is not closed, or contains an invalid escape",
@@ -48,7 +58,7 @@ pub const CHARACTER: Message = Message::new("a character here is not allowed, or
 pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark appears inside the text", "remove it");
 pub const TEMPLATE: Message = Message::new(
     "a template ({{…}}, {%…%} or ${…}) is not filled in",
-    "render it first, as with helm template or envsubst",
+    "put the value in quotes to keep it, or render it with helm template or envsubst",
 );
 pub const MERGE_CONFLICT: Message =
     Message::new("a merge conflict (<<<<<<<) is not resolved", "keep one of its sides");
@@ -57,7 +67,8 @@ pub const TAG: Message = Message::new("a tag (!…) is not declared or does not 
 pub const NOT_FINITE: Message = Message::new("a number must be finite", "");
 pub const KEY: Message = Message::new("a key must be a string, a number or a boolean", "");
 pub const MERGE: Message = Message::new("the merge key << needs a map", "");
-pub const ALIAS: Message = Message::new("an alias (*…) has no anchor before it", "");
+pub const ALIAS: Message =
+    Message::new("an alias (*…) has no anchor before it", "if it is text, put it in quotes");
 pub const ALIASES: Message = Message::new("aliases expand to more than 16 MiB", "write the parts out");
 pub const DEPTH: Message = Message::new("nests deeper than 200 levels", "");
 
@@ -146,6 +157,9 @@ impl Unreadable {
             if let Some(problem) = typo(text) {
                 return Self { line, problem };
             }
+            if line == self.line && has_bracket_in_value(text, self.problem == BRACKETS) {
+                return Self { line, problem: UNQUOTED };
+            }
             // Stop at the start of the current list item. Earlier lines cannot have caused the error.
             if text.trim_start().starts_with("- ") {
                 break;
@@ -166,6 +180,31 @@ fn tool_leftover(line: &str) -> Option<Message> {
     } else {
         None
     }
+}
+
+/// Whether a brace or bracket touches unquoted text where YAML gives it a meaning, as in `[a-z]+` or `{pattern: ^a{3}$}`.
+/// That is anywhere after an opening one, which may be on an earlier line if `is_in_flow`.
+fn has_bracket_in_value(line: &str, is_in_flow: bool) -> bool {
+    let entry = line.split(" #").next().unwrap_or_default().trim_start_matches([' ', '-']);
+    let value = entry.split_once(": ").map_or(entry, |(_, value)| value.trim_start());
+    if !is_in_flow && !entry.starts_with(['[', '{']) && !value.starts_with(['[', '{']) {
+        return false;
+    }
+    let mut quote = None;
+    let mut previous = ' ';
+    for letter in entry.chars() {
+        if quote.is_some() {
+            quote.take_if(|quote| *quote == letter);
+        } else if matches!(letter, '"' | '\'') {
+            quote = Some(letter);
+        } else if matches!(letter, '[' | '{') && !" \t[{,:".contains(previous)
+            || matches!(previous, ']' | '}') && !" \t]},".contains(letter)
+        {
+            return true;
+        }
+        previous = letter;
+    }
+    false
 }
 
 /// Detects common typos in a line.
@@ -259,4 +298,10 @@ const fn problem_of(kind: &ErrorKind) -> Message {
 /// Converts a 1-based line of the parsed text to a line of the file, in which the text starts on `first_line`.
 pub(super) fn line_of(line: usize, first_line: u32) -> u32 {
     u32::try_from(line.max(1) - 1).unwrap_or(u32::MAX).saturating_add(first_line)
+}
+
+/// Counts line breaks. A lone carriage return counts too, as in YAML and in editors.
+pub fn line_breaks(text: &str) -> u32 {
+    let ends = text.matches(['\n', '\r']).count() - text.matches("\r\n").count();
+    u32::try_from(ends).unwrap_or(u32::MAX)
 }

@@ -16,7 +16,8 @@ use crate::api::Message;
 pub(crate) enum Dialect {
     /// `yes`, `on` and `y` are booleans, and a merge key overrides the keys above it.
     Kubectl,
-    /// How kustomize reads resources: only `true` and `false` are booleans, and a merge key overrides nothing.
+    /// How kustomize reads resources: only `true` and `false` are booleans, a merge key overrides nothing, and the first
+    /// of two equal keys counts.
     Kustomize,
 }
 

@@ -14,6 +14,8 @@ mod helm;
 mod json_patch;
 mod kustomization;
 mod merge;
+#[cfg(test)]
+mod mutation_tests;
 mod names;
 mod patch;
 mod plugins;

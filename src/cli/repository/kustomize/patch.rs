@@ -28,9 +28,11 @@ impl Builder<'_> {
         kustomization: &Kustomization,
         field: &str,
     ) -> Result<(), Stop> {
+        // If this older field renames an object, kustomize forgets the former name, and so updates no reference to it.
+        let remembers_names = field != "patchesJson6902";
         for entry in kustomization.list(field) {
             build.steps.spend(entry.weight() / 64, entry)?;
-            let Some(patch) = self.load_patch(build, &kustomization.folder, entry) else { continue };
+            let Some(patch) = self.load_patch(build, &kustomization.folder, field, entry) else { continue };
             let target = match entry.get("target").filter(|target| target.is_map()) {
                 None => None,
                 Some(written) => {
@@ -42,8 +44,10 @@ impl Builder<'_> {
                 }
             };
             let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
-            match (operations, target, patch.objects().0.as_slice()) {
-                (Some(operations), Some(target), _) => apply_json(build, operations, &target)?,
+            match (operations, target, patch.merge_patches().as_slice()) {
+                (Some(operations), Some(target), _) => {
+                    apply_json(build, operations, &target, remembers_names)?
+                }
                 (Some(_), None, _) => build.report(ProblemKind::Patch, entry, NO_TARGET),
                 (None, Some(_), []) => {}
                 (None, Some(target), [patch]) => {
@@ -58,7 +62,13 @@ impl Builder<'_> {
         Ok(())
     }
 
-    fn load_patch(&mut self, build: &mut Build, folder: &str, entry: &Node) -> Option<Rc<Parsed>> {
+    fn load_patch(
+        &mut self,
+        build: &mut Build,
+        folder: &str,
+        field: &str,
+        entry: &Node,
+    ) -> Option<Rc<Parsed>> {
         let Some(source) = PatchSource::of(entry) else {
             build.report(ProblemKind::Patch, entry, NO_PATCH);
             return None;
@@ -66,7 +76,10 @@ impl Builder<'_> {
         let mut parse = |dialect| match source {
             PatchSource::File(path) => self.parse_as(build, folder, path, dialect),
             PatchSource::Inline(text) => {
-                let parsed = Parsed::inline_as(text, dialect);
+                // Only in this field does kustomize trim a patch, so that a tab on its last line does no harm.
+                let written = text.text_at(&[]);
+                let text = text.with_text(if field == "patches" { written.trim_end() } else { written });
+                let parsed = Parsed::inline_as(&text, dialect);
                 build.problems.extend(parsed.problems.iter().cloned());
                 Some(Rc::new(parsed))
             }
@@ -100,13 +113,20 @@ impl<'a> PatchSource<'a> {
     }
 }
 
-fn apply_json(build: &mut Build, operations: &Node, target: &Target) -> Result<(), Stop> {
+fn apply_json(
+    build: &mut Build,
+    operations: &Node,
+    target: &Target,
+    remembers_names: bool,
+) -> Result<(), Stop> {
     build.visit_all(1, operations)?;
     let mut failures = Vec::new();
     for object in build.resources.iter_mut().filter(|object| target.selects(object)) {
         match json_patch::apply(&object.node, operations.items(), &mut build.steps)? {
             Ok(patched) => {
-                object.remember_id();
+                if remembers_names {
+                    object.remember_id();
+                }
                 object.node = patched;
             }
             Err((operation, reason)) => failures.push((operation, does_not_apply(object, &reason.summary))),

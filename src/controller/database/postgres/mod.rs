@@ -15,6 +15,8 @@ mod logins;
 mod lost_membership;
 mod manage;
 mod members;
+#[cfg(test)]
+mod mutation_tests;
 mod privileges;
 pub(super) mod session;
 mod settings;
