@@ -7,7 +7,10 @@ use harness::world::team::rotating_database;
 use harness::world::{World, new_database, on_each};
 use serde_json::Value;
 
-use super::{NEVER, WAITING, blocked_login, blocked_pids, lock_lobby, set_authentication_timeout};
+use super::{
+    NEVER, WAITING, begin_waiting_revocation, blocked_login, blocked_pids, lock_lobby,
+    set_authentication_timeout,
+};
 
 /// Rotates, and returns the new login. The old one stays open until the Pod `worker` is deleted.
 fn begin_overlap(world: &World, request: &str) -> Value {
@@ -90,5 +93,32 @@ fn rotate_on_a_bound_database_keeps_sessions_and_awaits_no_login() {
 
         assert_eq!(world.sessions(), "1");
         assert!(login.works());
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_finishes_although_the_twin_is_dropped_during_its_wait() {
+    on_each("dropped-twin", |world| {
+        set_authentication_timeout(world, NEVER);
+        world.tenant("shop", &rotating_database());
+        for request in ["1", "2"] {
+            world.ask(TENANT, "shop", "rotate", request);
+            world.until_rotated("shop", request);
+        }
+        // The login cannot be signalled, so the wait comes before the passwords are removed.
+        world.sql(
+            "postgres",
+            "REVOKE SELECT ON pg_locks FROM PUBLIC; GRANT SELECT ON pg_locks TO administrator",
+        );
+        let lock = lock_lobby(world);
+        let login = blocked_login(world, &world.secret("shop"), "lobby");
+        begin_waiting_revocation(world, "shop");
+
+        world.sql("postgres", "DROP ROLE _shop");
+        drop(lock);
+
+        world.until_usable("shop");
+        assert!(!login.works());
     });
 }
