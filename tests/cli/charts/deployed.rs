@@ -247,6 +247,9 @@ fn without_the_flag_values_and_plain_templates_are_read() {
     assert_eq!(report.secrets(), ["shop/mail NoMaker"]);
     repository.file("web/templates/mail.yaml", &external("mail", "token"));
     repository.scan_without_helm(&[]).assert(0, &["warning KeyNotMade web/values.yaml:4"]);
+    // Unlike kubectl, Helm accepts a line with only a tab at the end of a document.
+    repository.file("web/templates/mail.yaml", &format!("{}\n\t\n---\n", external("mail", "token")));
+    repository.scan_without_helm(&[]).assert(0, &["warning KeyNotMade web/values.yaml:4"]);
 }
 
 #[test]

@@ -242,7 +242,7 @@ impl<'p, 'a> Composer<'p, 'a> {
             if let [((key, first), false), ((next, again), false)] = pair
                 && key == next
             {
-                let is_harmless = self.dialect == Dialect::Kubectl && first == again;
+                let is_harmless = self.dialect != Dialect::Kustomize && first == again;
                 let is_type_field = depth == 0 && matches!(&**key, "apiVersion" | "kind");
                 self.repeated.push(RepeatedKey {
                     first: first.line,

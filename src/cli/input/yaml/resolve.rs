@@ -19,6 +19,8 @@ pub(crate) enum Dialect {
     /// How kustomize reads resources: only `true` and `false` are booleans, a merge key overrides nothing, and the first
     /// of two equal keys counts.
     Kustomize,
+    /// Like kubectl's, but without its extra refusals, because Helm trims each document of a template first.
+    Helm,
 }
 
 /// Resolves a scalar. Without a tag, a plain scalar's type is inferred and a quoted scalar is a string.

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::model::{Chart, Dependency, Source};
 use super::release::Release;
-use crate::cli::input::yaml::Node;
+use crate::cli::input::yaml::{Dialect, Node};
 use crate::cli::repository::kustomize::Build;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{ProblemKind, message};
@@ -80,7 +80,7 @@ fn is_plain_template(loader: &Loader<'_>, file: &str) -> bool {
 pub fn add_all(loader: &mut Loader<'_>, build: &mut Build, release: &Release, chart: &Chart, values: &Node) {
     for file in chart.templates() {
         if is_plain_template(loader, file) {
-            let (objects, problems) = loader.parse(file).objects();
+            let (objects, problems) = loader.parse_as(file, Dialect::Helm).objects();
             build.resources.extend(objects);
             if problems.is_empty() {
                 build.mark_read(loader.paths.location.display(file));
