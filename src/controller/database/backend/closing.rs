@@ -226,7 +226,7 @@ impl Worker<'_> {
         let remedy = if self.database.has_started_drop() {
             "A superuser of the server can end it."
         } else {
-            "It may be waiting for a lock. Revoke again once it has finished."
+            "It may be waiting for a lock. Revoke again once it has finished, if the old password has leaked."
         };
         let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
         self.changed_with_advice(

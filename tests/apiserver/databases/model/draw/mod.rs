@@ -153,7 +153,7 @@ fn next(state: &State, random: &mut Random) -> Step {
         (when(!is_healthy, if shop.is_delayed || shop.awaits_reset() { 600 } else { 100 }), Step::Recover),
         (when(is_running, restart), Step::Restart),
         (when(is_running, 35), Step::Crash { at_write: 1 + random.below(6), is_applied: random.coin() }),
-        (when(is_running, 20), Step::CrashAtCommit { skipped: random.below(2) }),
+        (when(is_running, 20), Step::CrashAtCommit { skipped: random.below(3) }),
     ]);
     choices.extend(rollbacks::choices(state, random));
     random.pick(&choices)
