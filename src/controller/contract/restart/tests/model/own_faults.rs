@@ -87,6 +87,15 @@ fn min_validity_blocks_any_contract_only_for_what_is_unusable_now() {
 }
 
 #[test]
+fn tls_crt_is_never_taken_for_a_bundle() {
+    let mut world = restarting(&[json!({"name": "tls.crt", "minValidity": "336h"})]);
+    world.write("tls.crt", Some(&(leaf_marked_as_ca(EXPIRED) + &ca(TEN_DAYS) + &ca(TEN_DAYS))));
+    assert!(!world.own_restart_is_due());
+    world.write("tls.crt", Some(&(leaf_marked_as_ca(3600) + &ca(TEN_DAYS) + &ca(TEN_DAYS))));
+    assert!(world.own_restart_is_due());
+}
+
+#[test]
 fn a_certificate_that_expires_while_its_restart_waits_blocks_it() {
     let mut world = restarting(&[two_weeks()]);
     world.write("token", Some(&leaf(3600)));
