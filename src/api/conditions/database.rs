@@ -157,7 +157,7 @@ ready_reasons! {
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
         /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
-        /// the server does not match the identity that Covenant recorded earlier, or a Database on another Instance may mean
+        /// the server does not match the identity that Covenant recorded earlier, or a Database on another Instance may refer to
         /// the same database or role.
         ConflictOnDelete: Degraded
             => "check what the message says; removing the cause can finish the drop for good",
