@@ -11,6 +11,7 @@ mod duplicates;
 mod endings;
 mod exposure;
 mod grants;
+mod held_logins;
 mod locks;
 mod mixed_up_keys;
 mod model;

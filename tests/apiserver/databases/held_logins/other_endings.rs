@@ -1,0 +1,61 @@
+//! A password exchange is held across the end of a rotation, a re-opening and a drop.
+
+use harness::lab::{DATABASE, TENANT};
+use harness::world::held_login::HeldLogin;
+use harness::world::team::rotating_database;
+use harness::world::{World, majors, new_database};
+use serde_json::Value;
+
+use super::assert_ended_by;
+
+fn rotate(world: &World, request: &str) -> Value {
+    world.ask(TENANT, "shop", "rotate", request);
+    world.until_rotated("shop", request)
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_login_of_a_retired_role_does_not_outlive_the_rotation() {
+    for major in majors() {
+        let world = World::new(&format!("held-rotation-{major}"), major);
+        let owner = HeldLogin::start(&world.server, &world.tenant("shop", &rotating_database()));
+        assert_ended_by(&world, &owner, || rotate(&world, "1"));
+
+        // The twin gets LOGIN back only with the rotation after its retirement.
+        world.lab.quiet();
+        let twin = HeldLogin::start(&world.server, &world.secret("shop"));
+        assert_ended_by(&world, &twin, || {
+            rotate(&world, "2");
+            rotate(&world, "3");
+        });
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_login_of_the_former_team_does_not_outlive_a_reopening() {
+    for major in majors() {
+        let world = World::new(&format!("held-reopening-{major}"), major);
+        world.tenant("shop", &rotating_database());
+        // A re-opening replaces the password only if there is a twin.
+        rotate(&world, "1");
+        let owner = HeldLogin::start(&world.server, &rotate(&world, "2"));
+
+        assert_ended_by(&world, &owner, || world.reopen("shop"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_login_of_a_dropped_role_does_not_enter_a_new_database_of_that_name() {
+    for major in majors() {
+        let world = World::new(&format!("held-drop-{major}"), major);
+        let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
+
+        assert_ended_by(&world, &login, || {
+            world.lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+            world.lab.until_gone(TENANT, "shop");
+            world.tenant("shop", &new_database());
+        });
+    }
+}
