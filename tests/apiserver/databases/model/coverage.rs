@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::held_login::held_ending;
 use super::state::{Stage, State};
 use super::steps::{Access, Action, Annotation, ExtraFault, Name, Outage, Sharing, Step};
 use super::{STEPS, draw, seeds, step_count};
@@ -109,7 +110,7 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
     let mut kinds = BTreeSet::new();
     for seed in seeds {
         let mut state = State::default();
-        for step in draw::steps(seed, count) {
+        for (number, step) in (1..).zip(draw::steps(seed, count)) {
             let before = state.clone();
             state.apply(step);
             kinds.insert(kind(step, &before, &state));
@@ -117,6 +118,8 @@ fn kinds(seeds: impl IntoIterator<Item = u64>, count: usize) -> BTreeSet<String>
             kinds.extend(kind_with_grant(step, &before, &state));
             kinds.extend(kind_with_faults(step, &before));
             kinds.extend(kind_of_ending(step, &before));
+            kinds
+                .extend(held_ending(number, step, &before).map(|kind| format!("a login held across {kind}")));
             state.settle();
         }
     }

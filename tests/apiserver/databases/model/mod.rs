@@ -7,6 +7,7 @@
 //! - `state` predicts their result according to the manual.
 //! - `run` executes them, with `actions`, `obstacles`, `full_server`, `reader`, `partner`, `restores`, `older_backup` and
 //!   `failover`. `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
+//! - `held_login` keeps a login under way while access ends.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
 //!   eventually happen.
@@ -21,6 +22,7 @@ mod failover;
 mod faults;
 mod full_server;
 mod grants;
+mod held_login;
 mod obstacles;
 mod older_backup;
 mod partner;

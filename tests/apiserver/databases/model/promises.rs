@@ -5,6 +5,7 @@
 
 use harness::environment::Command;
 use harness::lab::{DATABASE, TENANT};
+use harness::world::held_login::HeldLogin;
 use harness::world::team::rotation;
 use harness::{binary, program};
 use serde_json::Value;
@@ -226,6 +227,9 @@ impl Run<'_> {
         let Some(catalog) = catalog else { return Some("the server has been stopped since".to_owned()) };
         if let Some(open) = self.still_open(&owed.earlier, catalog) {
             return Some(open);
+        }
+        if owed.step == self.step && self.held_login.as_ref().is_some_and(HeldLogin::works) {
+            return Some("a login that was under way has a session".to_owned());
         }
         // Leave out the applications of an earlier database.
         let mut older = self[name].consumers.iter().filter(|consumer| {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use harness::Finished as _;
 use harness::lab::AdmissionAway;
 use harness::world::backup::CREDENTIALS;
+use harness::world::held_login::HeldLogin;
 use harness::world::standby::Standby;
 use harness::world::wire::{Fault, Wire};
 use harness::world::{World, plain_server};
@@ -55,6 +56,8 @@ pub struct Run<'a> {
     /// The open transaction of [`Outage::RolesLocked`].
     pub lock: Option<Client>,
     pub full_server: Option<FullServer>,
+    /// The login that began just before the current step.
+    pub held_login: Option<HeldLogin>,
     pub webhook_outage: Option<AdmissionAway<'a>>,
     pub clients: Clients,
     pub faults: Faults,
@@ -99,6 +102,7 @@ impl<'a> Run<'a> {
             outage_step: 0,
             lock: None,
             full_server: None,
+            held_login: None,
             webhook_outage: None,
             clients: Clients::start(world),
             faults: Faults::install(world),
@@ -120,6 +124,7 @@ impl<'a> Run<'a> {
         self.step += 1;
         let writes = self.faults.plan().writes;
         let stages = Name::ALL.map(|name| self.state[name].stage);
+        self.held_login = self.hold_login(step);
         match step {
             Step::On(name, action) => self.act(name, action),
             Step::Share(sharing) => self.share(sharing),
@@ -148,7 +153,9 @@ impl<'a> Run<'a> {
             self.excuse(name);
         }
         self.state.settle();
+        self.resume_login();
         self.wait_after(step, writes);
+        self.held_login = None;
         self.check_ready_after(step);
         self.check_withheld();
     }
