@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, collection};
 
 pub(super) const NAMESPACE: &str = "leaked";
 /// The name of the Tenant, its database and its role.
-const NAME: &str = "leaked0";
+pub(super) const NAME: &str = "leaked0";
 /// The harness's waits slow down, which would show in the times.
 const POLL: Duration = Duration::from_millis(20);
 
@@ -37,6 +37,11 @@ impl<'a> Leak<'a> {
 
     /// The time from a request until `sessions` are gone and the Secret works again.
     pub(super) fn revoke(&self, sessions: &[Client]) -> Duration {
+        self.revoke_and(|| self.until_gone(sessions))
+    }
+
+    /// The time from a request until `wait` has returned and the Secret works again.
+    pub(super) fn revoke_and(&self, wait: impl FnOnce()) -> Duration {
         let cluster = self.cluster;
         let leaked = self.password();
         let path = format!("{}/{NAME}", collection(Kind::PostgreSQLTenant, NAMESPACE));
@@ -45,7 +50,7 @@ impl<'a> Leak<'a> {
 
         let begun = Instant::now();
         cluster.wait(cluster.rest.patch(&path, &edit)).success("a request");
-        self.until_gone(sessions);
+        wait();
         poll("the Secret has a new password", || self.password() != leaked);
         poll("the Secret works", || self.log_in(&self.password()).is_some());
         let time = begun.elapsed();
@@ -70,7 +75,7 @@ impl<'a> Leak<'a> {
         begun.elapsed()
     }
 
-    fn password(&self) -> String {
+    pub(super) fn password(&self) -> String {
         let path = format!("/api/v1/namespaces/{NAMESPACE}/secrets/h2-{NAME}-postgresql");
         let secret = self.cluster.wait(self.cluster.rest.get(&path)).success("the Secret");
         let secret: Secret = serde_json::from_value(secret).unwrap();

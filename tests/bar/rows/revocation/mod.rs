@@ -1,5 +1,6 @@
 //! Times a revocation beside other work on its server, against one on an idle server. All cases share a cluster and a server.
 
+mod distant;
 mod leak;
 
 use std::time::Duration;
@@ -27,7 +28,8 @@ pub(super) fn rows() -> Vec<Row> {
         pass_line: "from the request until the old sessions are gone and the Secret works, best of three, against an idle server with \
                     one session (counted as at least a second): at most 2 times beside three drops that hang; 10 times beside \
                     300 new Tenants, or their checks after a restart; with 200 sessions, 2 times plus twice what psql needs to \
-                    end them",
+                    end them; beside eight clients that reconnect over a round trip of 250 ms, each of 30 revocations at most \
+                    3 times, and no session survives",
         check,
     }]
 }
@@ -60,6 +62,9 @@ fn measure(leak: &Leak<'_>, port: u16) -> Outcome {
     let idle = best(|| leak.revoke(&leak.open(1)));
     let crowded = best(|| leak.revoke(&leak.open(SESSIONS)));
     let psql = best(|| leak.end_with_psql(&leak.open(SESSIONS)));
+    let distant = distant::revocations(leak, size("COVENANT_TEST_ROUNDS", 30) as usize);
+    let survived = distant.iter().filter(|revocation| revocation.has_survivor).count();
+    let slowest = distant.iter().map(|revocation| revocation.time).max().unwrap();
     let drops = beside_drops(leak);
     let burst = beside_new_tenants(leak, tenants);
     until_ready(port, 1 + tenants);
@@ -71,10 +76,18 @@ fn measure(leak: &Leak<'_>, port: u16) -> Outcome {
         (format!("beside {tenants} new Tenants"), burst, baseline * 10),
         ("beside their checks".to_owned(), restart, baseline * 10),
         (format!("with {SESSIONS} sessions"), crowded, (baseline + psql) * 2),
+        (format!("slowest beside {} distant clients", distant::CLIENTS), slowest, baseline * 3),
     ];
-    let holds = cases.iter().all(|(_, time, limit)| time <= limit);
+    let holds = survived == 0 && cases.iter().all(|(_, time, limit)| time <= limit);
     let figures = cases.map(|(case, time, limit)| format!("{case} {time:.2?} (limit {limit:.2?})"));
-    Outcome::of(holds, format!("idle {idle:.2?}; {}; psql ends them in {psql:.2?}", figures.join("; ")))
+    let survivors = format!("a session survived {survived} of {} revocations", distant.len());
+    Outcome::of(
+        holds,
+        format!(
+            "idle {idle:.2?}; {}; {survivors}; psql ends {SESSIONS} sessions in {psql:.2?}",
+            figures.join("; ")
+        ),
+    )
 }
 
 fn best(round: impl FnMut() -> Duration) -> Duration {
