@@ -36,7 +36,7 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
             }
             TokenType::FlowMappingStart | TokenType::FlowSequenceStart => flow_depth += 1,
             TokenType::FlowMappingEnd | TokenType::FlowSequenceEnd => {
-                flow_depth = flow_depth.saturating_sub(1)
+                flow_depth = flow_depth.saturating_sub(1);
             }
             TokenType::Scalar(ScalarStyle::Plain, value) => {
                 if flow_depth > 0 && (value.contains('?') || value.starts_with(':')) {

@@ -46,7 +46,7 @@ impl Builder<'_> {
             let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
             match (operations, target, patch.merge_patches().as_slice()) {
                 (Some(operations), Some(target), _) => {
-                    apply_json(build, operations, &target, remembers_names)?
+                    apply_json(build, operations, &target, remembers_names)?;
                 }
                 (Some(_), None, _) => build.report(ProblemKind::Patch, entry, NO_TARGET),
                 (None, Some(_), []) => {}
