@@ -1,9 +1,10 @@
 //! Tests that the steps of a drop are announced while it runs.
 
-use harness::lab::{DATABASE, ready};
+use harness::lab::DATABASE;
 use harness::world::fixtures::until_event;
 use harness::world::new_database;
 use harness::world::wired::{hold, wired_world};
+use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
@@ -13,8 +14,11 @@ fn the_closing_is_announced_while_the_drop_hangs() {
     let database = world.database_of("shop");
 
     let _held = hold(&wire, "DROP DATABASE", || drop(world.drop_tenant("shop")));
+    // The controller repairs this as soon as its call has returned.
+    world.lab.patch_status(DATABASE, &database, &json!({"observedGeneration": null}));
 
     until_event(&world, &database, "ended its sessions");
-    let (_, reason) = ready(&world.lab.get(DATABASE, &database)).unwrap();
-    assert_eq!(reason, "Dropping", "the statement has timed out first");
+    world.lab.silent();
+    let status = &world.lab.get(DATABASE, &database)["status"];
+    assert!(status["observedGeneration"].is_null(), "the Event came only after the statement's timeout");
 }
