@@ -155,9 +155,10 @@ impl Remains {
         let user = identifier(user);
         let own = self.database.as_deref().unwrap_or_default();
         match blocker {
+            // The admin role would join the role's groups too, and such a group would lock it out.
             DropBlocker::NotAMember(role) => format!(
-                "The role {user} may not manage {role}. A superuser or the former administrator runs: GRANT {role} TO {user} \
-                 WITH ADMIN OPTION;",
+                "The role {user} may not manage {role}, which must first leave any group that restricts logins, such as \
+                 rds_iam. Then a superuser or the former admin role runs: GRANT {role} TO {user} WITH ADMIN OPTION;",
                 role = identifier(role)
             ),
             DropBlocker::PrivilegedRole(role) => format!(
