@@ -2,6 +2,7 @@
 
 use std::process::Stdio;
 
+use harness::environment::Command;
 use harness::lab::TENANT;
 use harness::world::held_login::HeldLogin;
 use harness::world::{World, majors, new_database, on_each};
@@ -95,7 +96,7 @@ fn start_replication(world: &World) -> std::process::Child {
         "host all all 127.0.0.1/32 scram-sha-256\nhost replication postgres 127.0.0.1/32 scram-sha-256\n";
     server.write("pg_hba.conf", rules).unwrap();
     world.sql("postgres", "SELECT pg_reload_conf()");
-    let mut receiver = server.program("pg_receivewal");
+    let mut receiver = Command::cleaned(server.program("pg_receivewal"));
     receiver.args([
         "--no-loop",
         "--synchronous",
