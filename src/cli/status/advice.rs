@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::texts::{DROP_PENDING, LAST_SEEN, NEVER_READY};
+use crate::api::texts::{AWAITS_LOGINS, DROP_PENDING, LAST_SEEN, NEVER_READY};
 use crate::api::{Kind, names, raw};
 use crate::cli::json::{annotation, text_at};
 use crate::format::shell::quote;
@@ -65,6 +65,8 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
         Some(
             "remove the cause of the failed check, which the message names; the next check shows what is left to do",
         )
+    } else if message.contains(AWAITS_LOGINS) {
+        Some("wait; Covenant goes on once those logins are over")
     } else if message.contains(NEVER_READY) {
         Some("delete it to free its names; that drops nothing on the server")
     } else {

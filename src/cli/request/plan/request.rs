@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::objects::{Objects, Target, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
+use crate::api::texts::AWAITS_LOGINS;
 
 /// A request that can apply to its object.
 pub(crate) trait Plan {
@@ -53,6 +54,9 @@ impl Progress {
     /// Replaces this progress with `Blocked` if the Database reports a problem that does not pass by itself.
     pub(super) fn unless_blocked(self, database: &Value) -> Self {
         let Some(ready) = current_ready(database) else { return self };
+        if ready.message.contains(AWAITS_LOGINS) {
+            return self;
+        }
         match DatabaseReason::from_word(&ready.reason) {
             // Released is what the request is about to change, and a credential store may come back.
             Some(DatabaseReason::Released | DatabaseReason::CredentialStoreFailed) => self,

@@ -27,9 +27,6 @@ use crate::api::texts::LOGIN_MAY_SURVIVE;
 use crate::controller::database::postgres::{PgError, Session, Signal, UnfinishedLogin};
 use crate::rules::text::first_of;
 
-/// What the status says about an unfinished closing.
-pub(super) const AWAITS_LOGINS: &str = "Covenant waits for the logins that began earlier, which may be any client's. That takes \
-    up to the server's authentication_timeout, one minute by default.";
 /// How long the call that starts a closing usually waits for it, before it reports the wait.
 pub(super) const PATIENCE: Duration = Duration::from_secs(2);
 /// The pause between two rounds. Other calls have the connection meanwhile.

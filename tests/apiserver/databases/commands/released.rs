@@ -2,6 +2,7 @@
 
 use harness::lab::{DATABASE, TENANT};
 use harness::world::backup::{back_up, restore};
+use harness::world::held_login::HeldLogin;
 use harness::world::restores::lose_cluster;
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database};
@@ -51,6 +52,24 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
     admin.run(&format!("reopen pgdb/{blog} --yes"), 0, "it is Available");
     assert!(!world.logs_in(&twin));
     assert_eq!(world.lab.get(DATABASE, &blog)["status"]["phase"], "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
+    let world = World::new("commands-held", *majors().last().unwrap());
+    world.sql("postgres", "ALTER SYSTEM SET authentication_timeout = '10min'; SELECT pg_reload_conf()");
+    let admin = User::new(&world, "covenant-resource-admin");
+    let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
+    let database = release(&world, "shop");
+    world.ask(DATABASE, &database, "revoke", "1");
+    world.until_says(DATABASE, &database, "began earlier");
+
+    let command = admin.start(&format!("reopen pgdb/{database} --yes"));
+
+    let command = command.until_it_says("to verify the database (CredentialRefused)");
+    assert!(!login.works());
+    command.finish(0, "it is Available");
 }
 
 #[test]
