@@ -36,7 +36,8 @@ pub(in super::super) fn blocked_duty(
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits for the revocation. To give that up and leave the password valid, set the annotation abandon.",
+        "The deletion waits for the revocation. Giving that up can leave the password valid, or the login closed. To do so, \
+         set the annotation abandon.",
         database,
     )
 }
