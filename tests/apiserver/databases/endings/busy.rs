@@ -35,14 +35,17 @@ fn guests<const N: usize>(world: &World, names: [&str; N]) -> [Value; N] {
 
 /// Runs `scenario` while three drops wait for a checkpoint or for a connection.
 fn beside_hanging_drops(world: &World, scenario: impl FnOnce()) {
-    let teams = ["a", "b", "c"];
-    let secrets = teams.map(|team| world.tenant(team, &new_database()));
+    let [_, _, third] = ["a", "b", "c"].map(|team| world.tenant(team, &new_database()));
     let paused = Paused::new(&processes(world, "backend_type = 'checkpointer'"));
-    let databases = teams.map(|team| world.drop_tenant(team));
+    let mut databases = vec![world.drop_tenant("a"), world.drop_tenant("b")];
 
-    while_held(world, "wait_event IN ('CheckpointStart', 'CheckpointDone')", scenario);
+    while_held(world, "wait_event IN ('CheckpointStart', 'CheckpointDone')", || {
+        // Any earlier, it could get the connection that another drop gives up while it waits for a login.
+        databases.push(world.drop_tenant("c"));
+        scenario();
+    });
 
-    assert!(secrets.iter().any(|secret| world.logs_in(secret)), "a drop has started on the reserve");
+    assert!(world.logs_in(&third), "a drop has started on the reserve");
     drop(paused);
     for database in databases {
         world.lab.until_gone(DATABASE, &database);
