@@ -27,7 +27,9 @@ fn the_upgrade_replaces_all_pods_and_keeps_the_enabled_parts() {
         sh(helm_command(include_str!("../../docs/injection.md")));
         // A part that was installed with kustomize by mistake.
         sh("kubectl apply -k manifests/sync-guard");
-        sh(&format!("{} --take-ownership", helm_command(include_str!("../../docs/sync-guard.md")).trim()));
+        let enable = helm_command(include_str!("../../docs/sync-guard.md")).trim();
+        let force = if sh("helm version --short").starts_with("v3.") { "" } else { "--force-conflicts" };
+        sh(&format!("{enable} --take-ownership {force}"));
 
         let (steps, _) = include_str!("../../docs/upgrade.md").split_once("## Checks").unwrap();
         sh(&format!("{FAKE_DOCKER}\n{}", commands(steps).concat()));
