@@ -14,20 +14,21 @@ const ANNOTATION: &str = "secrets.codepop.tech/contracts";
 /// Installs and starts Covenant without the optional component `manifests/injection`.
 fn start() -> Installation {
     let covenant = Installation::new();
-    let kubeconfig = covenant.plane.kubeconfig_of("covenant-system", "covenant-controller");
+    let kubeconfig = covenant.cluster.kubeconfig_of("covenant-system", "covenant-controller");
     let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
     controller
         .arg("--kubeconfig")
         .arg(kubeconfig)
         .args(["--metrics-listen=127.0.0.1:0", "--leader-elect=false"]);
-    covenant.plane.processes().start("controller", controller).unwrap();
+    covenant.cluster.processes().start("controller", controller).unwrap();
     covenant
 }
 
 fn component(covenant: &Installation, verb: &str) {
-    let objects = json!({"apiVersion": "v1", "kind": "List", "items": covenant.plane.manifests("injection")});
+    let objects =
+        json!({"apiVersion": "v1", "kind": "List", "items": covenant.cluster.manifests("injection")});
     let objects = objects.to_string().replace(r#""port":443"#, &format!(r#""port":{}"#, covenant.port));
-    covenant.plane.kubectl_with_input(&[verb, "-f", "-"], &objects).success();
+    covenant.cluster.kubectl_with_input(&[verb, "-f", "-"], &objects).success();
 }
 
 fn install_component(covenant: &Installation) {
@@ -87,7 +88,7 @@ fn pod(namespace: &str, contracts: &str) -> Value {
 /// Creates the Pod in a server-side dry run. Returns the Pod after admission, or the error message if it was refused.
 fn create(covenant: &Installation, pod: &Value) -> Result<Value, String> {
     let output = covenant
-        .plane
+        .cluster
         .kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
     if output.is_success() { Ok(serde_json::from_str(&output.stdout).unwrap()) } else { Err(output.stderr) }
 }
@@ -99,7 +100,7 @@ fn reference(variable: &str) -> Value {
 /// Runs `kubectl` repeatedly until its output contains `expected`.
 #[track_caller]
 fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
-    let output = || covenant.plane.kubectl(arguments).stdout;
+    let output = || covenant.cluster.kubectl(arguments).stdout;
     wait_until_or(expected, || output().contains(expected), || format!(": {}", output()));
 }
 
@@ -111,7 +112,7 @@ fn until_configured(covenant: &Installation, namespace: &str, contract: &str, ex
 
 fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
     let mut command = Command::new(binary("covenant"));
-    command.args(arguments).arg("--server").arg("--kubeconfig").arg(covenant.plane.kubeconfig());
+    command.args(arguments).arg("--server").arg("--kubeconfig").arg(covenant.cluster.kubeconfig());
     let run = program::run(&mut command, input);
     (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -231,7 +232,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     );
     covenant.apply(&contract(namespace, "db", "URL", name, "app"));
     until_configured(covenant, namespace, "db", "names SecretContract \"mail\", which does not exist");
-    assert_eq!(covenant.plane.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
+    assert_eq!(covenant.cluster.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
     covenant.apply(&contract(namespace, "mail", "MAIL", name, "app"));
     until_configured(covenant, namespace, "db", "True");
     until(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
@@ -248,7 +249,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     let checked = cli(covenant, &["check", "-"], &contract(namespace, "db", "MAIL", name, "app").to_string());
     assert!(checked.contains("from both SecretContract \"db\" and SecretContract \"mail\""), "{checked}");
 
-    covenant.plane.kubectl(&["delete", "sctr", "mail", "-n", namespace]).success();
+    covenant.cluster.kubectl(&["delete", "sctr", "mail", "-n", namespace]).success();
     until_configured(covenant, namespace, "db", "False");
 }
 
@@ -284,7 +285,7 @@ fn a_cluster_or_namespace_without_injection_is_a_finding() {
     let path = "/webhooks/0/namespaceSelector/matchExpressions/0/values/-";
     let exclude = json!([{"op": "add", "path": path, "value": namespace}]).to_string();
     covenant
-        .plane
+        .cluster
         .kubectl(&["patch", "mutatingwebhookconfiguration/covenant", "--type=json", "-p", &exclude])
         .success();
     until_configured(covenant, namespace, "db", "injection webhook excludes");
@@ -307,7 +308,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     let renew = [0, 1, 2]
         .map(|entry| json!({"op": "replace", "path": bundle(entry), "value": STANDARD.encode(&renewed)}));
     let patch = |name, patch: Value| {
-        covenant.plane.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
+        covenant.cluster.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
     };
     patch("validatingwebhookconfiguration/covenant", json!(renew));
     until_renewed();
@@ -319,7 +320,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
 #[ignore = "slow"]
 fn the_webhook_gets_ready_in_a_cluster_without_contracts() {
     let covenant = Installation::new();
-    covenant.plane.kubectl(&["delete", "crd", "secretcontracts.secrets.codepop.tech"]).success();
+    covenant.cluster.kubectl(&["delete", "crd", "secretcontracts.secrets.codepop.tech"]).success();
     covenant.kill_webhook();
     covenant.start_webhook();
     eventually("the webhook is ready", || {

@@ -44,10 +44,10 @@ fn run<'a, T>(cluster: &'a Cluster, check: impl FnOnce(&'a Cluster) -> T) -> T {
 impl Cluster {
     fn start(flags: &[&str]) -> Self {
         let covenant = Installation::on(ClusterGuard::with_flags(flags));
-        covenant.plane.apply_folder("rbac/certificates");
+        covenant.cluster.apply_folder("rbac/certificates");
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let rest = runtime.block_on(Rest::to(&covenant.plane));
+        let rest = runtime.block_on(Rest::to(&covenant.cluster));
         Self { covenant, rest, runtime }
     }
 
@@ -60,7 +60,7 @@ impl Cluster {
     pub(crate) fn pid(&self, program: &str) -> u32 {
         let is_it = |pid: &u32| {
             let link = |name: &str| std::fs::read_link(format!("/proc/{pid}/{name}")).unwrap_or_default();
-            link("exe").ends_with(program) && link("cwd") == self.covenant.plane.folder()
+            link("exe").ends_with(program) && link("cwd") == self.covenant.cluster.folder()
         };
         pids().find(is_it).expect(program)
     }
@@ -74,9 +74,9 @@ impl Cluster {
         covenant.configure_own("Fail");
         let answers = |path| covenant.webhook_health(path).is_some_and(|(code, _)| code == 200);
         if !answers("/livez") {
-            if covenant.plane.processes().exited("webhook").is_none() {
-                covenant.plane.processes().signal("webhook", Signal::KILL);
-                let _ = covenant.plane.processes().wait("webhook", harness::PATIENCE);
+            if covenant.cluster.processes().exited("webhook").is_none() {
+                covenant.cluster.processes().signal("webhook", Signal::KILL);
+                let _ = covenant.cluster.processes().wait("webhook", harness::PATIENCE);
             }
             covenant.start_webhook();
         }
@@ -118,7 +118,7 @@ impl Cluster {
     pub(crate) fn unasked<T>(&self, act: impl FnOnce() -> T) -> T {
         let name = "covenant";
         self.covenant
-            .plane
+            .cluster
             .kubectl(&["delete", "validatingwebhookconfiguration", name, "--ignore-not-found"])
             .success();
         self.until("nobody is asked", &faulty_contract("probe"), |answer| answer.code == 201);
@@ -143,14 +143,14 @@ impl Cluster {
 
     /// Creates a namespace and returns its name.
     pub(crate) fn namespace(&self, name: &str) -> String {
-        self.covenant.plane.kubectl(&["create", "namespace", name]).success();
+        self.covenant.cluster.kubectl(&["create", "namespace", name]).success();
         name.to_owned()
     }
 
     /// Removes the webhook configuration and the CRDs' validation rules, so that a check can store invalid objects.
     pub(crate) fn loosen(&self) {
         self.covenant
-            .plane
+            .cluster
             .kubectl(&["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"])
             .success();
         self.replace_schemas(|kind| {
@@ -178,7 +178,7 @@ impl Cluster {
             let path = "/spec/versions/0/schema/openAPIV3Schema";
             let change = json!([{"op": "replace", "path": path, "value": schema(kind)}]).to_string();
             let name = format!("{}.{}", kind.plural(), kind.group());
-            self.covenant.plane.kubectl(&["patch", "crd", &name, "--type=json", "-p", &change]).success();
+            self.covenant.cluster.kubectl(&["patch", "crd", &name, "--type=json", "-p", &change]).success();
         }
     }
 }

@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 const VERSION: &str = "v1";
 
 fn install_external_secret_crd(lab: &Lab) {
-    lab.plane().apply(&definition([true, true]));
-    lab.plane().wait_for_definitions();
+    lab.cluster().apply(&definition([true, true]));
+    lab.cluster().wait_for_definitions();
 }
 
 /// Creates an ExternalSecret without an owner reference, as if it had been orphaned.
@@ -30,7 +30,7 @@ fn external_secret(lab: &Lab, name: &str, labels: &Value) {
 fn external_secrets(lab: &Lab) -> String {
     let arguments =
         ["get", "externalsecrets", "-n", &lab.namespace, "-o", "jsonpath={.items[*].metadata.name}"];
-    lab.plane().kubectl(&arguments).success()
+    lab.cluster().kubectl(&arguments).success()
 }
 
 /// Sets up a bound Tenant `shop` and an ExternalSecret labelled for it. Also returns the Tenant's UID.
@@ -113,7 +113,7 @@ fn register_unreachable_webhook(lab: &Lab) {
             "admissionReviewVersions": ["v1"], "sideEffects": "None",
         }],
     });
-    lab.plane().kubectl_with_input(&["apply", "-f", "-"], &away.to_string()).success();
+    lab.cluster().kubectl_with_input(&["apply", "-f", "-"], &away.to_string()).success();
     let delete =
         ["delete", "externalsecret", "main-shop-postgresql", "--dry-run=server", "-n", &lab.namespace];
     wait_until("it is asked", || lab.is_refused(&delete));
@@ -126,7 +126,7 @@ fn the_operators_webhook_is_unreachable() {
     register_unreachable_webhook(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.plane().kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"]).success();
+    lab.cluster().kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"]).success();
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.check();
 }

@@ -93,9 +93,9 @@ fn keep_tenants(lab: &Lab) {
         "spec": {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}});
     let binding = json!({"apiVersion": version, "kind": "ValidatingAdmissionPolicyBinding", "metadata": metadata,
         "spec": {"policyName": "keep-tenants", "validationActions": ["Deny"]}});
-    lab.plane().apply(&policy);
-    lab.plane().apply(&binding);
-    lab.plane().wait_for_policies();
+    lab.cluster().apply(&policy);
+    lab.cluster().apply(&binding);
+    lab.cluster().wait_for_policies();
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn a_namespace_is_gone_before_its_tenants() {
         "nothing is begun: {new:#}"
     );
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
-    lab.plane().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
+    lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.check();

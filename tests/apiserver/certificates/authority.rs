@@ -64,7 +64,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
 #[ignore = "slow"]
 fn missing_objects_are_logged_and_picked_up_when_created() {
     let setup = CertificateSetup::new();
-    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
+    setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
     let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     for words in [
         "ValidatingWebhookConfiguration \\\"covenant\\\" does not exist",
@@ -74,7 +74,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
         wait_until(words, || setup.log("controller").contains(words));
     }
     assert!(metric(port, "covenant_ca_bundle_in_sync") < 0.5);
-    setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     wait_until("there is a certificate", || !setup.value(LEAF, "tls.crt").is_empty());
     setup.start_webhook(&[]);
     setup.until_ready();
@@ -87,28 +87,28 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
 #[ignore = "slow"]
 fn an_installation_with_files_becomes_self_managed() {
     let setup = CertificateSetup::new();
-    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let ours = authority();
-    let (folder, pair) = (setup.plane.folder(), good(&ours));
+    let (folder, pair) = (setup.cluster.folder(), good(&ours));
     let (certificate, key) = (folder.join("files.crt"), folder.join("files.key"));
     std::fs::write(&certificate, &pair.cert_pem).unwrap();
     std::fs::write(&key, pair.key_pem.pem()).unwrap();
     let (certificate, key) =
         (format!("--cert={}", certificate.display()), format!("--key={}", key.display()));
-    setup.plane.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
+    setup.cluster.kubectl(&["-n", SYSTEM, "create", "secret", "tls", LEAF, &certificate, &key]).success();
     setup.start_webhook(&[]);
     setup.until_ready();
     let apply = ["apply", "-k", &shipped("rbac/certificates")];
     assert!(
-        setup.plane.kubectl(&apply).failure().contains("field is immutable"),
+        setup.cluster.kubectl(&apply).failure().contains("field is immutable"),
         "else there were nothing to explain"
     );
 
     setup.apply_configuration();
-    setup.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.cluster.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     let delete = ["-n", SYSTEM, "delete", "secret", AUTHORITY, LEAF, "--ignore-not-found"];
-    setup.plane.kubectl(&delete).success();
-    setup.plane.kubectl(&apply).success();
+    setup.cluster.kubectl(&delete).success();
+    setup.cluster.kubectl(&apply).success();
     setup.apply_configuration();
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     setup.until_strict();

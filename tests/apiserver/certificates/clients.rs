@@ -22,7 +22,7 @@ fn client(authority: &Authority, minutes: i64) -> Pair {
 fn client_ca_is_enforced_except_on_the_health_port() {
     let setup = CertificateSetup::new();
     let (ours, clients, others) = (authority(), authority(), authority());
-    let file = setup.plane.folder().join("client-ca.crt");
+    let file = setup.cluster.folder().join("client-ca.crt");
     std::fs::write(&file, clients.cert_pem()).unwrap();
     setup.put_pair(&good(&ours));
     setup.start_webhook(&[format!("--client-ca-file={}", file.display())]);

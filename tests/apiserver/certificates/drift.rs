@@ -15,7 +15,7 @@ const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=fa
 /// The messages of the DriftCorrected Events for the webhook configuration.
 fn drift_events(setup: &CertificateSetup) -> BTreeSet<String> {
     let selector = "--field-selector=reason=DriftCorrected,involvedObject.name=covenant";
-    let events = setup.plane.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
+    let events = setup.cluster.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
     let events: Value = serde_json::from_str(&events).unwrap();
     let notes = events["items"].as_array().unwrap().iter();
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
@@ -67,7 +67,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(writes(&setup), before + 1, "and none afterwards");
     // After a reinstall, `failurePolicy` starts as Ignore, and the controller must set it to Fail again.
-    setup.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.cluster.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     setup.apply_configuration();
     setup.until_strict();
 }
@@ -86,7 +86,7 @@ fn user_owned_fields_are_left_alone() {
         "annotations": {"cert-manager.io/inject-ca-from": "covenant-system/covenant-webhook"},
     }});
     let patch = ["patch", "validatingwebhookconfiguration", "covenant", "--type=merge", "-p"];
-    setup.plane.kubectl(&[&patch[..], &[&own.to_string()]].concat()).success();
+    setup.cluster.kubectl(&[&patch[..], &[&own.to_string()]].concat()).success();
     let url = |path: &str| json!(format!("https://covenant.example.com/{path}"));
     let by_url: Vec<Value> = [(0, "validate"), (1, "validate"), (2, "protect")]
         .into_iter()

@@ -22,12 +22,12 @@ fn commands() -> Vec<String> {
 fn run(setup: &CertificateSetup, command: &str) -> String {
     let words: Vec<&str> = command.split_whitespace().collect();
     let ["kubectl", arguments @ ..] = words.as_slice() else { panic!("no command of kubectl: {command}") };
-    setup.plane.kubectl(arguments).success()
+    setup.cluster.kubectl(arguments).success()
 }
 
 /// Returns the webhook configuration of the self-managed overlay, with the port of this test's webhook.
 fn overlay_configuration(setup: &CertificateSetup) -> String {
-    let built = setup.plane.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
+    let built = setup.cluster.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
     let objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
     let is_it = |object: &&Value| object["kind"] == "ValidatingWebhookConfiguration";
     let mut configuration = objects.iter().find(is_it).expect("the overlay holds it").clone();
@@ -56,7 +56,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     setup.kill("webhook");
     // The API server enforces the new `failurePolicy` a moment after it has stored it.
     wait_until("writes are blocked", || setup.create_faulty().stderr.contains("failed calling webhook"));
-    let apply = |name: &str| setup.plane.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
+    let apply = |name: &str| setup.cluster.kubectl_with_input(&["apply", "-f", "-"], &contract(name));
     let stderr = apply("emergency").failure();
     assert!(stderr.contains("failed calling webhook"), "{stderr}");
 
@@ -65,7 +65,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     }
     wait_until("a new contract passes", || apply("emergency").is_success());
     setup
-        .plane
+        .cluster
         .kubectl(&[
             "patch",
             "sctr",
@@ -75,25 +75,25 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
             "{\"spec\":{\"secretRef\":{\"name\":\"t\"}}}",
         ])
         .success();
-    setup.plane.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup.cluster.kubectl(&["delete", "sctr", "emergency"]).success();
     // The running controller must not recreate the deleted webhook configuration.
     std::thread::sleep(Duration::from_secs(6));
-    setup.plane.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
+    setup.cluster.kubectl(&["get", "validatingwebhookconfiguration", "covenant"]).failure();
     wait_until("the controller says so", || {
         let log = setup.log("controller");
         log.contains("ValidatingWebhookConfiguration \\\"covenant\\\" does not exist")
     });
 
     // Re-applying the configuration must not block writes while the webhook is still down.
-    setup.plane.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
+    setup.cluster.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
     wait_until("the bundle is back", || setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()));
     apply("emergency").success();
     assert!(!setup.is_strict(), "nobody has answered yet");
     setup.start_webhook(&[]);
     setup.until_strict();
     setup.create_faulty().failure();
-    setup.plane.kubectl(&["delete", "sctr", "emergency"]).success();
+    setup.cluster.kubectl(&["delete", "sctr", "emergency"]).success();
     setup.kill("webhook");
     setup.kill("controller");
-    setup.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+    setup.cluster.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
 }

@@ -21,13 +21,13 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
         .collect();
     let edit = Value::from(edit).to_string();
     let patch = ["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &edit];
-    setup.plane.kubectl(&[&patch[..], &["--field-manager=injector"]].concat()).success();
+    setup.cluster.kubectl(&[&patch[..], &["--field-manager=injector"]].concat()).success();
     setup.put_pair(&good(&ours));
     setup.start_webhook(&[]);
     setup.until_strict();
     setup.create_faulty().failure();
 
-    let configuration = setup.plane.kubectl(&[
+    let configuration = setup.cluster.kubectl(&[
         "get",
         "validatingwebhookconfiguration",
         "covenant",
@@ -47,7 +47,7 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
         {"op": "replace", "path": "/webhooks/1/failurePolicy", "value": "Ignore"}]);
     let edit = edit.to_string();
     setup
-        .plane
+        .cluster
         .kubectl(&["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &edit])
         .success();
     setup.until_strict();

@@ -20,7 +20,7 @@ fn a_new_certificate_waits_for_a_late_bundle_of_the_injection() {
     let setup = CertificateSetup::new();
     setup.apply_configuration();
     for file in ["rbac", "mutating-webhook-configuration"] {
-        setup.plane.kubectl(&["apply", "-f", &shipped(&format!("injection/{file}.yaml"))]).success();
+        setup.cluster.kubectl(&["apply", "-f", &shipped(&format!("injection/{file}.yaml"))]).success();
     }
     setup.start_webhook(&[]);
     let rig = setup.rig("late-bundle");

@@ -10,7 +10,7 @@ use serde_json::json;
 #[ignore = "slow"]
 fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     let setup = CertificateSetup::new();
-    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     setup.start_webhook(&[]);
     let (code, text) = setup.health("/readyz").unwrap();
     assert_eq!(code, 503);
@@ -23,7 +23,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     let ours = authority();
     assert!(setup.shown(&ours.cert_pem()).is_err(), "there is nothing to show");
     // Create the Secret from the manifests, in which it is empty.
-    setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("the new reason is told", || {
         setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
     });
@@ -73,12 +73,12 @@ fn deleting_the_secret_keeps_the_current_key_pair() {
     setup.put_pair(&pair);
     setup.start_webhook(&[]);
     setup.until_ready();
-    setup.plane.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
+    setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let failed = "covenant_certificate_reloads_total{result=\"failed\"}";
     wait_until("its loss is noticed", || setup.metric(failed) > 0.5);
     assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
     assert_eq!(setup.health("/readyz").unwrap().0, 200);
-    setup.plane.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
+    setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     let next = good(&ours);
     setup.put_pair(&next);
     eventually("the next pair is served", || {

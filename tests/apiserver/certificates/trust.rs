@@ -21,7 +21,7 @@ fn bundles(setup: &CertificateSetup, bundles: [&str; 3]) {
         .collect();
     let patch = Value::from(patch).to_string();
     setup
-        .plane
+        .cluster
         .kubectl(&["patch", "validatingwebhookconfiguration", "covenant", "--type=json", "-p", &patch])
         .success();
 }
@@ -70,7 +70,7 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     let ours = authority();
     setup.put_pair(&good(&ours));
     setup.apply_configuration();
-    let role = setup.plane.kubectl(&["get", "clusterrole", "covenant-webhook", "-o", "json"]).success();
+    let role = setup.cluster.kubectl(&["get", "clusterrole", "covenant-webhook", "-o", "json"]).success();
     let role: Value = serde_json::from_str(&role).unwrap();
     let rules: Vec<&Value> = role["rules"].as_array().unwrap().iter().collect();
     let less: Vec<&&Value> =
@@ -78,7 +78,7 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     assert_eq!(less.len() + 1, rules.len());
     let patch = json!({"rules": less}).to_string();
     setup
-        .plane
+        .cluster
         .kubectl(&["patch", "clusterrole", "covenant-webhook", "--type=merge", "-p", &patch])
         .success();
     let who = "--as=system:serviceaccount:covenant-system:covenant-webhook";
@@ -89,12 +89,12 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
         "validatingwebhookconfigurations.admissionregistration.k8s.io/covenant",
         who,
     ];
-    wait_until("the right is gone", || !setup.plane.kubectl(&question).is_success());
+    wait_until("the right is gone", || !setup.cluster.kubectl(&question).is_success());
     setup.start_webhook(&[]);
     setup.until_ready();
     until(&setup, "unknown");
     until_logged(&setup, "the webhook's account may not get it; apply manifests/rbac");
     // Restore the permission. The webhook must recover without a restart.
-    setup.plane.kubectl(&["apply", "-k", &shipped("rbac")]).success();
+    setup.cluster.kubectl(&["apply", "-k", &shipped("rbac")]).success();
     until(&setup, "untrusted");
 }

@@ -74,7 +74,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     cluster.set_status(&legacy, &json!({"phase": "Released", "release": release}));
     let live = expected("cannot be removed while the tenant still exists; wait until it is gone");
     assert_eq!(reopen().failure(), live);
-    cluster.plane.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
+    cluster.cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
     let more = json!({"spec": {"tenantRef": null, "reclaimPolicy": "Delete"}});
     cluster.patch(&legacy, &more, &[]).failure();
     let reopened = eventually("the database is re-opened", || {
@@ -174,7 +174,7 @@ fn targets_are_frozen_from_phase_binding_on() {
     let frozen = &edits[1];
     let printed = refused("the edit", || cluster.patch(&asks, &frozen.0, &["--dry-run=server"]));
     assert_eq!(printed, invalid(&asks, &[frozen.1]));
-    cluster.plane.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
+    cluster.cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 
 /// A Database refers to a Tenant that exists, but is not yet in the webhook's cache.
@@ -184,7 +184,7 @@ fn webhook_waits_for_an_uncached_tenant() {
     let cluster = cluster();
     let shop = cluster.namespace("behind");
     cluster.create(&instance("main")).success();
-    let rig = Rig::start(cluster.plane.as_static(), "covenant-webhook", "behind");
+    let rig = Rig::start(cluster.cluster.as_static(), "covenant-webhook", "behind");
     cluster.restart_webhook_with(&rig.kubeconfig);
     cluster.ready();
     let received = || metric(cluster.health_port, "covenant_webhook_body_bytes_count");

@@ -22,10 +22,10 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
             "rules": rules})
     };
     cluster.apply(&role(&["postgresqldatabases", "postgresqlinstances"]));
-    cluster.plane.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
+    cluster.cluster.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
-    cluster.plane.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
-    let half = cluster.plane.kubeconfig_of("covenant-system", "half");
+    cluster.cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
+    let half = cluster.cluster.kubeconfig_of("covenant-system", "half");
     cluster.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
         let ok = |check: &str| Some(cluster.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
@@ -66,16 +66,16 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     }
     refused("a name taken before", || cluster.rehearse(&dynamic(&shop, "before", "main")));
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
-    cluster.plane.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
+    cluster.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(cluster.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
-    cluster.plane.processes().start_again(KUBE_APISERVER).unwrap();
-    cluster.plane.wait_until_ready().unwrap();
+    cluster.cluster.processes().start_again(KUBE_APISERVER).unwrap();
+    cluster.cluster.wait_until_ready().unwrap();
     cluster.wait_until_asked();
     let known = cluster.rehearse(&dynamic(&shop, "before", "main")).failure();
     assert!(known.contains("Duplicate value: \"before\""), "{known}");
     cluster.create(&database("after", "main", "after", "after")).success();
     refused("a name taken after", || cluster.rehearse(&dynamic(&shop, "after", "main")));
-    cluster.plane.kubectl(&["delete", "postgresqldatabase", "before"]).success();
+    cluster.cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
     wait_until("a name that is free again passes", || {
         cluster.rehearse(&dynamic(&shop, "before", "main")).is_success()
     });

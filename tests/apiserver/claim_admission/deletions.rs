@@ -21,24 +21,24 @@ impl Drop for Controller {
 impl WebhookCluster {
     /// Starts the controller as it runs in production, with its own service account.
     pub(super) fn start_controller(&self) -> Controller {
-        let kubeconfig = self.plane.kubeconfig_of("covenant-system", "covenant-controller");
+        let kubeconfig = self.cluster.kubeconfig_of("covenant-system", "covenant-controller");
         let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"));
         controller.args([
             format!("--kubeconfig={}", kubeconfig.display()),
             "--metrics-listen=127.0.0.1:0".to_owned(),
             "--leader-elect=false".to_owned(),
         ]);
-        self.plane.processes().start("controller", controller).unwrap();
-        Controller(self.plane.as_static())
+        self.cluster.processes().start("controller", controller).unwrap();
+        Controller(self.cluster.as_static())
     }
 
     pub(super) fn get(&self, arguments: &[&str]) -> Option<Value> {
-        let output = self.plane.kubectl(&[&["get", "-o", "json"], arguments].concat());
+        let output = self.cluster.kubectl(&[&["get", "-o", "json"], arguments].concat());
         output.is_success().then(|| serde_json::from_str(&output.stdout).unwrap())
     }
 
     fn delete(&self, arguments: &[&str]) -> covenant::controlplane::Output {
-        self.plane.kubectl(&[&["delete", "--wait=false"], arguments].concat())
+        self.cluster.kubectl(&[&["delete", "--wait=false"], arguments].concat())
     }
 }
 
@@ -88,7 +88,7 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
     // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
-    cluster.plane.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
+    cluster.cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
     wait_until("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none());
     let phase = eventually("the Database is released", || {
         let database = cluster.get(&["postgresqldatabase", &name])?;
@@ -142,7 +142,7 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     );
     assert_eq!(printed, text);
     let arguments: Vec<&str> = found.split(' ').skip(1).chain(["-o", "name"]).collect();
-    assert_eq!(cluster.plane.kubectl(&arguments).success().lines().count(), 1);
+    assert_eq!(cluster.cluster.kubectl(&arguments).success().lines().count(), 1);
     let printed = cluster.delete(&["postgresqlinstance", "main"]).failure();
     let text = "PostgreSQLInstance \"main\" is still referred to by 2 PostgreSQLDatabases (\"free\", \"legacy\") and 1 \
                 PostgreSQLTenant without a database yet. Check reclaimPolicy first: Retain keeps the data, and \

@@ -174,7 +174,7 @@ fn name_of_a_departing_holder_is_only_a_warning() {
         let newcomer = dynamic(&shop, way, "main");
         refused(way, || cluster.rehearse(&newcomer));
         if status.is_null() {
-            cluster.plane.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
+            cluster.cluster.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
         } else {
             cluster.set_status(&holder, &status);
         }

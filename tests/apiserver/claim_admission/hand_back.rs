@@ -52,11 +52,18 @@ fn backup(cluster: &WebhookCluster, namespace: &str) -> (Verifying, Value, Value
 fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
-    cluster.plane.kubectl(&binding).success();
+    cluster.cluster.kubectl(&binding).success();
     wait_until("the role is in force", || {
-        cluster.plane.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success()
+        cluster.cluster.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success()
     });
-    cluster.plane.kubectl(&["annotate", "pgdb", KEPT, &format!("{HAND_BACK_ANNOTATION}=now"), "--as", &user])
+    cluster.cluster.kubectl(&[
+        "annotate",
+        "pgdb",
+        KEPT,
+        &format!("{HAND_BACK_ANNOTATION}=now"),
+        "--as",
+        &user,
+    ])
 }
 
 fn hand_back(cluster: &WebhookCluster, namespace: &str) {

@@ -44,7 +44,7 @@ impl WebhookCluster {
 
     /// Waits until the webhook is ready, restarting it if the test has stopped it.
     fn ready(&self) {
-        if self.plane.processes().exited("webhook").is_some() {
+        if self.cluster.processes().exited("webhook").is_some() {
             self.start_webhook();
         }
         eventually("the webhook is ready", || (self.webhook_health("/readyz")?.0 == 200).then_some(()));
@@ -52,25 +52,25 @@ impl WebhookCluster {
     }
 
     fn list(&self, plural: &str) -> Vec<Value> {
-        self.plane.list(plural, "")
+        self.cluster.list(plural, "")
     }
 
     /// Runs `kubectl create` for an object.
     #[track_caller]
     fn create(&self, object: &Value) -> Output {
-        self.plane.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
+        self.cluster.kubectl_with_input(&["create", "-f", "-"], &object.to_string())
     }
 
     /// Creates an object as a server-side dry run.
     #[track_caller]
     fn rehearse(&self, object: &Value) -> Output {
-        self.plane.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
+        self.cluster.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 
     /// Creates an object and returns its UID.
     #[track_caller]
     fn created(&self, object: &Value) -> String {
-        self.plane.create(object)["metadata"]["uid"].as_str().unwrap().to_owned()
+        self.cluster.create(object)["metadata"]["uid"].as_str().unwrap().to_owned()
     }
 
     /// Applies a JSON merge patch to an object. `more` holds extra kubectl arguments.
@@ -78,7 +78,7 @@ impl WebhookCluster {
         let (plural, namespace, name) = address(object);
         let patch = patch.to_string();
         let arguments = ["-n", &namespace, "patch", &plural, &name, "--type=merge", "-p", &patch];
-        self.plane.kubectl(&[&arguments[..], more].concat())
+        self.cluster.kubectl(&[&arguments[..], more].concat())
     }
 
     /// Writes the status, as a controller or a restored backup would.

@@ -44,7 +44,8 @@ impl Verifying {
 
     /// Starts the controllers with `observer` in place of real PostgreSQL servers.
     pub(super) fn on(cluster: &WebhookCluster, observer: Arc<dyn FakeServers>) -> Self {
-        let account = cluster.plane.kubeconfig_for_service_account("covenant-system", "covenant-controller");
+        let account =
+            cluster.cluster.kubeconfig_for_service_account("covenant-system", "covenant-controller");
         let kubeconfig = account.unwrap();
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
@@ -83,7 +84,7 @@ pub(super) fn ready(object: &Value) -> (&str, &str) {
 const REOPEN: &str = r#"{"spec": {"tenantRef": null}}"#;
 
 fn reopen(cluster: &WebhookCluster, name: &str) -> covenant::controlplane::Output {
-    cluster.plane.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
+    cluster.cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", REOPEN])
 }
 
 /// The message that kubectl prints when the webhook rejects the removal of a Database's `spec.tenantRef`.
@@ -110,10 +111,10 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let of_database = ["postgresqldatabase", name.as_str()];
     let hold = r#"{"metadata": {"finalizers": ["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]}}"#;
     cluster
-        .plane
+        .cluster
         .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", hold])
         .success();
-    cluster.plane.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
+    cluster.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
     let releasing =
         cluster.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&cluster, &name).failure();
@@ -126,7 +127,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
     wait_until("the webhook knows of the release", || reopen(&cluster, &name).failure() == text);
     let off = r#"{"metadata": {"finalizers": null}}"#;
     cluster
-        .plane
+        .cluster
         .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
         .success();
     wait_until("it is opened once the Tenant is gone", || reopen(&cluster, &name).is_success());
@@ -147,10 +148,10 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     drop(controller);
     let off = r#"{"metadata": {"finalizers": null}}"#;
     cluster
-        .plane
+        .cluster
         .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
         .success();
-    cluster.plane.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
+    cluster.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
     let text = "cannot be removed before the release of the database is recorded; set reclaimPolicy Retain to keep the data, \
                 delete the tenant, and wait for phase Released";
     assert_eq!(reopen(&cluster, &name).failure(), not_reopened(&name, text));
@@ -173,7 +174,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     cluster.create(&database("lagging-legacy", "main", "old", "owner")).success();
     let of_database = ["postgresqldatabase", "lagging-legacy"];
     cluster.until(&of_database, "is Available", |found| ready(found).0 == "Available");
-    let rig = Rig::start(cluster.plane.as_static(), "covenant-webhook", "lagging");
+    let rig = Rig::start(cluster.cluster.as_static(), "covenant-webhook", "lagging");
     cluster.restart_webhook_with(&rig.kubeconfig);
     cluster.ready();
     rig.hold("postgresqltenants");

@@ -15,8 +15,8 @@ fn shipped(plural: &str) -> Value {
     serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
-fn define(plane: &Cluster, definition: &Value) {
-    plane
+fn define(cluster: &Cluster, definition: &Value) {
+    cluster
         .kubectl_with_input(
             &["apply", "--server-side", "--force-conflicts", "-f", "-"],
             &definition.to_string(),
@@ -41,17 +41,17 @@ fn until_check_fails(controller: &Controller, check: &str, words: &str) -> Strin
 #[ignore = "slow"]
 fn crds_of_another_version_stop_reconciliation() {
     let own = ClusterGuard::empty();
-    let plane = own.as_static();
+    let cluster = own.as_static();
     for folder in ["namespace", "rbac"] {
-        plane.kubectl(&["apply", "-k", &format!("{MANIFESTS}/{folder}")]).success();
+        cluster.kubectl(&["apply", "-k", &format!("{MANIFESTS}/{folder}")]).success();
     }
-    let controller = Controller::start_as(plane, "covenant-controller", "definitions", &[]);
+    let controller = Controller::start_as(cluster, "covenant-controller", "definitions", &[]);
     let text = until_check_fails(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
     assert!(text.contains("install the CustomResourceDefinitions of version"), "{text}");
     assert_eq!(controller.http("/readyz").0, 503);
 
     for plural in ["secretcontracts", "postgresqlinstances", "postgresqltenants"] {
-        define(plane, &shipped(plural));
+        define(cluster, &shipped(plural));
     }
     let databases = shipped("postgresqldatabases");
     let version = "/spec/versions/0";
@@ -71,7 +71,7 @@ fn crds_of_another_version_stop_reconciliation() {
             // Remove the CEL rules too, because those that refer to the removed field would not compile.
             remove(&mut old, &format!("{version}/schema/openAPIV3Schema"), "x-kubernetes-validations");
         }
-        plane
+        cluster
             .kubectl(&[
                 "delete",
                 "crd",
@@ -79,7 +79,7 @@ fn crds_of_another_version_stop_reconciliation() {
                 "postgresqldatabases.database.ayatori.ddupan.top",
             ])
             .success();
-        define(plane, &old);
+        define(cluster, &old);
         // One outdated CRD fails the readiness checks of all three PostgreSQL kinds, because they depend on each other.
         for check in ["postgresqldatabases", "postgresqlinstances", "postgresqltenants"] {
             until_check_fails(&controller, check, lacks);
@@ -93,11 +93,11 @@ fn crds_of_another_version_stop_reconciliation() {
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
         "metadata": {"name": "shop", "namespace": "default"}, "spec": {"provision": {"instanceRef": {"name": "main"}}}});
     for object in [&instance, &tenant] {
-        plane.kubectl_with_input(&["create", "-f", "-"], &object.to_string()).success();
+        cluster.kubectl_with_input(&["create", "-f", "-"], &object.to_string()).success();
     }
     std::thread::sleep(std::time::Duration::from_secs(5));
     let user = "system:serviceaccount:covenant-system:covenant-controller";
-    let written: Vec<String> = audit(plane)
+    let written: Vec<String> = audit(cluster)
         .into_iter()
         .filter(|event| {
             event.user.username == user && event.is_write() && !event.request_uri.contains("/leases")
@@ -106,10 +106,10 @@ fn crds_of_another_version_stop_reconciliation() {
         .collect();
     assert!(written.is_empty(), "{written:?}");
 
-    define(plane, &databases);
+    define(cluster, &databases);
     wait_until("the right definitions are found without a restart", || controller.http("/readyz").0 == 200);
     wait_until("the Tenant is bound", || {
-        let found = plane.kubectl(&["get", "postgresqltenant", "shop", "-o", "json"]).success();
+        let found = cluster.kubectl(&["get", "postgresqltenant", "shop", "-o", "json"]).success();
         let found: Value = serde_json::from_str(&found).unwrap();
         found["status"]["phase"] == "Bound"
     });
@@ -117,10 +117,10 @@ fn crds_of_another_version_stop_reconciliation() {
 }
 
 /// Installs a CRD as an earlier version might have had it, and waits until the API server publishes that.
-fn define_without_status(plane: &Cluster, plural: &str) {
+fn define_without_status(cluster: &Cluster, plural: &str) {
     let definition = shipped(plural);
     let patch = r#"[{"op": "remove", "path": "/spec/versions/0/subresources"}]"#;
-    plane
+    cluster
         .kubectl(&[
             "patch",
             "crd",
@@ -132,7 +132,7 @@ fn define_without_status(plane: &Cluster, plural: &str) {
         .success();
     let document = format!("/openapi/v3/apis/{}/v1alpha1", definition["spec"]["group"].as_str().unwrap());
     wait_until("the old CRD is published", || {
-        !plane.get_path(&document).body.to_string().contains(&format!("/{plural}/{{name}}/status"))
+        !cluster.get_path(&document).body.to_string().contains(&format!("/{plural}/{{name}}/status"))
     });
 }
 
@@ -159,9 +159,9 @@ fn a_standby_is_ready_only_with_current_crds() {
 fn the_webhook_gets_its_certificate_while_the_crds_are_old() {
     let setup = CertificateSetup::new();
     setup.apply_configuration();
-    define_without_status(setup.plane, "secretcontracts");
+    define_without_status(setup.cluster, "secretcontracts");
     setup.start_controller(&["--certificates=self-managed"]);
-    setup.plane.wait_for("secret", SYSTEM, LEAF, |secret| {
+    setup.cluster.wait_for("secret", SYSTEM, LEAF, |secret| {
         secret["data"]["tls.crt"].as_str().is_some_and(|certificate| !certificate.is_empty())
     });
 }

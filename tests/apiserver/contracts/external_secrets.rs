@@ -22,14 +22,14 @@ const V1BETA1: &str = "external-secrets.io/v1beta1";
 
 /// The control plane and namespace that a test runs in.
 struct Site {
-    plane: &'static Cluster,
+    cluster: &'static Cluster,
     namespace: String,
 }
 
 impl Site {
     /// Creates a namespace and serves both ExternalSecret versions.
     fn new(prefix: &str) -> Self {
-        let site = Self { plane: cluster(), namespace: namespace(prefix) };
+        let site = Self { cluster: cluster(), namespace: namespace(prefix) };
         site.serve([true, true]);
         site
     }
@@ -37,13 +37,13 @@ impl Site {
     #[must_use]
     fn kubectl(&self, arguments: &[&str]) -> Output {
         let all: Vec<&str> = ["-n", &self.namespace].into_iter().chain(arguments.iter().copied()).collect();
-        self.plane.kubectl(&all)
+        self.cluster.kubectl(&all)
     }
 
     #[track_caller]
     fn apply(&self, mut object: Value) -> Value {
         object["metadata"]["namespace"] = json!(self.namespace);
-        self.plane.apply(&object)
+        self.cluster.apply(&object)
     }
 
     fn collection(&self, api_version: &str) -> String {
@@ -52,9 +52,9 @@ impl Site {
 
     #[track_caller]
     fn serve(&self, served: [bool; 2]) {
-        self.plane.apply(&definition(served));
+        self.cluster.apply(&definition(served));
         let wanted = served.map(|is_served| if is_served { 200 } else { 404 });
-        let codes = || [V1, V1BETA1].map(|version| self.plane.get_path(&self.collection(version)).code);
+        let codes = || [V1, V1BETA1].map(|version| self.cluster.get_path(&self.collection(version)).code);
         wait_until("the versions are served", || codes() == wanted);
     }
 
@@ -88,7 +88,7 @@ impl Site {
     #[track_caller]
     fn report_through(&self, api_version: &str, name: &str, status: &Value) {
         let path = format!("{}/{name}/status", self.collection(api_version));
-        self.plane.patch_path(&path, &json!({"status": status})).success(name);
+        self.cluster.patch_path(&path, &json!({"status": status})).success(name);
     }
 
     /// Creates the Secret, optionally owned by the ExternalSecret with this UID.
@@ -112,7 +112,7 @@ impl Site {
     #[track_caller]
     fn until(&self, name: &str, status: &str, reason: &str) -> Value {
         let wanted = Some((status.to_owned(), reason.to_owned()));
-        self.plane.wait_for("secretcontract", &self.namespace, name, |found| {
+        self.cluster.wait_for("secretcontract", &self.namespace, name, |found| {
             condition(found, "ExternalSecretReady") == wanted
         })
     }
@@ -150,10 +150,10 @@ fn states(log: &str) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn external_secret_crd_can_be_installed_changed_and_removed() {
-    let plane = cluster();
-    let site = Site { plane, namespace: "default".to_owned() };
+    let cluster = cluster();
+    let site = Site { cluster, namespace: "default".to_owned() };
     let controller =
-        Controller::start_as(plane, "covenant-controller", "producer", &["--leader-elect=false"]);
+        Controller::start_as(cluster, "covenant-controller", "producer", &["--leader-elect=false"]);
     controller.ready();
     let until_logged = |state: &str| {
         let is_last = || states(&controller.log()).pop().filter(|last| last == state);
@@ -298,7 +298,7 @@ fn a_contract_follows_its_external_secret() {
     site.until("web", "True", "ExternalSecretReady");
 
     let set_finalizers = |finalizers: Value| {
-        site.plane.patch(
+        site.cluster.patch(
             "externalsecret",
             &site.namespace,
             "web",
@@ -339,16 +339,16 @@ fn a_sync_becomes_stale_on_time() {
         sync_at(deadline - SignedDuration::from_mins(6));
         // The status names the Secret's version, so this write shows when the controller has looked again.
         let touch = json!({"metadata": {"annotations": {"deadline": deadline.to_string()}}});
-        site.plane.patch("secret", &site.namespace, "web", &touch);
+        site.cluster.patch("secret", &site.namespace, "web", &touch);
     };
     before_a_deadline("the controller sees the old sync", report, || {
-        let found = site.plane.get("secretcontract", &site.namespace, "web");
+        let found = site.cluster.get("secretcontract", &site.namespace, "web");
         if clock::now() >= fresh_until.get() {
             return false;
         }
         let fresh = Some(("True".into(), "ExternalSecretReady".into()));
         assert_eq!(condition(&found, "ExternalSecretReady"), fresh, "{:#}", found["status"]);
-        let secret = site.plane.get("secret", &site.namespace, "web");
+        let secret = site.cluster.get("secret", &site.namespace, "web");
         found["status"]["observedSecret"]["resourceVersion"] == secret["metadata"]["resourceVersion"]
     });
     site.until("web", "Unknown", "ExternalSecretStale");
@@ -377,9 +377,9 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
         )
     };
     site.kubectl(&["create", "serviceaccount", account, "-n", "covenant-system"]).success();
-    site.plane.apply(&object("ClusterRole", json!({"rules": rules})));
-    site.plane.apply(&binding("without-producers-own", account));
-    site.plane.apply(&binding("without-producers", "covenant-controller"));
+    site.cluster.apply(&object("ClusterRole", json!({"rules": rules})));
+    site.cluster.apply(&binding("without-producers-own", account));
+    site.cluster.apply(&binding("without-producers", "covenant-controller"));
     let account = format!("--serviceaccount=covenant-system:{account}");
     site.kubectl(&[
         "create",

@@ -247,16 +247,16 @@ fn forbidden_secret_makes_the_status_unknown() {
 #[ignore = "slow"]
 fn controller_waits_for_a_missing_crd() {
     let own = ClusterGuard::empty();
-    let plane = own.as_static();
-    let kubeconfig = plane.kubeconfig().to_owned();
-    let controller = Controller::start_with(plane, &kubeconfig, "early", &["--leader-elect=false"]);
+    let cluster = own.as_static();
+    let kubeconfig = cluster.kubeconfig().to_owned();
+    let controller = Controller::start_with(cluster, &kubeconfig, "early", &["--leader-elect=false"]);
     let reason = "secretcontracts failed: the API server does not serve secretcontracts; install the \
                   CustomResourceDefinitions of version ";
     wait_until("it says what is missing", || controller.http("/readyz").1.contains(reason));
-    plane.apply_folder("crds");
-    plane.wait_for_definitions();
+    cluster.apply_folder("crds");
+    cluster.wait_for_definitions();
     let run = |arguments: &[&str], input: Option<&str>| {
-        plane.kubectl_with_input(arguments, input.unwrap_or_default()).success()
+        cluster.kubectl_with_input(arguments, input.unwrap_or_default()).success()
     };
     run(&["apply", "-f", "-"], Some(&contract("default", "web", &simple("web"))));
     eventually("the contract is judged", || {

@@ -65,9 +65,9 @@ fn deep(levels: usize) -> Value {
 #[test]
 #[ignore = "slow"]
 fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
-    let plane = cluster();
+    let cluster = cluster();
     let run = |arguments: &[&str], input: Option<&str>| {
-        plane.kubectl_with_input(arguments, input.unwrap_or_default()).success()
+        cluster.kubectl_with_input(arguments, input.unwrap_or_default()).success()
     };
     let open = |properties| json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": properties});
     // Keep `spec.injection.mode` in the permissive schema, because the CRD lists it in `selectableFields`.
@@ -87,9 +87,10 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     // The API server uses the old schema until it has loaded the permissive one. It would store `deep` without its unknown
     // field.
     let probe = object(contract("default", "probe", &json!({"secretRef": {"name": "web"}, "unknown": 1})));
-    wait_until("the loose definition is in force", || plane.dry_run(&probe).body["spec"]["unknown"] == 1);
+    wait_until("the loose definition is in force", || cluster.dry_run(&probe).body["spec"]["unknown"] == 1);
     run(&["create", "--validate=false", "-f", "-"], Some(&all));
-    let controller = Controller::start_with(plane, plane.kubeconfig(), "stored", &["--leader-elect=false"]);
+    let controller =
+        Controller::start_with(cluster, cluster.kubeconfig(), "stored", &["--leader-elect=false"]);
     controller.ready();
     let expect = |name: &str, [status, reason, text]: [&str; 3]| {
         let found = eventually(&format!("{name} is {status}/{reason}"), || {
@@ -111,7 +112,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     run(&["patch", "crd", definition, "--type=json", "-p", &back.to_string()], None);
     let fixed = contract("default", "pattern", &simple("web"));
     wait_until("a contract is mended", || {
-        let output = plane.kubectl_with_input(&["replace", "-f", "-"], &fixed);
+        let output = cluster.kubectl_with_input(&["replace", "-f", "-"], &fixed);
         output.stderr.is_empty()
     });
     expect("pattern", ["True", "ContractSatisfied", "satisfied"]);

@@ -89,10 +89,10 @@ fn service_account_has_only_its_own_permissions() {
         .kubectl(&["create", "rolebinding", "reader", "--role=reader", &subject, "-n", &namespace])
         .success();
 
-    let plane = cluster();
-    let kubeconfig = plane.kubeconfig_for_service_account(&namespace, "reader").unwrap();
+    let cluster = cluster();
+    let kubeconfig = cluster.kubeconfig_for_service_account(&namespace, "reader").unwrap();
     assert_eq!(std::fs::metadata(&kubeconfig).unwrap().permissions().mode() & 0o777, 0o600);
-    let reader = |arguments: &[&str]| plane.kubectl_as(&kubeconfig, arguments, None).unwrap();
+    let reader = |arguments: &[&str]| cluster.kubectl_as(&kubeconfig, arguments, None).unwrap();
     let user = format!("system:serviceaccount:{namespace}:reader");
     assert_eq!(reader(&["auth", "whoami", "-o", "jsonpath={.status.userInfo.username}"]).success(), user);
     // The authorizer learns of a new binding from a watch.
@@ -100,14 +100,14 @@ fn service_account_has_only_its_own_permissions() {
     for forbidden in [["get", "secrets", "-n", &namespace], ["get", "configmaps", "-n", "default"]] {
         assert!(reader(&forbidden).failure().contains("(Forbidden)"));
     }
-    let error = plane.kubeconfig_for_service_account(&namespace, "nobody").unwrap_err();
+    let error = cluster.kubeconfig_for_service_account(&namespace, "nobody").unwrap_err();
     assert!(error.to_string().contains("nobody"), "{error}");
 }
 
 #[tokio::test]
 async fn anonymous_requests_reach_only_health_endpoints() {
-    let plane = cluster();
-    let mut kubeconfig = Kubeconfig::read_from(plane.kubeconfig()).unwrap();
+    let cluster = cluster();
+    let mut kubeconfig = Kubeconfig::read_from(cluster.kubeconfig()).unwrap();
     for user in &mut kubeconfig.auth_infos {
         user.auth_info = None;
     }
@@ -128,8 +128,8 @@ fn audit_log_records_writes_without_secret_values() {
     cluster()
         .kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
         .success();
-    let plane = cluster();
-    let writes: Vec<(String, String)> = audit(plane)
+    let cluster = cluster();
+    let writes: Vec<(String, String)> = audit(cluster)
         .into_iter()
         .filter(AuditEvent::is_write)
         .filter_map(|event| Some((event.user.username, event.object_ref?)))
@@ -137,7 +137,7 @@ fn audit_log_records_writes_without_secret_values() {
         .map(|(user, object)| (user, object.name))
         .collect();
     assert_eq!(writes, [("kubernetes-admin".to_owned(), "login".to_owned())]);
-    let raw = std::fs::read_to_string(plane.folder().join("audit.log")).unwrap();
+    let raw = std::fs::read_to_string(cluster.folder().join("audit.log")).unwrap();
     let encoded = "bmV2ZXItaW4tdGhlLWF1ZGl0LWxvZw";
     assert!(
         !raw.contains("never-in-the-audit-log") && !raw.contains(encoded),
@@ -147,17 +147,17 @@ fn audit_log_records_writes_without_secret_values() {
 
 #[test]
 fn folder_and_kubeconfig_are_private() {
-    let plane = cluster();
+    let cluster = cluster();
     let mode = |path: &std::path::Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
-    assert_eq!(mode(plane.folder()), 0o700);
-    assert_eq!(mode(plane.kubeconfig()), 0o600);
+    assert_eq!(mode(cluster.folder()), 0o700);
+    assert_eq!(mode(cluster.kubeconfig()), 0o600);
 }
 
 #[tokio::test]
 async fn a_client_works_on_the_runtime_of_its_test() {
     use k8s_openapi::api::core::v1::Namespace;
-    let plane = cluster();
-    let namespaces: Api<Namespace> = Api::all(admin_client(plane).await);
+    let cluster = cluster();
+    let namespaces: Api<Namespace> = Api::all(admin_client(cluster).await);
     assert_eq!(namespaces.get("kube-system").await.unwrap().metadata.name.as_deref(), Some("kube-system"));
 }
 
@@ -170,25 +170,25 @@ fn taken_port_is_retried_and_components_restart_with_their_data() {
     let etcd = scratch.folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
     binaries.etcd = script(&etcd, &format!("{text}\nexec '{}' \"$@\"", binaries.etcd.display()));
-    let plane = ControlPlane::start(&binaries, &[]).unwrap();
+    let cluster = ControlPlane::start(&binaries, &[]).unwrap();
     assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
-    plane.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
+    cluster.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
     for part in [KUBE_APISERVER, ETCD] {
-        plane.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
+        cluster.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
     }
     for part in [ETCD, KUBE_APISERVER] {
-        plane.processes().start_again(part).unwrap();
+        cluster.processes().start_again(part).unwrap();
     }
-    plane.wait_until_ready().unwrap();
-    plane.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
-    let error = plane.processes().start_again("stranger").unwrap_err();
+    cluster.wait_until_ready().unwrap();
+    cluster.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
+    let error = cluster.processes().start_again("stranger").unwrap_err();
     assert_eq!(error.to_string(), "stranger was never started");
 }
 
 #[test]
 fn startup_failure_shows_the_last_log_lines() {
-    let plane = cluster();
-    let broken = script(&plane.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
+    let cluster = cluster();
+    let broken = script(&cluster.folder().join("broken"), "echo 'no such flag' >&2; exit 3");
     let binaries = Binaries { etcd: broken.clone(), kube_apiserver: broken, ..binaries() };
     let text = ControlPlane::start(&binaries, &[]).err().unwrap().to_string();
     assert!(

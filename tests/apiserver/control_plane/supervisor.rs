@@ -18,12 +18,12 @@ const HOLDER: &str = "COVENANT_TEST_HOLDER";
 
 /// Starts a control plane, writes the path of its folder to `file`, and blocks until the process is killed.
 fn hold(file: PathBuf) {
-    let plane = ControlPlane::start(&binaries(), &[]).unwrap();
+    let cluster = ControlPlane::start(&binaries(), &[]).unwrap();
     let partial = file.with_extension("partial");
-    std::fs::write(&partial, plane.folder().to_str().unwrap()).unwrap();
+    std::fs::write(&partial, cluster.folder().to_str().unwrap()).unwrap();
     std::fs::rename(&partial, &file).unwrap();
     // Block in a kubectl watch, so that the parent can check that running kubectl commands are killed too.
-    plane.kubectl(&["get", "configmaps", "--watch"], None).unwrap();
+    cluster.kubectl(&["get", "configmaps", "--watch"], None).unwrap();
 }
 
 #[test]

@@ -42,7 +42,7 @@ fn allow_logins_without_tls(world: &World) {
 
 fn edit_imported_login(world: &World, username: &str, password: &str) {
     let edit = json!({"stringData": {"username": username, "password": password}});
-    world.lab.plane().patch("secret", "covenant-credentials", "old", &edit);
+    world.lab.cluster().patch("secret", "covenant-credentials", "old", &edit);
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn a_password_that_was_delivered_as_the_ca_is_removed_even_during_an_outage() {
     world.kill();
     world.set_admin_secret("refused", PASSWORD);
     let leak = json!({"stringData": {"ca.crt": PASSWORD}});
-    world.lab.plane().patch("secret", &world.lab.namespace, "main-shop-postgresql", &leak);
+    world.lab.cluster().patch("secret", &world.lab.namespace, "main-shop-postgresql", &leak);
 
     world.start();
 

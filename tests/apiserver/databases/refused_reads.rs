@@ -12,7 +12,7 @@ use harness::world::team::{rotating_database, rotation};
 use serde_json::{Value, json};
 
 fn start_controller(world: &World, round: &Round<'_>) -> Controller {
-    round.start_controller(world.lab.plane(), &["--leader-elect=false"])
+    round.start_controller(world.lab.cluster(), &["--leader-elect=false"])
 }
 
 fn statuses(world: &World) -> String {
@@ -119,7 +119,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
 #[ignore = "slow"]
 fn a_drop_leaves_nothing_behind_when_each_read_is_refused() {
     let world = &world("refused-drop");
-    let (lab, cluster) = (&world.lab, world.lab.plane());
+    let (lab, cluster) = (&world.lab, world.lab.cluster());
     refuse_each_read(&lab.rig, |round| {
         world.start_if_killed();
         world.tenant("shop", &rotating_database());

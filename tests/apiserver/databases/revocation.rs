@@ -19,7 +19,7 @@ fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
 fn is_marked_as_revoked(world: &World) -> bool {
     let get =
         ["get", "secret", "main-shop-postgresql", "-n", &world.lab.namespace, "-o", "jsonpath={.metadata}"];
-    world.lab.plane().kubectl(&get).success().contains("secrets.codepop.tech/revoked-at")
+    world.lab.cluster().kubectl(&get).success().contains("secrets.codepop.tech/revoked-at")
 }
 
 #[test]

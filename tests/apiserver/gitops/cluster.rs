@@ -15,15 +15,15 @@ use serde_json::{Value, json};
 use super::{DATABASE_API, SYSTEM};
 
 pub struct GitOpsCluster {
-    pub plane: ClusterGuard,
+    pub cluster: ClusterGuard,
     server: PostgreSql,
     webhook_port: u16,
 }
 
 impl GitOpsCluster {
     pub fn start() -> Self {
-        let (plane, server) = (ClusterGuard::empty(), server(*majors().last().unwrap()));
-        Self { plane, server, webhook_port: free_port() }
+        let (cluster, server) = (ClusterGuard::empty(), server(*majors().last().unwrap()));
+        Self { cluster, server, webhook_port: free_port() }
     }
 
     /// Renders Covenant's Helm chart with its default values.
@@ -34,7 +34,7 @@ impl GitOpsCluster {
 
     /// Builds a kustomization from these folders of `manifests/`, and returns its objects.
     pub fn kustomize(&self, resources: &[&str], components: &[&str]) -> Vec<Value> {
-        let folder = self.plane.folder().canonicalize().unwrap().join("overlay");
+        let folder = self.cluster.folder().canonicalize().unwrap().join("overlay");
         // kustomize refuses absolute paths, so make them relative with enough `../` to reach the root directory.
         let root = "../".repeat(folder.components().count() - 1);
         let paths =
@@ -87,31 +87,32 @@ impl GitOpsCluster {
     }
 
     fn start_program(&self, name: &str, program: &str, flags: &[String]) {
-        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, &format!("covenant-{name}"));
+        let kubeconfig = self.cluster.kubeconfig_of(SYSTEM, &format!("covenant-{name}"));
         let mut command = Command::new(program);
         command.arg("--kubeconfig").arg(kubeconfig).arg("--metrics-listen=127.0.0.1:0").args(flags);
-        self.plane.processes().start(name, command).unwrap();
+        self.cluster.processes().start(name, command).unwrap();
     }
 
     pub fn stop_controller(&self) {
-        self.plane.processes().stop("controller", Signal::KILL, harness::PATIENCE).unwrap();
+        self.cluster.processes().stop("controller", Signal::KILL, harness::PATIENCE).unwrap();
     }
 
     pub fn wait_for_webhook(&self) {
-        wait_for_webhook(&self.plane);
+        wait_for_webhook(&self.cluster);
     }
 
     /// Runs `kubectl` with `line` split at spaces as its arguments.
     #[must_use]
     pub fn kubectl(&self, line: &str) -> Output {
-        self.plane.kubectl(&line.split(' ').collect::<Vec<_>>())
+        self.cluster.kubectl(&line.split(' ').collect::<Vec<_>>())
     }
 
     /// Like `kubectl`, but also passes `objects` on stdin with `-f=-`.
     #[must_use]
     pub fn kubectl_with(&self, line: &str, objects: &[Value]) -> Output {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-        self.plane.kubectl_with_input(&line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), &list.to_string())
+        self.cluster
+            .kubectl_with_input(&line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), &list.to_string())
     }
 
     /// Runs `kubectl get` with `words` as its arguments. Returns the object, or JSON null if it does not exist.
@@ -136,9 +137,9 @@ impl GitOpsCluster {
 
     /// Runs a command such as `helm` with the cluster administrator's kubeconfig.
     pub fn run(&self, mut client: std::process::Command, input: &str) -> Output {
-        client.env("KUBECONFIG", self.plane.kubeconfig());
-        client.env("KUBECACHEDIR", self.plane.folder().join("kubectl-cache"));
-        self.plane.processes().output(client, input).unwrap()
+        client.env("KUBECONFIG", self.cluster.kubeconfig());
+        client.env("KUBECACHEDIR", self.cluster.folder().join("kubectl-cache"));
+        self.cluster.processes().output(client, input).unwrap()
     }
 
     /// Whether PostgreSQL accepts the login in a delivered Secret.

@@ -18,7 +18,7 @@ const DELIVERED: &str = "main-orders-postgresql";
 
 /// Acts as another field manager, such as a GitOps tool, and remembers the objects that it has applied.
 struct Neighbour<'a> {
-    cluster: &'a GitOpsCluster,
+    gitops: &'a GitOpsCluster,
     applied: Vec<Value>,
 }
 
@@ -35,16 +35,16 @@ impl Neighbour<'_> {
 
     /// Waits for an object that the controller creates, then applies a label, an annotation and an owner reference to it.
     fn adopt(&mut self, words: &str) {
-        let found = self.cluster.wait_for(words, Value::is_object);
+        let found = self.gitops.wait_for(words, Value::is_object);
         let owner = json!({"apiVersion": "v1", "kind": "Namespace", "name": "default",
-            "uid": self.cluster.get("namespace/default")["metadata"]["uid"]});
+            "uid": self.gitops.get("namespace/default")["metadata"]["uid"]});
         self.apply(vec![json!({"apiVersion": found["apiVersion"], "kind": found["kind"], "metadata": {
             "namespace": found["metadata"]["namespace"], "name": found["metadata"]["name"], "ownerReferences": [owner]}})]);
     }
 
     fn stored(&self, command: &str, objects: &[Value]) -> Vec<Value> {
         let output =
-            self.cluster.kubectl_with(&format!("{command} -o=json --show-managed-fields"), objects).success();
+            self.gitops.kubectl_with(&format!("{command} -o=json --show-managed-fields"), objects).success();
         let output: Value = serde_json::from_str(&output).unwrap();
         output["items"].as_array().cloned().unwrap_or_else(|| vec![output])
     }
@@ -102,8 +102,8 @@ fn permitted_writes(installation: &[Value]) -> BTreeSet<String> {
 }
 
 /// Lists the controller's writes in the audit log, as strings such as `patch secrets`.
-fn audited_writes(cluster: &GitOpsCluster) -> BTreeSet<String> {
-    let events = audit(&cluster.plane).into_iter();
+fn audited_writes(gitops: &GitOpsCluster) -> BTreeSet<String> {
+    let events = audit(&gitops.cluster).into_iter();
     let writes =
         events.filter(|event| event.is_write() && event.user.username.ends_with(":covenant-controller"));
     let describe = |verb, resource, subresource| {
@@ -114,7 +114,7 @@ fn audited_writes(cluster: &GitOpsCluster) -> BTreeSet<String> {
         .collect()
 }
 
-fn team(cluster: &GitOpsCluster) -> Vec<Value> {
+fn team(gitops: &GitOpsCluster) -> Vec<Value> {
     let mut contract = contract("shop", DELIVERED);
     contract["spec"]["rotation"] = json!({"restartOnChange": true});
     let mut objects = vec![
@@ -128,7 +128,7 @@ fn team(cluster: &GitOpsCluster) -> Vec<Value> {
         json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
             "metadata": {"namespace": SYSTEM, "name": "covenant-controller"}}),
     ];
-    objects.extend(cluster.instance());
+    objects.extend(gitops.instance());
     for object in &mut objects {
         object["metadata"]["finalizers"] = json!([FINALIZER]);
     }
@@ -138,32 +138,32 @@ fn team(cluster: &GitOpsCluster) -> Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn every_kind_of_write_leaves_other_managers_their_fields() {
-    let cluster = GitOpsCluster::start();
-    let mut neighbour = Neighbour { cluster: &cluster, applied: Vec::new() };
-    install_stand_in(&cluster.plane);
-    let mut installation = cluster.kustomize(&["overlays/openbao", "injection", "restarts"], &[]);
+    let gitops = GitOpsCluster::start();
+    let mut neighbour = Neighbour { gitops: &gitops, applied: Vec::new() };
+    install_stand_in(&gitops.cluster);
+    let mut installation = gitops.kustomize(&["overlays/openbao", "injection", "restarts"], &[]);
     installation.retain(|object| object["kind"] != "ClusterSecretStore");
     neighbour.apply(installation.clone());
-    cluster.plane.wait_for_definitions();
-    neighbour.apply(team(&cluster));
+    gitops.cluster.wait_for_definitions();
+    neighbour.apply(team(&gitops));
 
     // Let the controller write the certificates, the leader Lease, finalizers, the Database's `tenantRef` and every status.
-    cluster.start_webhook();
-    cluster.start_controller(&["--leader-elect=true".to_owned()]);
-    cluster.fake_kubelet("shop");
-    cluster.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m").success();
-    cluster.wait_for("validatingwebhookconfiguration/covenant", |it| {
+    gitops.start_webhook();
+    gitops.start_controller(&["--leader-elect=true".to_owned()]);
+    gitops.fake_kubelet("shop");
+    gitops.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m").success();
+    gitops.wait_for("validatingwebhookconfiguration/covenant", |it| {
         it["webhooks"][0]["failurePolicy"] == "Fail"
     });
 
     // Revoke the password, so that the controller updates the stored credential and the Tenant's Secret, and restarts the
     // Deployment.
-    let uid = cluster.get("pgdb/orders")["metadata"]["uid"].take();
+    let uid = gitops.get("pgdb/orders")["metadata"]["uid"].take();
     neighbour.adopt(&format!("secret/{} -n covenant-credentials", text(&uid)));
     neighbour.adopt(&format!("secret/{DELIVERED} -n shop"));
-    let generation = cluster.get("deployment/web -n shop")["metadata"]["generation"].take();
-    cluster.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1")).success();
-    cluster.wait_for("deployment/web -n shop", |it| it["metadata"]["generation"] != generation);
+    let generation = gitops.get("deployment/web -n shop")["metadata"]["generation"].take();
+    gitops.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1")).success();
+    gitops.wait_for("deployment/web -n shop", |it| it["metadata"]["generation"] != generation);
     assert_eq!(
         neighbour.take_lost_fields(),
         ["claim.database.ayatori.ddupan.top", "contract.secrets.codepop.tech"].map(|webhook| format!(
@@ -173,25 +173,25 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     );
 
     // Make the controller update an ExternalSecret. The test does not need External Secrets Operator to sync it.
-    let vault = Vault::start(&cluster.plane, IN_MEMORY);
-    cluster.stop_controller();
-    cluster.start_controller(&vault.flags(&[]));
+    let vault = Vault::start(&gitops.cluster, IN_MEMORY);
+    gitops.stop_controller();
+    gitops.start_controller(&vault.flags(&[]));
     let mut tenant = super::tenant("shop", "vault", "main");
     tenant["metadata"]["finalizers"] = json!([FINALIZER]);
     neighbour.apply(vec![tenant]);
     let external = "externalsecret/main-vault-postgresql -n shop";
     neighbour.adopt(external);
-    cluster
+    gitops
         .kubectl(r#"patch pgt/vault -n shop --type=merge -p {"spec":{"delivery":{"labels":{"new":"yes"}}}}"#)
         .success();
-    cluster.wait_for(external, |it| it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes");
+    gitops.wait_for(external, |it| it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes");
     let tenant = neighbour.applied[0].clone();
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
     // Delete the Tenant, so that the controller removes its finalizer.
     neighbour.applied.push(tenant);
-    cluster.kubectl("delete pgt/vault -n shop --wait=false").success();
-    cluster.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
+    gitops.kubectl("delete pgt/vault -n shop --wait=false").success();
+    gitops.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
     // Check that the controller has used each of its update and patch permissions in this test. Some are exempt:
@@ -201,7 +201,7 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     // - StatefulSets and DaemonSets: they get the same patch as Deployments.
     //
     // - The `finalizers` subresource: the controller never calls it.
-    let untested = &permitted_writes(&installation) - &audited_writes(&cluster);
+    let untested = &permitted_writes(&installation) - &audited_writes(&gitops);
     let exempt = ["events", "statefulsets", "daemonsets", "/finalizers"];
     assert!(untested.iter().all(|write| exempt.iter().any(|end| write.ends_with(end))), "{untested:?}");
 }

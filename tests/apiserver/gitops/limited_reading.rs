@@ -25,54 +25,54 @@ impl Manual {
     }
 }
 
-fn shell(cluster: &GitOpsCluster, script: &str) -> Output {
-    let kubectl = cluster.plane.kubectl_binary();
+fn shell(gitops: &GitOpsCluster, script: &str) -> Output {
+    let kubectl = gitops.cluster.kubectl_binary();
     let mut shell = Command::new("sh");
     shell.args(["-ec", &format!("kubectl() {{ '{}' \"$@\"; }}\n{script}", kubectl.display())]);
-    cluster.run(shell, "")
+    gitops.run(shell, "")
 }
 
-fn wait_for_answer(cluster: &GitOpsCluster, manual: &Manual, answer: &str) {
-    let is_answered = || (shell(cluster, &manual.check).stdout.trim() == answer).then_some(());
+fn wait_for_answer(gitops: &GitOpsCluster, manual: &Manual, answer: &str) {
+    let is_answered = || (shell(gitops, &manual.check).stdout.trim() == answer).then_some(());
     eventually(&format!("kubectl auth can-i says {answer}"), is_answered);
 }
 
 /// Follows the manual from step 2, and checks that a Tenant and a contract work in the namespace `team`.
-fn assert_limited_to(cluster: &GitOpsCluster, manual: &Manual, team: &str) {
+fn assert_limited_to(gitops: &GitOpsCluster, manual: &Manual, team: &str) {
     // No webhook runs in this test.
-    cluster.kubectl("delete validatingwebhookconfiguration covenant").success();
-    cluster.kubectl_with("apply", &[namespace(team)]).success();
-    shell(cluster, &manual.bind.replace("TEAM", team)).success();
-    cluster.start_controller(&[format!("--watch-namespace={team}")]);
-    wait_for_answer(cluster, manual, "no");
+    gitops.kubectl("delete validatingwebhookconfiguration covenant").success();
+    gitops.kubectl_with("apply", &[namespace(team)]).success();
+    shell(gitops, &manual.bind.replace("TEAM", team)).success();
+    gitops.start_controller(&[format!("--watch-namespace={team}")]);
+    wait_for_answer(gitops, manual, "no");
 
     let secret = format!("main-{team}-postgresql");
-    cluster.kubectl_with("apply", &cluster.instance()).success();
-    cluster.kubectl_with("apply", &[tenant(team, team, "main"), contract(team, &secret)]).success();
-    cluster
+    gitops.kubectl_with("apply", &gitops.instance()).success();
+    gitops.kubectl_with("apply", &[tenant(team, team, "main"), contract(team, &secret)]).success();
+    gitops
         .kubectl(&format!("wait --for=condition=Ready --timeout=2m -n {team} pgt/{team} sctr/web"))
         .success();
-    assert!(cluster.logs_in(&cluster.get(&format!("secret/{secret} -n {team}"))));
-    cluster.stop_controller();
+    assert!(gitops.logs_in(&gitops.get(&format!("secret/{secret} -n {team}"))));
+    gitops.stop_controller();
 }
 
 #[test]
 #[ignore = "slow"]
 fn controller_reads_only_the_chosen_namespaces() {
-    let cluster = GitOpsCluster::start();
+    let gitops = GitOpsCluster::start();
     let manual = Manual::read();
 
     let chart = shipped("chart");
-    cluster.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace"]).success();
-    cluster.plane.wait_for_definitions();
-    wait_for_answer(&cluster, &manual, "yes");
-    cluster.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
-    assert_limited_to(&cluster, &manual, "shop");
+    gitops.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace"]).success();
+    gitops.cluster.wait_for_definitions();
+    wait_for_answer(&gitops, &manual, "yes");
+    gitops.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
+    assert_limited_to(&gitops, &manual, "shop");
 
-    cluster.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials").success();
+    gitops.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials").success();
     let overlay = shipped("overlays/self-managed");
-    cluster.kubectl(&format!("apply --server-side --force-conflicts -k {overlay}")).success();
-    wait_for_answer(&cluster, &manual, "yes");
-    shell(&cluster, &manual.unbind).success();
-    assert_limited_to(&cluster, &manual, "billing");
+    gitops.kubectl(&format!("apply --server-side --force-conflicts -k {overlay}")).success();
+    wait_for_answer(&gitops, &manual, "yes");
+    shell(&gitops, &manual.unbind).success();
+    assert_limited_to(&gitops, &manual, "billing");
 }

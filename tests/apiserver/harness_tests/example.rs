@@ -7,7 +7,7 @@ use serde_json::json;
 fn a_removed_key_is_delivered_again() {
     // A cluster, a PostgreSQL server as the Instance `main`, and the running controllers.
     let world = World::new("example", majors()[0]);
-    let (cluster, namespace) = (world.lab.plane(), &world.lab.namespace);
+    let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
     world.tenant("shop", &new_database());
 
     let name = "main-shop-postgresql";

@@ -13,7 +13,7 @@ use harness::{program, report, wait_until};
 #[test]
 fn the_report_has_the_logs_and_requests_of_its_own_test_and_no_password() {
     let world = World::new("report", majors()[0]);
-    let cluster = world.lab.plane();
+    let cluster = world.lab.cluster();
     world.tenant("shop", &new_database());
     world.kill();
     let process =

@@ -56,7 +56,7 @@ fn standby_replica_takes_over() {
         ])
         .success();
     let status =
-        third.plane.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
+        third.cluster.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
     assert_eq!(status.code(), Some(1));
     assert!(
         third.log().contains("leadership is lost: the Lease is now held by \"somebody else\""),

@@ -58,7 +58,7 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
     lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
-    let table = lab.plane().kubectl(&["get", "pgt", "-n", &lab.namespace]).success();
+    let table = lab.cluster().kubectl(&["get", "pgt", "-n", &lab.namespace]).success();
     assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);

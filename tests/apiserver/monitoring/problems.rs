@@ -52,9 +52,10 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
     let controller = TracedController::start(world);
     let good = json!({"username": server.administrator, "password": server.administrator_password, "ca.crt": server.authority});
     world.admin_secret("spare", &good);
-    for (name, key, value) in
-        [("password", "password", "canary-of-the-admin"), ("ca", "ca.crt", world.lab.plane().authority_pem())]
-    {
+    for (name, key, value) in [
+        ("password", "password", "canary-of-the-admin"),
+        ("ca", "ca.crt", world.lab.cluster().authority_pem()),
+    ] {
         let mut wrong = good.clone();
         wrong[key] = value.into();
         world.admin_secret(name, &wrong);

@@ -32,10 +32,10 @@ struct Platform {
 impl Platform {
     fn new(id: &str) -> Self {
         let world = Arc::new(World::new(id, *majors().last().unwrap()));
-        let vault = Arc::new(Vault::start(world.lab.plane(), IN_MEMORY));
+        let vault = Arc::new(Vault::start(world.lab.cluster(), IN_MEMORY));
         world
             .lab
-            .plane()
+            .cluster()
             .kubectl(&["apply", "-f", &shipped("openbao/rbac.yaml"), "-f", &shipped("openbao/policy.yaml")])
             .success();
         operator::install(&world.lab, &vault);
@@ -49,7 +49,7 @@ impl Platform {
 
     /// Reads an object from the test's namespace. Returns JSON null if it does not exist.
     fn object(&self, kind: &str, name: &str) -> Value {
-        self.world.lab.plane().find(kind, &self.world.lab.namespace, name).unwrap_or_default()
+        self.world.lab.cluster().find(kind, &self.world.lab.namespace, name).unwrap_or_default()
     }
 
     fn database_uid(&self, tenant: &str) -> String {
@@ -58,7 +58,7 @@ impl Platform {
 
     /// Lists the credential stores (`cluster`, `openbao`) that have an entry for the Database with this UID.
     fn places(&self, uid: &str) -> Vec<&'static str> {
-        let secret = self.world.lab.plane().find("secret", "covenant-credentials", uid);
+        let secret = self.world.lab.cluster().find("secret", "covenant-credentials", uid);
         let entry = self.vault.get(&format!("secret/metadata/covenant/{uid}"));
         let places = [secret.map(|_| "cluster"), (!entry.is_null()).then_some("openbao")];
         places.into_iter().flatten().collect()

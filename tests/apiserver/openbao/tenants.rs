@@ -19,7 +19,7 @@ impl Platform {
     fn delete(&self, kind: &str, name: &str) {
         self.world
             .lab
-            .plane()
+            .cluster()
             .kubectl(&["delete", kind, name, "-n", &self.world.lab.namespace, "--wait=false"])
             .success();
     }
@@ -127,7 +127,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let lab = &platform.world.lab;
     lab.create(TENANT, "shop", &new_database());
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    lab.plane()
+    lab.cluster()
         .kubectl(&[
             "create",
             "rolebinding",
@@ -139,7 +139,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         ])
         .success();
     let as_team = |arguments: &[&str], input: Option<&str>| {
-        lab.plane().kubectl_with_input(
+        lab.cluster().kubectl_with_input(
             &[arguments, &["--as=team", "--dry-run=server", "-n", &lab.namespace]].concat(),
             input.unwrap_or_default(),
         )
@@ -179,7 +179,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
         "dataFrom": [{"extract": entry}], "target": {"template": {"mergePolicy": "Merge"}}}})
         .to_string();
-    lab.plane()
+    lab.cluster()
         .kubectl(&[
             "patch",
             "externalsecret",
@@ -200,7 +200,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     assert_eq!(restored["spec"], delivered);
     assert_eq!(restored["metadata"]["labels"]["team"], "shop");
 
-    lab.plane().kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")]).success();
+    lab.cluster().kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")]).success();
     wait_until("the policy is gone", || create(&plain).is_success());
     lab.create(TENANT, "late", &new_database());
     platform.until_says(TENANT, "late", "DeliveryFailed", "covenant-deliver is not in force");
@@ -247,8 +247,8 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let _operator = platform.operator();
     let theirs = external_secret(DELIVERED, &json!({"secretStoreRef": {"name": "theirs"}}));
-    lab.plane().kubectl_with_input(&["create", "-n", &lab.namespace, "-f", "-"], &theirs).success();
-    lab.plane().kubectl(&["create", "-n", &lab.namespace, "secret", "generic", "login"]).success();
+    lab.cluster().kubectl_with_input(&["create", "-n", &lab.namespace, "-f", "-"], &theirs).success();
+    lab.cluster().kubectl(&["create", "-n", &lab.namespace, "secret", "generic", "login"]).success();
     lab.create(
         TENANT,
         "shop",
@@ -348,7 +348,7 @@ fn a_restored_external_secret_is_taken_back() {
         "-p",
         &restored.to_string(),
     ];
-    lab.plane().kubectl(&patch).success();
+    lab.cluster().kubectl(&patch).success();
     world.start();
     wait_until("the Tenant owns it again", || owner(&platform.object("externalsecret", DELIVERED)) == tenant);
     lab.until_reason(TENANT, "shop", "Ready");

@@ -12,9 +12,9 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 
-fn apply(plane: &Cluster, object: &Value, flags: &[&str]) -> Output {
+fn apply(cluster: &Cluster, object: &Value, flags: &[&str]) -> Output {
     let arguments = [&["apply", "--server-side", "-f", "-"], flags].concat();
-    plane.kubectl_with_input(&arguments, &object.to_string())
+    cluster.kubectl_with_input(&arguments, &object.to_string())
 }
 
 fn secret(name: &str, keys: &Value) -> Value {
@@ -33,20 +33,20 @@ fn start() -> &'static Cluster {
     cluster()
 }
 
-fn install_policy(plane: &Cluster) {
-    plane.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")]).success();
+fn install_policy(cluster: &Cluster) {
+    cluster.kubectl(&["apply", "--warnings-as-errors", "-k", &shipped("warnings")]).success();
     wait_until("the policy is in force", || {
-        let output = apply(plane, &secret("web", &json!({})), &["--dry-run=server"]);
+        let output = apply(cluster, &secret("web", &json!({})), &["--dry-run=server"]);
         output.stderr.contains("covenant-required-keys")
     });
 }
 
 #[test]
 fn a_secret_without_a_required_key_is_written_with_a_warning() {
-    let plane = start();
-    install_policy(plane);
+    let cluster = start();
+    install_policy(cluster);
     let warning = |object: &Value, flags: &[&str]| {
-        let output = apply(plane, object, flags);
+        let output = apply(cluster, object, flags);
         assert!(output.is_success() && !output.stderr.contains("canary"), "{}", output.stderr);
         output.stderr
     };
@@ -62,7 +62,7 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     assert_eq!(warning(&secret("other", &json!({"user": "canary"})), &[]), "");
     assert_eq!(warning(&secret("web", &json!({"user": "canary", "password": "canary"})), &[]), "");
 
-    plane.kubectl(&["delete", "-k", &shipped("crds")]).success();
+    cluster.kubectl(&["delete", "-k", &shipped("crds")]).success();
     warning(&secret("web", &json!({"user": "changed"})), &[]);
 }
 
@@ -72,11 +72,11 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
 #[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the figures are for a person to read")]
 fn the_warning_arrives_among_500_contracts() {
-    let plane = start();
+    let cluster = start();
     let contracts: Vec<Value> = (1..500).map(|number| contract(&format!("contract-{number}"))).collect();
-    apply(plane, &json!({"apiVersion": "v1", "kind": "List", "items": contracts}), &[]).success();
+    apply(cluster, &json!({"apiVersion": "v1", "kind": "List", "items": contracts}), &[]).success();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let client = runtime.block_on(admin_client(plane));
+    let client = runtime.block_on(admin_client(cluster));
     let median_write = |namespace: &str| {
         let secrets = Api::<Secret>::namespaced(client.clone(), namespace);
         let write = |round: u32| {
@@ -91,12 +91,12 @@ fn the_warning_arrives_among_500_contracts() {
         times[100]
     };
     let without = median_write("default");
-    install_policy(plane);
+    install_policy(cluster);
     let (with, elsewhere) = (median_write("default"), median_write("kube-public"));
     eprintln!(
         "median write: {without:?} without the policy, {with:?} with it, {elsewhere:?} without contracts"
     );
     assert!(
-        apply(plane, &secret("contract-499", &json!({})), &[]).stderr.contains("\"contract-499\" requires")
+        apply(cluster, &secret("contract-499", &json!({})), &[]).stderr.contains("\"contract-499\" requires")
     );
 }

@@ -1,6 +1,6 @@
 //! Tests the admission policy `covenant-use`. A Tenant may reference an Instance or Database only if its namespace was
 //! granted the verb `use` on it. The policy applies to every Tenant in the cluster, so the test starts a separate control
-//! plane.
+//! cluster.
 
 use harness::installation::shipped;
 use harness::{Finished as _, cluster, wait_until};
@@ -8,29 +8,31 @@ use serde_json::{Value, json};
 
 #[test]
 fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
-    let plane = cluster();
+    let cluster = cluster();
     let apply = |name: &str, spec: &Value, flags: &[&str]| {
         let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": name, "namespace": "default"}, "spec": spec});
-        plane.kubectl_with_input(&[&["apply", "-f", "-"], flags].concat(), &tenant.to_string())
+        cluster.kubectl_with_input(&[&["apply", "-f", "-"], flags].concat(), &tenant.to_string())
     };
     let on = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}}});
     let refusal = |name: &str, spec: &Value| apply(name, spec, &["--dry-run=server"]).stderr;
     apply("early", &on("main"), &[]).success();
-    plane.kubectl(&["apply", "-k", &shipped("use-policy")]).success();
+    cluster.kubectl(&["apply", "-k", &shipped("use-policy")]).success();
 
     let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
     wait_until("the policy is in force", || refusal("shop", &on("main")).contains(denied));
     let import = json!({"databaseRef": {"name": "legacy"}});
     assert!(refusal("shop", &import).contains(r#"may not use postgresqldatabases "legacy""#));
-    plane.kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"]).success();
+    cluster.kubectl(&["label", "pgt", "early", "-n", "default", "still=editable"]).success();
 
     let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "use-main"},
         "rules": [{"apiGroups": ["database.ayatori.ddupan.top"], "resources": ["postgresqlinstances"],
             "resourceNames": ["main"], "verbs": ["use"]}]});
-    plane.kubectl_with_input(&["apply", "-f", "-"], &role.to_string()).success();
+    cluster.kubectl_with_input(&["apply", "-f", "-"], &role.to_string()).success();
     let group = "--group=system:serviceaccounts:default";
-    plane.kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group]).success();
+    cluster
+        .kubectl(&["create", "clusterrolebinding", "uses-main", "--clusterrole=use-main", group])
+        .success();
     wait_until("the grant is in force", || apply("shop", &on("main"), &[]).is_success());
     assert!(refusal("shop", &on("other")).contains(r#"may not use postgresqlinstances "other""#));
 }

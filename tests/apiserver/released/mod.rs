@@ -28,21 +28,21 @@ struct StoredRelease {
 
 impl StoredRelease {
     fn start(rows: &str) -> Self {
-        let cluster = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
-        store::replace(cluster.plane(), &cluster.rows);
+        let release = Self { own: ClusterGuard::take().disposable(), rows: store::read(rows) };
+        store::replace(release.cluster(), &release.rows);
         for part in ["crds", "namespace", "rbac", "policies", "restarts"] {
-            cluster.plane().kubectl(&["apply", "-k", &shipped(part)]).success();
+            release.cluster().kubectl(&["apply", "-k", &shipped(part)]).success();
         }
-        cluster
+        release
     }
 
-    fn plane(&self) -> &'static Cluster {
+    fn cluster(&self) -> &'static Cluster {
         self.own.as_static()
     }
 
     #[track_caller]
     fn edit(&self, object: &[&str], edit: &Value) {
-        self.plane()
+        self.cluster()
             .kubectl(&[&["patch", "--type=merge", "-p", &edit.to_string()], object].concat())
             .success();
     }
@@ -54,7 +54,7 @@ impl StoredRelease {
         let kinds = "crd,namespaces,leases,secrets,deployments,replicasets,cronjobs,pods,secretcontracts,\
                      statefulsets,controllerrevisions,postgresqlinstances,postgresqldatabases,postgresqltenants";
         let list: Value =
-            serde_json::from_str(&self.plane().kubectl(&["get", kinds, "-A", "-o", "json"]).success())
+            serde_json::from_str(&self.cluster().kubectl(&["get", kinds, "-A", "-o", "json"]).success())
                 .unwrap();
         let objects = list["items"].as_array().unwrap();
         let found = self.rows.iter().filter_map(|row| {
@@ -68,7 +68,7 @@ impl StoredRelease {
     /// Returns the `data` of every Secret in the cluster, keyed by `namespace/name`.
     fn secrets(&self) -> BTreeMap<String, Value> {
         let list: Value =
-            serde_json::from_str(&self.plane().kubectl(&["get", "secrets", "-A", "-o", "json"]).success())
+            serde_json::from_str(&self.cluster().kubectl(&["get", "secrets", "-A", "-o", "json"]).success())
                 .unwrap();
         let entry = |secret: &Value| {
             let [namespace, name] =
@@ -90,7 +90,7 @@ impl StoredRelease {
             self.edit(&["postgresqlinstance", name], &json!({"spec": spec}));
         }
         let addresses = "jsonpath={.items[*].spec.endpoint.hostaddr}";
-        let addresses = self.plane().kubectl(&["get", "postgresqlinstances", "-o", addresses]).success();
+        let addresses = self.cluster().kubectl(&["get", "postgresqlinstances", "-o", addresses]).success();
         assert_eq!(addresses, vec!["127.0.0.1"; servers.len()].join(" "));
     }
 
@@ -113,7 +113,7 @@ impl StoredRelease {
         let name = tenant["status"]["secretName"].as_str().expect("a Secret's name");
         let text = |key: &str| {
             let template = format!("go-template={{{{index .data {key:?} | base64decode}}}}");
-            self.plane().kubectl(&["get", "secret", name, "-n", namespace, "-o", &template]).success()
+            self.cluster().kubectl(&["get", "secret", name, "-n", namespace, "-o", &template]).success()
         };
         let (user, password) = (text("username"), text("password"));
         server.psql_as(&user, &password, &text("database"), "SELECT 1").is_success()
@@ -145,35 +145,35 @@ fn assert_unchanged(stored: &Value, now: &Value) {
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_597d864_loads_and_reconciles() {
-    let cluster = StoredRelease::start(include_str!("597d864.jsonl"));
-    for (stored, now) in cluster.objects() {
+    let release = StoredRelease::start(include_str!("597d864.jsonl"));
+    for (stored, now) in release.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
     let server = server(majors()[0]);
-    cluster.point_at(&[("main", &server), ("spare", &server)]);
+    release.point_at(&[("main", &server), ("spare", &server)]);
 
     // Disable leader election, or the controller would first wait for the Lease from the etcd dump to expire.
     let arguments = ["--leader-elect=false"];
-    let controller = Controller::start_as(cluster.plane(), "covenant-controller", "released", &arguments);
+    let controller = Controller::start_as(release.cluster(), "covenant-controller", "released", &arguments);
     let is_done = |(stored, now): &(Value, Value)| match stored["kind"].as_str() {
         Some("PostgreSQLTenant") => stored["status"]["phase"] != "Bound" || now["status"]["phase"] == "Ready",
         Some("SecretContract") => now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"],
         _ => true,
     };
     let objects = eventually("bound Tenants are Ready, and contracts checked again", || {
-        Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))
+        Some(release.objects()).filter(|objects| objects.iter().all(is_done))
     });
     let tenants = objects
         .iter()
         .filter(|(_, now)| now["kind"] == "PostgreSQLTenant" && now["status"]["phase"] == "Ready");
-    let logins: Vec<bool> = tenants.map(|(_, tenant)| cluster.logs_in(tenant, &server)).collect();
+    let logins: Vec<bool> = tenants.map(|(_, tenant)| release.logs_in(tenant, &server)).collect();
     assert_eq!(logins, [true; 3]);
     let released = "SELECT count(*) FROM pg_database WHERE datname = 'gone'";
     assert_eq!(server.psql("postgres", released).success().trim(), "0", "nobody asks for it any more");
     assert_eq!(controller.stop(), Some(0));
 
     // Use the audit log to check every intermediate write, not only the final state.
-    for event in audit(cluster.plane()) {
+    for event in audit(release.cluster()) {
         let is_ours = event.user.username.ends_with(":covenant-controller");
         assert!(!(is_ours && event.verb.starts_with("delete")), "{}", event.request_uri);
         let is_restart = event.verb == "patch" && event.request_uri.starts_with("/apis/apps/");
@@ -188,20 +188,20 @@ fn state_stored_by_597d864_loads_and_reconciles() {
 
 #[test]
 fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
-    let cluster = StoredRelease::start(include_str!("3bbf7ba.jsonl"));
-    for (stored, now) in cluster.objects() {
+    let release = StoredRelease::start(include_str!("3bbf7ba.jsonl"));
+    for (stored, now) in release.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
     // Use the newest PostgreSQL under test for `main`, because the SQL dump from version 15 may not load into an older one.
     // Stop the server `spare`, because it was unreachable when the dump was taken.
     let (main, spare) = (server(*majors().last().unwrap()), server(majors()[0]));
     spare.stop().unwrap();
-    cluster.point_at(&[("main", &main), ("spare", &spare)]);
-    cluster.load(include_str!("3bbf7ba.sql"), &main);
-    let secrets = cluster.secrets();
+    release.point_at(&[("main", &main), ("spare", &spare)]);
+    release.load(include_str!("3bbf7ba.sql"), &main);
+    let secrets = release.secrets();
 
     let arguments = ["--leader-elect=false"];
-    let controller = Controller::start_as(cluster.plane(), "covenant-controller", "released", &arguments);
+    let controller = Controller::start_as(release.cluster(), "covenant-controller", "released", &arguments);
     let ready = |object: &Value| {
         let conditions = object["status"]["conditions"].as_array()?;
         Some(conditions.iter().find(|condition| condition["type"] == "Ready")?["reason"].clone())
@@ -216,14 +216,14 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     };
     let port = json!(STANDARD.encode(main.port.to_string()));
     wait_until("every delivered Secret has the new port", || {
-        cluster.secrets().values().filter(|data| data["port"] == port).count() == 8
+        release.secrets().values().filter(|data| data["port"] == port).count() == 8
     });
     let objects = eventually("every object has the phase and the reason that it had", || {
-        Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))
+        Some(release.objects()).filter(|objects| objects.iter().all(is_done))
     });
     assert_eq!(controller.stop(), Some(0));
 
-    let secrets_now = cluster.secrets();
+    let secrets_now = release.secrets();
     for (name, data) in &secrets {
         assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
     }
@@ -239,7 +239,7 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
             assert_eq!(now.pointer(fingerprint), stored.pointer(fingerprint), "{now:#}");
         }
         if stored["status"]["secretName"].is_string() {
-            assert!(cluster.logs_in(now, &main), "{now:#}");
+            assert!(release.logs_in(now, &main), "{now:#}");
         }
         if stored["spec"]["instanceRef"]["name"] == "main" {
             let database = stored["spec"]["database"].as_str().unwrap();
@@ -247,17 +247,17 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
         }
     }
 
-    let _controller = Controller::start_as(cluster.plane(), "covenant-controller", "opted-in", &arguments);
+    let _controller = Controller::start_as(release.cluster(), "covenant-controller", "opted-in", &arguments);
     let tenant = ["pgt", "invoices", "-n", "shop"];
     let opt_in =
         json!({"metadata": {"annotations": {names::ROTATE_ANNOTATION: "1"}}, "spec": {"rotation": {}}});
-    cluster.edit(&tenant, &opt_in);
+    release.edit(&tenant, &opt_in);
     let rotated = eventually("a database of that release has a second login", || {
         let found: Value = serde_json::from_str(
-            &cluster.plane().kubectl(&[&["get", "-o", "json"], &tenant[..]].concat()).success(),
+            &release.cluster().kubectl(&[&["get", "-o", "json"], &tenant[..]].concat()).success(),
         )
         .ok()?;
         (found["status"]["login"]["username"] == "_invoices").then_some(found)
     });
-    assert!(cluster.logs_in(&rotated, &main));
+    assert!(release.logs_in(&rotated, &main));
 }

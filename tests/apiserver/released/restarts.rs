@@ -12,26 +12,27 @@ use super::{StoredRelease, store};
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_96799d1_keeps_its_block_until_the_repair() {
-    let (cluster, _main) = upgraded(include_str!("96799d1.jsonl"), include_str!("96799d1.sql"));
-    assert_no_ready_has_changed(&cluster);
-    let plane = cluster.plane();
+    let (release, _main) = upgraded(include_str!("96799d1.jsonl"), include_str!("96799d1.sql"));
+    assert_no_ready_has_changed(&release);
+    let cluster = release.cluster();
     let flags = ["--leader-elect=false", "--restart-delay=1s"];
-    let _controller = Controller::start_as(plane, "covenant-controller", "blocked", &flags);
-    let touched = plane.patch("secret", "shop", "web", &json!({"metadata": {"labels": {"touched": "yes"}}}));
-    let now = plane.wait_for("sctr", "shop", "web", |contract| {
+    let _controller = Controller::start_as(cluster, "covenant-controller", "blocked", &flags);
+    let touched =
+        cluster.patch("secret", "shop", "web", &json!({"metadata": {"labels": {"touched": "yes"}}}));
+    let now = cluster.wait_for("sctr", "shop", "web", |contract| {
         contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
     });
     let is_web = |object: &Value| object["kind"] == "SecretContract" && object["metadata"]["name"] == "web";
-    let (stored, _) = cluster.objects().into_iter().find(|(stored, _)| is_web(stored)).unwrap();
+    let (stored, _) = release.objects().into_iter().find(|(stored, _)| is_web(stored)).unwrap();
     assert_eq!(now["status"]["workloads"], stored["status"]["workloads"]);
     // After a rollback, that release finds every field as it left it, and so sees no change.
     for (field, value) in stored["status"]["content"].as_object().unwrap() {
         assert_eq!(now["status"]["content"][field], *value, "{field}");
     }
-    assert_eq!(plane.get("deployment", "shop", "web")["metadata"]["generation"], 1);
+    assert_eq!(cluster.get("deployment", "shop", "web")["metadata"]["generation"], 1);
 
-    plane.patch("secret", "shop", "web", &json!({"stringData": {"region": "made-up"}}));
-    plane.wait_for("deployment", "shop", "web", |deployment| deployment["metadata"]["generation"] == 2);
+    cluster.patch("secret", "shop", "web", &json!({"stringData": {"region": "made-up"}}));
+    cluster.wait_for("deployment", "shop", "web", |deployment| deployment["metadata"]["generation"] == 2);
 }
 
 /// Each namespace of this state has a contract `web`, whose Secret has changed. It lists the Deployment `web`, and then the
@@ -44,10 +45,10 @@ fn state_stored_by_96799d1_keeps_its_block_until_the_repair() {
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
-    let cluster = StoredRelease::start(include_str!("24fd30d-restarts.jsonl"));
-    let plane = cluster.plane();
-    plane.wait_for_definitions();
-    let mut contracts = cluster.objects();
+    let release = StoredRelease::start(include_str!("24fd30d-restarts.jsonl"));
+    let cluster = release.cluster();
+    cluster.wait_for_definitions();
+    let mut contracts = release.objects();
     contracts.retain(|(stored, _)| stored["kind"] == "SecretContract");
     assert_eq!(contracts.len(), 4);
     for (stored, now) in &contracts {
@@ -57,13 +58,13 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
     // With a limit, the two stuck restarts could hide a restart that is due.
     let flags =
         ["--leader-elect=false", "--restart-delay=1s", "--restart-interval=0s", "--restarts-at-once=10"];
-    let _controller = Controller::start_as(plane, "covenant-controller", "upgraded", &flags);
-    plane.wait_for("statefulset", "proven", "ledger", |ledger| ledger["metadata"]["generation"] == 2);
+    let _controller = Controller::start_as(cluster, "covenant-controller", "upgraded", &flags);
+    cluster.wait_for("statefulset", "proven", "ledger", |ledger| ledger["metadata"]["generation"] == 2);
     for (stored, _) in &contracts {
         let namespace = stored["metadata"]["namespace"].as_str().unwrap();
         let touched =
-            plane.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
-        let now = plane.wait_for("sctr", namespace, "web", |contract| {
+            cluster.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
+        let now = cluster.wait_for("sctr", namespace, "web", |contract| {
             contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
         });
         assert_eq!(now["status"]["content"], stored["status"]["content"], "{namespace}");
@@ -84,18 +85,18 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_ad3e5d5_restarts_once_what_only_a_warning_or_an_old_violation_has_blocked() {
-    let cluster = StoredRelease::start(include_str!("ad3e5d5-restarts.jsonl"));
-    let plane = cluster.plane();
-    plane.wait_for_definitions();
+    let release = StoredRelease::start(include_str!("ad3e5d5-restarts.jsonl"));
+    let cluster = release.cluster();
+    cluster.wait_for_definitions();
     let flags = ["--leader-elect=false", "--restart-delay=1s", "--restart-interval=0s"];
-    let _controller = Controller::start_as(plane, "covenant-controller", "upgraded", &flags);
+    let _controller = Controller::start_as(cluster, "covenant-controller", "upgraded", &flags);
     for namespace in ["renewed", "revoked"] {
         let pod = eventually("a new Pod", || {
-            plane.list("pods", namespace).into_iter().find(|pod| pod["status"]["phase"] == "Pending")
+            cluster.list("pods", namespace).into_iter().find(|pod| pod["status"]["phase"] == "Pending")
         });
         let running = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": pod["metadata"]["creationTimestamp"]}}}]}});
-        plane.patch(
+        cluster.patch(
             "pod",
             namespace,
             &format!("{}/status", pod["metadata"]["name"].as_str().unwrap()),
@@ -113,13 +114,13 @@ fn state_stored_by_ad3e5d5_restarts_once_what_only_a_warning_or_an_old_violation
         ("rotated", "RestartBlocked", 0),
     ] {
         let touched =
-            plane.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
-        plane.wait_for("sctr", namespace, "web", |contract| {
+            cluster.patch("secret", namespace, "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
+        cluster.wait_for("sctr", namespace, "web", |contract| {
             contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
                 && contract["status"]["workloads"][0]["reason"] == reason
         });
         assert_eq!(
-            plane.get("deployment", namespace, "web")["metadata"]["generation"],
+            cluster.get("deployment", namespace, "web")["metadata"]["generation"],
             1 + restarts,
             "{namespace}"
         );

@@ -45,7 +45,7 @@ impl StoredRelease {
     #[track_caller]
     fn until_tenant(&self, tenant: &str, what: &str, holds: impl Fn(&Value) -> bool) {
         wait_until(&format!("{tenant}: {what}"), || {
-            let found = self.plane().kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]).success();
+            let found = self.cluster().kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]).success();
             holds(&serde_json::from_str(&found).unwrap())
         });
     }
@@ -53,16 +53,16 @@ impl StoredRelease {
 
 /// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
 /// that every Tenant keeps its Database.
-fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
+fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
     let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
-    let (secrets, passwords) = (cluster.secrets(), main.psql("postgres", verifiers).success());
+    let (secrets, passwords) = (release.secrets(), main.psql("postgres", verifiers).success());
     let controller =
-        Controller::start_as(cluster.plane(), "covenant-controller", "opened", &["--leader-elect=false"]);
+        Controller::start_as(release.cluster(), "covenant-controller", "opened", &["--leader-elect=false"]);
     let delivered = secrets.values().filter(|data| data["port"].is_string()).count();
     assert!(delivered >= TENANTS.len());
     let port = json!(STANDARD.encode(main.port.to_string()));
     wait_until("every delivered Secret has the new port", || {
-        cluster.secrets().values().filter(|data| data["port"] == port).count() == delivered
+        release.secrets().values().filter(|data| data["port"] == port).count() == delivered
     });
     let is_done = |(stored, now): &(Value, Value)| {
         let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";
@@ -75,7 +75,7 @@ fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
             && rotation(now)["reason"] == rotation(stored)["reason"]
     };
     let objects = eventually("every object is checked again, and has the reasons that it had", || {
-        Some(cluster.objects()).filter(|objects| objects.iter().all(is_done))
+        Some(release.objects()).filter(|objects| objects.iter().all(is_done))
     });
     assert_eq!(controller.stop(), Some(0));
 
@@ -88,105 +88,105 @@ fn assert_loads_unchanged(cluster: &StoredRelease, main: &PostgreSql) {
     }
     // No password may change. A change would mean that the controller acted again on an old `rotate` or `revoke` annotation.
     assert_eq!(main.psql("postgres", verifiers).success(), passwords);
-    let secrets_now = cluster.secrets();
+    let secrets_now = release.secrets();
     for (name, data) in &secrets {
         assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
     }
     for tenant in TENANTS {
-        assert!(reads(main, &cluster.delivered(tenant), tenant), "{tenant}");
+        assert!(reads(main, &release.delivered(tenant), tenant), "{tenant}");
     }
 }
 
-fn assert_rotation_still_works(cluster: &StoredRelease, main: &PostgreSql) {
-    let before = TENANTS.map(|tenant| cluster.delivered(tenant));
-    cluster.plane().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
+fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
+    let before = TENANTS.map(|tenant| release.delivered(tenant));
+    release.cluster().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
     let edit = json!({"metadata": {"annotations": {ROTATE_ANNOTATION: "next"}}, "spec": {"rotation": {"minOverlap": "0s"}}});
     for tenant in TENANTS {
-        cluster.edit(&["pgt", tenant, "-n", "shop"], &edit);
+        release.edit(&["pgt", tenant, "-n", "shop"], &edit);
     }
     for ((tenant, old), username) in
         TENANTS.into_iter().zip(&before).zip(["_plain", "once", "_twice", "_revoked", "midway"])
     {
-        cluster.until_tenant(tenant, "rotated", |found| {
+        release.until_tenant(tenant, "rotated", |found| {
             found["status"]["login"]["request"] == "next" && rotation(found)["status"] == "True"
         });
-        let new = cluster.delivered(tenant);
+        let new = release.delivered(tenant);
         assert_eq!(new[0], username);
         assert!(reads(main, &new, tenant) && !reads(main, old, tenant), "{tenant}");
     }
 
-    let leaked = cluster.delivered("revoked");
-    cluster.edit(
+    let leaked = release.delivered("revoked");
+    release.edit(
         &["pgt", "revoked", "-n", "shop"],
         &json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "2"}}}),
     );
-    cluster.until_tenant("revoked", "revoked again", |found| found["status"]["login"]["revoked"] == "2");
-    assert!(reads(main, &cluster.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
+    release.until_tenant("revoked", "revoked again", |found| found["status"]["login"]["revoked"] == "2");
+    assert!(reads(main, &release.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
 }
 
-fn assert_reopening_ends_the_access(cluster: &StoredRelease, main: &PostgreSql) {
+fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) {
     let (released, _) =
-        cluster.objects().into_iter().find(|(stored, _)| stored["status"]["phase"] == "Released").unwrap();
+        release.objects().into_iter().find(|(stored, _)| stored["status"]["phase"] == "Released").unwrap();
     let [name, uid] = ["name", "uid"].map(|field| released["metadata"][field].as_str().unwrap());
-    let former = login_in(&cluster.secrets()[&format!("covenant-credentials/{uid}")]);
+    let former = login_in(&release.secrets()[&format!("covenant-credentials/{uid}")]);
     assert!(reads(main, &former, "released"), "a Released Database keeps its password");
 
-    cluster.edit(&["pgdb", name], &json!({"spec": {"tenantRef": null}}));
+    release.edit(&["pgdb", name], &json!({"spec": {"tenantRef": null}}));
     let tenant = json!({"apiVersion": released["apiVersion"], "kind": "PostgreSQLTenant",
         "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
-    cluster.plane().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
-    cluster.until_tenant("next", "Ready", |found| found["status"]["phase"] == "Ready");
-    assert!(reads(main, &cluster.delivered("next"), "released") && !reads(main, &former, "released"));
+    release.cluster().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
+    release.until_tenant("next", "Ready", |found| found["status"]["phase"] == "Ready");
+    assert!(reads(main, &release.delivered("next"), "released") && !reads(main, &former, "released"));
 }
 
 /// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
 pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
-    let cluster = StoredRelease::start(rows);
-    cluster.plane().kubectl(&["apply", "-k", &shipped("injection")]).success();
-    for (stored, now) in cluster.objects() {
+    let release = StoredRelease::start(rows);
+    release.cluster().kubectl(&["apply", "-k", &shipped("injection")]).success();
+    for (stored, now) in release.objects() {
         assert_eq!(store::content(now), store::content(stored), "it is whole");
     }
     // Use the newest PostgreSQL under test, because the SQL dump from version 15 may not load into an older one.
     let main = server(*majors().last().unwrap());
-    cluster.point_at(&[("main", &main)]);
-    cluster.load(dump, &main);
-    assert_loads_unchanged(&cluster, &main);
-    (cluster, main)
+    release.point_at(&[("main", &main)]);
+    release.load(dump, &main);
+    assert_loads_unchanged(&release, &main);
+    (release, main)
 }
 
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_54e7fb5_replays_no_request_and_still_rotates() {
-    let (cluster, main) = upgraded(include_str!("54e7fb5.jsonl"), include_str!("54e7fb5.sql"));
+    let (release, main) = upgraded(include_str!("54e7fb5.jsonl"), include_str!("54e7fb5.sql"));
     let _controller =
-        Controller::start_as(cluster.plane(), "covenant-controller", "rotating", &["--leader-elect=false"]);
-    assert_reopening_ends_the_access(&cluster, &main);
-    assert_rotation_still_works(&cluster, &main);
+        Controller::start_as(release.cluster(), "covenant-controller", "rotating", &["--leader-elect=false"]);
+    assert_reopening_ends_the_access(&release, &main);
+    assert_rotation_still_works(&release, &main);
 }
 
 /// In this release's state, `midway` has a second `rotate` in `status.pendingRequests`, and its annotation is gone.
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_75db775_has_its_pending_request_carried_out() {
-    let (cluster, main) = upgraded(include_str!("75db775.jsonl"), include_str!("75db775.sql"));
-    assert_pending_request_is_carried_out(&cluster, &main);
+    let (release, main) = upgraded(include_str!("75db775.jsonl"), include_str!("75db775.sql"));
+    assert_pending_request_is_carried_out(&release, &main);
 }
 
 /// This release's state is that of 75db775, and a Tenant `reader` whose Secret names the database `plain`.
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_703a365_keeps_its_reader_and_its_pending_request() {
-    let (cluster, main) = upgraded(include_str!("703a365.jsonl"), include_str!("703a365.sql"));
-    assert_pending_request_is_carried_out(&cluster, &main);
-    assert!(reads(&main, &cluster.delivered("reader"), "plain"));
+    let (release, main) = upgraded(include_str!("703a365.jsonl"), include_str!("703a365.sql"));
+    assert_pending_request_is_carried_out(&release, &main);
+    assert!(reads(&main, &release.delivered("reader"), "plain"));
 }
 
 /// This release's state is that of 703a365, and a Tenant `shared` with grants to `viewer`, `writer` and a missing Tenant.
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_a247e15_keeps_its_grants() {
-    let (cluster, main) = upgraded(include_str!("a247e15.jsonl"), include_str!("a247e15.sql"));
-    assert_grants_are_kept(&cluster, &main);
+    let (release, main) = upgraded(include_str!("a247e15.jsonl"), include_str!("a247e15.sql"));
+    assert_grants_are_kept(&release, &main);
 }
 
 /// This release's state is that of a247e15, the `connectRole` `platform`, and a Tenant `heir` that has the re-opened
@@ -194,10 +194,10 @@ fn state_stored_by_a247e15_keeps_its_grants() {
 #[test]
 #[ignore = "slow"]
 fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
-    let (cluster, main) = upgraded(include_str!("ad47f05.jsonl"), include_str!("ad47f05.sql"));
-    assert_no_ready_has_changed(&cluster);
-    assert_grants_are_kept(&cluster, &main);
-    assert!(reads(&main, &cluster.delivered("heir"), "first"));
+    let (release, main) = upgraded(include_str!("ad47f05.jsonl"), include_str!("ad47f05.sql"));
+    assert_no_ready_has_changed(&release);
+    assert_grants_are_kept(&release, &main);
+    assert!(reads(&main, &release.delivered("heir"), "first"));
     let query = "SELECT has_database_privilege('platform', oid, 'CONNECT'), shobj_description(oid, 'pg_database') \
                  FROM pg_database WHERE datname = 'first'";
     let found = main.psql("postgres", query).success();
@@ -205,8 +205,8 @@ fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
 }
 
 /// Asserts that every Tenant was Ready in each version that the controller has written.
-pub(super) fn assert_no_ready_has_changed(cluster: &StoredRelease) {
-    let written = audit(cluster.plane()).into_iter().filter_map(|event| event.response_object);
+pub(super) fn assert_no_ready_has_changed(release: &StoredRelease) {
+    let written = audit(release.cluster()).into_iter().filter_map(|event| event.response_object);
     for tenant in written.filter(|object| object["kind"] == TENANT) {
         assert_eq!(ready(&tenant).unwrap().1, "Ready", "{tenant:#}");
     }
@@ -221,40 +221,40 @@ fn grants(tenant: &Value) -> Vec<Value> {
     grants
 }
 
-fn assert_grants_are_kept(cluster: &StoredRelease, main: &PostgreSql) {
-    let objects = cluster.objects();
-    assert_pending_request_is_carried_out(cluster, main);
+fn assert_grants_are_kept(release: &StoredRelease, main: &PostgreSql) {
+    let objects = release.objects();
+    assert_pending_request_is_carried_out(release, main);
     let _controller =
-        Controller::start_as(cluster.plane(), "covenant-controller", "sharing", &["--leader-elect=false"]);
+        Controller::start_as(release.cluster(), "covenant-controller", "sharing", &["--leader-elect=false"]);
     for tenant in ["shared", "viewer", "writer"] {
         let (stored, _) = objects.iter().find(|(stored, _)| stored["metadata"]["name"] == tenant).unwrap();
-        cluster.until_tenant(tenant, "it has the grants that it had", |now| {
+        release.until_tenant(tenant, "it has the grants that it had", |now| {
             grants(now) == grants(stored)
                 && now["status"]["grantedAccess"] == stored["status"]["grantedAccess"]
         });
     }
     for (guest, may_write) in [("viewer", false), ("writer", true)] {
-        let login = cluster.delivered(guest);
+        let login = release.delivered(guest);
         assert!(reads(main, &login, "shared"), "{guest}");
         let write = main.psql_as(&login[0], &login[1], "shared", "DELETE FROM marker WHERE false");
         assert_eq!(write.is_success(), may_write, "{guest}");
     }
 }
 
-fn assert_pending_request_is_carried_out(cluster: &StoredRelease, main: &PostgreSql) {
-    let before = TENANTS.map(|tenant| cluster.delivered(tenant));
+fn assert_pending_request_is_carried_out(release: &StoredRelease, main: &PostgreSql) {
+    let before = TENANTS.map(|tenant| release.delivered(tenant));
     let _controller =
-        Controller::start_as(cluster.plane(), "covenant-controller", "pending", &["--leader-elect=false"]);
-    assert_reopening_ends_the_access(cluster, main);
-    cluster.plane().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
-    cluster.until_tenant("midway", "rotated a second time", |found| {
+        Controller::start_as(release.cluster(), "covenant-controller", "pending", &["--leader-elect=false"]);
+    assert_reopening_ends_the_access(release, main);
+    release.cluster().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
+    release.until_tenant("midway", "rotated a second time", |found| {
         let status = &found["status"];
         status["login"]["request"] == "2"
             && status["pendingRequests"].is_null()
             && rotation(found)["status"] == "True"
     });
     for (tenant, old) in TENANTS.into_iter().zip(&before) {
-        let new = cluster.delivered(tenant);
+        let new = release.delivered(tenant);
         assert!(reads(main, &new, tenant), "{tenant}");
         if tenant == "midway" {
             assert_eq!(new[0], "midway");

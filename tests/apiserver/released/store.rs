@@ -56,33 +56,33 @@ pub fn read(lines: &str) -> Vec<Row> {
 }
 
 /// Stops the control plane, replaces the contents of its etcd with `rows`, and starts it again.
-pub fn replace(plane: &Cluster, rows: &[Row]) {
+pub fn replace(cluster: &Cluster, rows: &[Row]) {
     for part in [KUBE_CONTROLLER_MANAGER, KUBE_APISERVER, ETCD] {
-        plane.processes().stop(part, Signal::TERM, Duration::ZERO).expect("it ends");
+        cluster.processes().stop(part, Signal::TERM, Duration::ZERO).expect("it ends");
     }
-    std::fs::remove_dir_all(plane.folder().join(ETCD)).expect("the store is removed");
-    fill(plane, rows);
+    std::fs::remove_dir_all(cluster.folder().join(ETCD)).expect("the store is removed");
+    fill(cluster, rows);
     for part in [ETCD, KUBE_APISERVER] {
-        plane.processes().start_again(part).expect("it starts");
+        cluster.processes().start_again(part).expect("it starts");
     }
-    plane.wait_until_ready().expect("it reads the rows");
-    plane.processes().start_again(KUBE_CONTROLLER_MANAGER).expect("it starts");
+    cluster.wait_until_ready().expect("it reads the rows");
+    cluster.processes().start_again(KUBE_CONTROLLER_MANAGER).expect("it starts");
 }
 
 /// Writes `rows` to an empty etcd data directory. It starts a temporary etcd without TLS, because etcd's JSON gateway does
 /// not work when client certificates are required.
-fn fill(plane: &Cluster, rows: &[Row]) {
+fn fill(cluster: &Cluster, rows: &[Row]) {
     const FILLED: &str = "etcd-filled";
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
     let mut etcd = Command::new(binaries().etcd);
     etcd.args([
-        format!("--data-dir={}", plane.folder().join(ETCD).display()),
+        format!("--data-dir={}", cluster.folder().join(ETCD).display()),
         format!("--listen-client-urls={url}"),
         format!("--advertise-client-urls={url}"),
         "--listen-peer-urls=http://127.0.0.1:0".to_owned(),
     ]);
-    plane.processes().start(FILLED, etcd).expect("etcd starts");
+    cluster.processes().start(FILLED, etcd).expect("etcd starts");
     eventually("etcd is ready", || ask(port, "/health").filter(|(code, _)| *code == 200));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
@@ -93,5 +93,5 @@ fn fill(plane: &Cluster, rows: &[Row]) {
             client.request_text(request).await.expect("the row is put");
         }
     });
-    plane.processes().stop(FILLED, Signal::TERM, PATIENCE).expect("it ends");
+    cluster.processes().stop(FILLED, Signal::TERM, PATIENCE).expect("it ends");
 }

@@ -345,9 +345,9 @@ fn one_change_causes_one_restart_despite_crashes() {
         let name = format!("{}-{round}", app.namespace);
         let first = Controller::start_with(cluster(), &rig.kubeconfig, &name, &app.flags());
         app.touch(&name);
-        let (plane, process) = (cluster(), first.name.clone());
+        let (cluster, process) = (cluster(), first.name.clone());
         let kill = Arc::new(move || {
-            plane.processes().signal(&process, Signal::KILL);
+            cluster.processes().signal(&process, Signal::KILL);
         });
         let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
         rig.clear();

@@ -39,9 +39,9 @@ fn secret(name: &str) -> Value {
     object("v1", "Secret", name, json!({"stringData": {"token": "CANARY"}}))
 }
 
-pub(super) fn create(plane: &Cluster, namespace: &str, objects: &[Value]) {
+pub(super) fn create(cluster: &Cluster, namespace: &str, objects: &[Value]) {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-    plane.kubectl_with_input(&["create", "-n", namespace, "-f", "-"], &list.to_string()).success();
+    cluster.kubectl_with_input(&["create", "-n", namespace, "-f", "-"], &list.to_string()).success();
 }
 
 /// Returns the report's findings as sorted `severity reason name` lines, and their messages joined into one string.
@@ -57,7 +57,7 @@ pub(super) fn findings(report: &Value) -> (Vec<String>, String) {
 #[test]
 #[ignore = "slow"]
 fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
-    let plane = cluster();
+    let cluster = cluster();
     let sizes = json!({"type": "object", "properties": {"size": {"type": "integer"}}});
     let definitions = [
         definition("example.com", "App", "Namespaced", free_form()),
@@ -65,21 +65,21 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
         definition("example.com", "Quota", "Namespaced", sizes),
         definition("bitnami.com", "SealedSecret", "Namespaced", free_form()),
     ];
-    create(plane, "default", &definitions);
-    plane.wait_for_definitions();
+    create(cluster, "default", &definitions);
+    cluster.wait_for_definitions();
     wait_until("the schemas are published", || {
-        let schemas = plane.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"]).stdout;
+        let schemas = cluster.kubectl(&["get", "--raw", "/openapi/v3/apis/example.com/v1"]).stdout;
         ["App", "Store", "Quota"].iter().all(|kind| schemas.contains(&format!("com.example.v1.{kind}")))
     });
     for namespace in ["shop", "operator"] {
-        plane.kubectl(&["create", "namespace", namespace]).success();
+        cluster.kubectl(&["create", "namespace", namespace]).success();
     }
-    references_are_compared_with_stored_secrets(plane);
-    failed_sealed_secret_is_an_error_until_the_input_changes_it(plane);
-    unreadable_kinds_are_counted_in_one_note(plane);
+    references_are_compared_with_stored_secrets(cluster);
+    failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster);
+    unreadable_kinds_are_counted_in_one_note(cluster);
 }
 
-fn references_are_compared_with_stored_secrets(plane: &Cluster) {
+fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
     let taking = |name, key| json!({"tokenSecretRef": {"name": name, "key": key}});
     let mut delivered = secret("orders-db-login");
     delivered["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
@@ -104,21 +104,21 @@ fn references_are_compared_with_stored_secrets(plane: &Cluster) {
     ];
     // Add enough valid Apps to make the scan paginate. Some invalid Apps, such as `typo`, come after them in the list.
     objects.extend((0..45).map(|number| app(&format!("fine-{number}"), taking("mail", "token"))));
-    create(plane, "shop", &objects);
-    create(plane, "operator", &[secret("vault-login")]);
+    create(cluster, "shop", &objects);
+    create(cluster, "operator", &[secret("vault-login")]);
     // Create a deeply nested object. The API server accepts far more nesting than a JSON parser does by default.
     let nested = format!("{}1{}", "{\"a\":[".repeat(1000), "]}".repeat(1000));
     let mut deep = taking("mail", "other");
     deep["nested"] = json!("NESTED");
     let deep = app("deep", deep).to_string().replace("\"NESTED\"", &nested);
-    plane
+    cluster
         .kubectl_with_input(
             &["create", "--raw", "/apis/example.com/v1/namespaces/shop/apps", "-f", "-"],
             &deep,
         )
         .success();
 
-    let run = covenant(plane.kubeconfig(), &["scan", "--server", "-A", "-o", "json"], "");
+    let run = covenant(cluster.kubeconfig(), &["scan", "--server", "-A", "-o", "json"], "");
     assert!(!run.out.contains("CANARY") && !run.out.contains("hunter2"), "{}", run.out);
     let (found, messages) = findings(&run.json());
     let mut expected = vec![
@@ -135,7 +135,7 @@ fn references_are_compared_with_stored_secrets(plane: &Cluster) {
     assert!(messages.contains("\"chat-tokens\", which nothing uses"), "{messages}");
     assert_eq!(messages.matches("which nothing uses").count(), 1, "{messages}");
 
-    let run = covenant(plane.kubeconfig(), &["scan", "--server", "-n", "shop", "-o", "json"], "");
+    let run = covenant(cluster.kubeconfig(), &["scan", "--server", "-n", "shop", "-o", "json"], "");
     expected.retain(|it| !it.ends_with("vault"));
     assert_eq!(findings(&run.json()).0, expected);
 
@@ -148,7 +148,7 @@ fn references_are_compared_with_stored_secrets(plane: &Cluster) {
     let scan = |input: &[Value]| {
         let input = json!({"apiVersion": "v1", "kind": "List", "items": input}).to_string();
         findings(
-            &covenant(plane.kubeconfig(), &["scan", "--server", "-n", "shop", "-o", "json", "-"], &input)
+            &covenant(cluster.kubeconfig(), &["scan", "--server", "-n", "shop", "-o", "json", "-"], &input)
                 .json(),
         )
     };
@@ -157,28 +157,31 @@ fn references_are_compared_with_stored_secrets(plane: &Cluster) {
     assert!(!scan(&input[1..]).1.contains("is that meant"), "other objects of the cluster use \"mail\"");
 
     let requests: Vec<_> =
-        audit(plane).into_iter().filter(|it| it.user_agent.starts_with("covenant")).collect();
+        audit(cluster).into_iter().filter(|it| it.user_agent.starts_with("covenant")).collect();
     let has = |part: &str| requests.iter().any(|it| it.request_uri.contains(part));
     assert!(has("/apps?limit=") && !has("/quotas") && !has("hunter2"));
 }
 
-fn failed_sealed_secret_is_an_error_until_the_input_changes_it(plane: &Cluster) {
+fn failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster: &Cluster) {
     let sealed = |text| {
         object("bitnami.com/v1", "SealedSecret", "keys", json!({"spec": {"encryptedData": {"a": text}}}))
     };
     let mut stored = sealed("old");
     stored["spec"]["defaulted"] = json!(true);
     stored["status"] = json!({"conditions": [{"type": "Synced", "status": "False"}]});
-    create(plane, "operator", &[stored]);
+    create(cluster, "operator", &[stored]);
     for (text, expected) in [("old", &["error SecretNotMade user"][..]), ("sealed again", &[])] {
         let input = format!("{}\n---\n{}", sealed(text), app("user", json!({"secretRef": {"name": "keys"}})));
-        let run =
-            covenant(plane.kubeconfig(), &["scan", "--server", "-n", "operator", "-o", "json", "-"], &input);
+        let run = covenant(
+            cluster.kubeconfig(),
+            &["scan", "--server", "-n", "operator", "-o", "json", "-"],
+            &input,
+        );
         assert_eq!(findings(&run.json()).0, expected, "{}", run.out);
     }
 }
 
-fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
+fn unreadable_kinds_are_counted_in_one_note(cluster: &Cluster) {
     // Register an unavailable API group. The APIService's Service does not exist, so the API server has no address to call.
     let spec = json!({"group": "down.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
         "service": {"namespace": "shop", "name": "absent"}});
@@ -201,8 +204,8 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
         object(rbac, "ClusterRole", "reader", json!({"rules": rules})),
         object(rbac, "ClusterRoleBinding", "reader", binding),
     ];
-    create(plane, "shop", &objects);
-    let reader = plane.kubeconfig_of("shop", "reader");
+    create(cluster, "shop", &objects);
+    let reader = cluster.kubeconfig_of("shop", "reader");
     let scan = || covenant(&reader, &["scan", "--server", "-n", "shop", "-o", "json"], "");
     let note = "2 kinds are not checked: you may not list sealedsecrets.bitnami.com; the cluster cannot serve down.example.com";
     let run = eventually_or("the note", || Some(scan()).filter(|run| run.out.contains(note)), || scan().out);
@@ -218,15 +221,15 @@ fn unreadable_kinds_are_counted_in_one_note(plane: &Cluster) {
 #[expect(clippy::print_stdout, reason = "the figure is for the manual")]
 #[cfg(target_os = "linux")]
 fn a_large_cluster_is_scanned_in_256_mib() {
-    let plane = cluster();
+    let cluster = cluster();
     let kind =
         |number: usize| (format!("group{}.example.com", number % 200 / 5), format!("Kind{}x", number % 200));
     let definitions: Vec<_> = (0..200)
         .map(kind)
         .map(|(group, kind)| definition(&group, &kind, "Namespaced", free_form()))
         .collect();
-    create(plane, "default", &definitions);
-    plane.wait_for_definitions();
+    create(cluster, "default", &definitions);
+    cluster.wait_for_definitions();
     let selector = |number: usize| json!({"name": format!("team-service-{number}-login"), "key": "token"});
     let secrets = (0..50_000)
         .map(|number| ("/api/v1", "secrets".to_owned(), secret(&format!("team-service-{number}-login"))));
@@ -251,7 +254,7 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     let all =
         secrets.chain(workloads).map(|(root, plural, object)| (path(root, plural), object)).chain(custom);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let client = &admin_client(plane).await;
+        let client = &admin_client(cluster).await;
         let post = async |(path, object): (String, Value)| {
             let request = http::Request::post(path).header("content-type", "application/json");
             client.request_text(request.body(object.to_string().into_bytes()).unwrap()).await.unwrap();
@@ -260,7 +263,7 @@ fn a_large_cluster_is_scanned_in_256_mib() {
     });
 
     let mut scan = Command::new(binary("covenant"));
-    scan.args(["scan", "--server", "-A", "-o", "json"]).env("KUBECONFIG", plane.kubeconfig());
+    scan.args(["scan", "--server", "-A", "-o", "json"]).env("KUBECONFIG", cluster.kubeconfig());
     let mut child = scan.stdout(Stdio::piped()).spawn().unwrap();
     let (mut stdout, mut report) = (child.stdout.take().unwrap(), vec![0]);
     // Read the peak memory after the first byte of output. The scan has finished its work by then, and cannot exit because

@@ -10,7 +10,7 @@ use super::kinds::{create, definition, findings, free_form, object};
 #[test]
 #[ignore = "slow"]
 fn secrets_that_exist_are_not_always_fine() {
-    let plane = cluster();
+    let cluster = cluster();
     let mut sealed = definition("bitnami.com", "SealedSecret", "Namespaced", free_form());
     sealed["spec"]["versions"][0]["name"] = json!("v1alpha1");
     let definitions = [
@@ -19,39 +19,39 @@ fn secrets_that_exist_are_not_always_fine() {
         definition("cert-manager.io", "Certificate", "Namespaced", free_form()),
         sealed,
     ];
-    create(plane, "default", &definitions);
-    plane.wait_for_definitions();
-    failing_makers_are_named_with_their_reasons(plane);
-    certificates_fail_only_if_stuck_or_unhandled(plane);
-    a_new_tenant_conflicts_with_a_secret_of_someone_else(plane);
-    ciphertext_and_certificates_for_other_hosts_are_warnings(plane);
-    failed_pull_without_a_login_is_a_warning(plane);
-    changed_database_password_gets_its_own_advice(plane);
+    create(cluster, "default", &definitions);
+    cluster.wait_for_definitions();
+    failing_makers_are_named_with_their_reasons(cluster);
+    certificates_fail_only_if_stuck_or_unhandled(cluster);
+    a_new_tenant_conflicts_with_a_secret_of_someone_else(cluster);
+    ciphertext_and_certificates_for_other_hosts_are_warnings(cluster);
+    failed_pull_without_a_login_is_a_warning(cluster);
+    changed_database_password_gets_its_own_advice(cluster);
 }
 
-fn start(plane: &Cluster, namespace: &str, objects: &[Value]) {
-    plane.kubectl(&["create", "namespace", namespace]).success();
+fn start(cluster: &Cluster, namespace: &str, objects: &[Value]) {
+    cluster.kubectl(&["create", "namespace", namespace]).success();
     wait_until("the namespace has its ServiceAccount", || {
-        let output = plane.kubectl(&["-n", namespace, "get", "serviceaccount", "default"]);
+        let output = cluster.kubectl(&["-n", namespace, "get", "serviceaccount", "default"]);
         output.stdout.contains("default")
     });
-    create(plane, namespace, objects);
+    create(cluster, namespace, objects);
 }
 
 /// Runs `covenant` in `namespace`, and returns its JSON output.
-fn run(plane: &Cluster, namespace: &str, arguments: &[&str], input: &str) -> Value {
-    let run = covenant(plane.kubeconfig(), &[arguments, &["-n", namespace, "-o", "json"]].concat(), input);
+fn run(cluster: &Cluster, namespace: &str, arguments: &[&str], input: &str) -> Value {
+    let run = covenant(cluster.kubeconfig(), &[arguments, &["-n", namespace, "-o", "json"]].concat(), input);
     assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
     run.json()
 }
 
-fn scan(plane: &Cluster, namespace: &str) -> (Vec<String>, String) {
-    findings(&run(plane, namespace, &["scan", "--server"], ""))
+fn scan(cluster: &Cluster, namespace: &str) -> (Vec<String>, String) {
+    findings(&run(cluster, namespace, &["scan", "--server"], ""))
 }
 
-fn set_status(plane: &Cluster, namespace: &str, object: &str, status: Value) {
+fn set_status(cluster: &Cluster, namespace: &str, object: &str, status: Value) {
     let patch = json!({"status": status}).to_string();
-    plane
+    cluster
         .kubectl(&["-n", namespace, "patch", object, "--subresource=status", "--type=merge", "-p", &patch])
         .success();
 }
@@ -67,10 +67,10 @@ fn pod(name: &str, secret: &str) -> Value {
 }
 
 /// Creates a contract for `secret`, with the status that the controller would write.
-fn contract(plane: &Cluster, namespace: &str, secret: &str, status: Value) {
+fn contract(cluster: &Cluster, namespace: &str, secret: &str, status: Value) {
     let spec = json!({"spec": {"secretRef": {"name": secret}, "requiredKeys": [{"name": "password"}]}});
-    create(plane, namespace, &[object("secrets.codepop.tech/v1alpha1", "SecretContract", secret, spec)]);
-    set_status(plane, namespace, &format!("secretcontract/{secret}"), status);
+    create(cluster, namespace, &[object("secrets.codepop.tech/v1alpha1", "SecretContract", secret, spec)]);
+    set_status(cluster, namespace, &format!("secretcontract/{secret}"), status);
 }
 
 fn condition(type_: &str, status: &str, reason: &str, message: &str) -> Value {
@@ -83,7 +83,7 @@ fn failing(mut object: Value, type_: &str, reason: &str) -> Value {
     object
 }
 
-fn failing_makers_are_named_with_their_reasons(plane: &Cluster) {
+fn failing_makers_are_named_with_their_reasons(cluster: &Cluster) {
     let store = json!({"spec": {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "central"}}});
     let external = |name| object("external-secrets.io/v1", "ExternalSecret", name, store.clone());
     let store = object("external-secrets.io/v1", "ClusterSecretStore", "central", json!({}));
@@ -100,9 +100,9 @@ fn failing_makers_are_named_with_their_reasons(plane: &Cluster) {
     ];
     objects.extend(["old", "fine", "tls"].map(|name| secret(name, json!({"token": "CANARY"}))));
     objects.extend(["old", "fine", "tls", "never", "sealed"].map(|name| pod(name, name)));
-    start(plane, "makers", &objects);
+    start(cluster, "makers", &objects);
 
-    let (found, messages) = scan(plane, "makers");
+    let (found, messages) = scan(cluster, "makers");
     let expected = [
         "error SecretNotMade never",
         "error SecretNotMade sealed",
@@ -120,15 +120,15 @@ fn failing_makers_are_named_with_their_reasons(plane: &Cluster) {
 
     let conditions =
         ["SecretExists", "Ready"].map(|type_| condition(type_, "False", "SecretNotFound", "missing"));
-    contract(plane, "makers", "sealed", json!({"observedGeneration": 1, "conditions": conditions}));
-    let status = run(plane, "makers", &["status"], "").to_string();
+    contract(cluster, "makers", "sealed", json!({"observedGeneration": 1, "conditions": conditions}));
+    let status = run(cluster, "makers", &["status"], "").to_string();
     assert!(
         status.contains("describe sealedsecret sealed") && status.contains("sealed for another name"),
         "{status}"
     );
 }
 
-fn certificates_fail_only_if_stuck_or_unhandled(plane: &Cluster) {
+fn certificates_fail_only_if_stuck_or_unhandled(cluster: &Cluster) {
     let certificate = |name: &str, conditions: Value| {
         object(
             "cert-manager.io/v1",
@@ -150,32 +150,32 @@ fn certificates_fail_only_if_stuck_or_unhandled(plane: &Cluster) {
         objects.extend([secret(name, json!({"token": "CANARY"})), pod(name, name)]);
     }
     objects.extend(unhandled.clone());
-    start(plane, "issuing", &objects);
+    start(cluster, "issuing", &objects);
 
-    let (found, messages) = scan(plane, "issuing");
+    let (found, messages) = scan(cluster, "issuing");
     assert_eq!(found, ["error SecretNotMade unhandled", "warning MakerFailing stuck"], "{messages}");
     assert!(messages.contains("is cert-manager running?"), "{messages}");
-    assert_eq!(scan_with_cluster(plane, "issuing", &unhandled), ["error SecretNotMade unhandled"]);
+    assert_eq!(scan_with_cluster(cluster, "issuing", &unhandled), ["error SecretNotMade unhandled"]);
 }
 
-fn a_new_tenant_conflicts_with_a_secret_of_someone_else(plane: &Cluster) {
+fn a_new_tenant_conflicts_with_a_secret_of_someone_else(cluster: &Cluster) {
     let mut secrets = ["delivered", "taken"].map(|name| secret(name, json!({"uri": "CANARY"})));
     secrets[0]["metadata"]["labels"] = json!({"app.kubernetes.io/managed-by": "covenant"});
-    start(plane, "tenants", &secrets);
+    start(cluster, "tenants", &secrets);
     let tenant = |name: &str| {
         let spec = json!({"spec": {"provision": {"instanceRef": {"name": "main"}}, "secretName": name}});
         object("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLTenant", name, spec)
     };
     let input = [tenant("delivered"), tenant("taken"), pod("web", "taken")];
-    assert_eq!(scan_with_cluster(plane, "tenants", &input), ["error MakerConflict taken"]);
+    assert_eq!(scan_with_cluster(cluster, "tenants", &input), ["error MakerConflict taken"]);
 }
 
-fn scan_with_cluster(plane: &Cluster, namespace: &str, input: &[Value]) -> Vec<String> {
+fn scan_with_cluster(cluster: &Cluster, namespace: &str, input: &[Value]) -> Vec<String> {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": input});
-    findings(&run(plane, namespace, &["scan", "-", "--server"], &list.to_string())).0
+    findings(&run(cluster, namespace, &["scan", "-", "--server"], &list.to_string())).0
 }
 
-fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &Cluster) {
+fn ciphertext_and_certificates_for_other_hosts_are_warnings(cluster: &Cluster) {
     let key = rcgen::KeyPair::generate().unwrap();
     let certificate =
         rcgen::CertificateParams::new(["*.Example.com".to_owned()]).unwrap().self_signed(&key).unwrap();
@@ -191,13 +191,13 @@ fn ciphertext_and_certificates_for_other_hosts_are_warnings(plane: &Cluster) {
         protected,
         ingress("other", "shop.example.org"),
     ];
-    start(plane, "ingress", &objects);
-    let (found, messages) = scan(plane, "ingress");
+    start(cluster, "ingress", &objects);
+    let (found, messages) = scan(cluster, "ingress");
     assert_eq!(found, ["warning HostNotCovered other", "warning ImplausibleValue protected"], "{messages}");
     assert!(messages.contains("still encrypted by SOPS"), "{messages}");
 }
 
-fn failed_pull_without_a_login_is_a_warning(plane: &Cluster) {
+fn failed_pull_without_a_login_is_a_warning(cluster: &Cluster) {
     let logins = json!({"auths": {"images.example.com": {"auth": "CANARY"}}});
     let mut login = secret("login", json!({".dockerconfigjson": logins.to_string()}));
     login["type"] = json!("kubernetes.io/dockerconfigjson");
@@ -207,20 +207,20 @@ fn failed_pull_without_a_login_is_a_warning(plane: &Cluster) {
             json!({"containers": [{"name": "app", "image": image}], "imagePullSecrets": [{"name": "login"}]});
         object("v1", "Pod", name, json!({"spec": spec}))
     });
-    start(plane, "pulls", &[login, other_port, same_host]);
-    assert_eq!(scan(plane, "pulls").0, [""; 0], "the node may have a login");
+    start(cluster, "pulls", &[login, other_port, same_host]);
+    assert_eq!(scan(cluster, "pulls").0, [""; 0], "the node may have a login");
 
     for (name, image) in images {
         let container = json!({"name": "app", "image": image, "imageID": "", "ready": false, "restartCount": 0,
             "state": {"waiting": {"reason": "ImagePullBackOff"}}});
-        set_status(plane, "pulls", &format!("pod/{name}"), json!({"containerStatuses": [container]}));
+        set_status(cluster, "pulls", &format!("pod/{name}"), json!({"containerStatuses": [container]}));
     }
-    let (found, messages) = scan(plane, "pulls");
+    let (found, messages) = scan(cluster, "pulls");
     assert_eq!(found, ["warning PullLoginMissing port"], "{messages}");
     assert!(messages.contains("exactly \"images.example.com:5000\""), "{messages}");
 }
 
-fn changed_database_password_gets_its_own_advice(plane: &Cluster) {
+fn changed_database_password_gets_its_own_advice(cluster: &Cluster) {
     const ADVICE: &str = "keeps the old one in its volume";
     let variable = json!({"name": "POSTGRES_PASSWORD", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}});
     let container = json!({"name": "app", "image": "example.com/db", "env": [variable]});
@@ -229,10 +229,10 @@ fn changed_database_password_gets_its_own_advice(plane: &Cluster) {
     let spec = json!({"replicas": 0, "selector": {"matchLabels": {"app": "db"}}, "template": template});
     let values = |password: &str, token: &str| secret("db", json!({"password": password, "token": token}));
     let database = object("apps/v1", "Deployment", "db", json!({"spec": spec}));
-    start(plane, "drawn", &[values("CANARY-1", "CANARY-1"), database, pod("client", "db")]);
+    start(cluster, "drawn", &[values("CANARY-1", "CANARY-1"), database, pod("client", "db")]);
 
     let before =
-        |secret: Value| findings(&run(plane, "drawn", &["scan", "--server", "-"], &secret.to_string()));
+        |secret: Value| findings(&run(cluster, "drawn", &["scan", "--server", "-"], &secret.to_string()));
     assert_eq!(before(values("CANARY-1", "CANARY-1")).0, [""; 0]);
     let (found, messages) = before(values("CANARY-2", "CANARY-1"));
     assert!(found == ["note ValueChanges db"] && messages.contains(ADVICE), "{messages}");
@@ -241,18 +241,18 @@ fn changed_database_password_gets_its_own_advice(plane: &Cluster) {
 
     let container = json!({"name": "app", "image": "example.com/app", "imageID": "", "ready": true, "restartCount": 0,
         "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}});
-    set_status(plane, "drawn", "pod/client", json!({"phase": "Running", "containerStatuses": [container]}));
-    let (found, messages) = scan(plane, "drawn");
+    set_status(cluster, "drawn", "pod/client", json!({"phase": "Running", "containerStatuses": [container]}));
+    let (found, messages) = scan(cluster, "drawn");
     assert!(found == ["note StalePods client"] && messages.contains(ADVICE), "{messages}");
 
     let conditions = [condition("Ready", "True", "AllChecksPassed", "fine")];
     let workload = json!({"kind": "Deployment", "name": "db", "reason": "PodsOutdated", "message": "old"});
     contract(
-        plane,
+        cluster,
         "drawn",
         "db",
         json!({"observedGeneration": 1, "conditions": conditions, "workloads": [workload]}),
     );
-    let status = run(plane, "drawn", &["status"], "").to_string();
+    let status = run(cluster, "drawn", &["status"], "").to_string();
     assert!(status.contains(ADVICE), "{status}");
 }

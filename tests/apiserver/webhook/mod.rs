@@ -36,7 +36,7 @@ fn kubectl_prints_each_error_on_its_own_line() {
         &["create", "-f", &file],
         &["apply", "--server-side", "-f", &file],
     ] {
-        let printed = covenant.plane.kubectl(arguments).failure();
+        let printed = covenant.cluster.kubectl(arguments).failure();
         let lines: Vec<String> = five_errors().iter().map(|line| format!("* {line}")).collect();
         let expected = format!("The SecretContract \"five-faults\" is invalid: \n{}\n", lines.join("\n"));
         assert_eq!(printed, expected, "{arguments:?}");
@@ -50,7 +50,7 @@ fn two_invalid_objects_get_one_complete_message_each() {
     let one = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let two = one.replace("name: five-faults", "name: five-more");
     let printed = covenant
-        .plane
+        .cluster
         .kubectl_with_input(&["apply", "--dry-run=server", "-f", "-"], &format!("{one}---\n{two}"))
         .failure();
     for name in ["five-faults", "five-more"] {
@@ -68,7 +68,7 @@ fn two_invalid_objects_get_one_complete_message_each() {
 fn schema_rejects_first_and_check_reports_all_errors() {
     let covenant = &Installation::new();
     let file = shipped("samples/refused/contract-seven-faults.yaml");
-    let printed = covenant.plane.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
+    let printed = covenant.cluster.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
     assert!(
         printed
             .contains("Unsupported value: \"XML\": supported values: \"None\", \"JSON\", \"URI\", \"PEM\""),
@@ -97,11 +97,11 @@ fn good_objects_pass_and_every_refused_sample_is_refused() {
     let covenant = &Installation::new();
     for entry in std::fs::read_dir(shipped("samples/accepted")).unwrap() {
         let file = entry.unwrap().path().display().to_string();
-        covenant.plane.kubectl(&["apply", "--dry-run=server", "-f", &file]).success();
+        covenant.cluster.kubectl(&["apply", "--dry-run=server", "-f", &file]).success();
     }
     for entry in std::fs::read_dir(shipped("samples/refused")).unwrap() {
         let file = entry.unwrap().path().display().to_string();
-        let printed = covenant.plane.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
+        let printed = covenant.cluster.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
         assert!(printed.contains("is invalid"), "{file}: {printed}");
     }
 }
@@ -148,7 +148,7 @@ fn cluster_and_check_refuse_the_same_grants() {
             "metadata": {"name": "orders", "namespace": "default"},
             "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": grants}})
         .to_string();
-        let created = covenant.plane.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
+        let created = covenant.cluster.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
         let checked = program::run(Command::new(binary("covenant")).args(["check", "-"]), &tenant);
         for (is_accepted, printed) in
             [(created.is_success(), created.stderr), (checked.code == 0, checked.out)]
@@ -172,7 +172,7 @@ fn existing_error_does_not_block_updates() {
     covenant.start_webhook();
     covenant.wait_until_asked();
     let edit = |patch: Value| {
-        covenant.plane.kubectl(&[
+        covenant.cluster.kubectl(&[
             "-n",
             &namespace,
             "patch",
@@ -194,9 +194,9 @@ fn existing_error_does_not_block_updates() {
     let worse = json!({"spec": {"requiredKeys": [{"name": "a", "envName": "9BAD"}, {"name": "b", "envName": "8BAD"}]}});
     let printed = edit(worse).failure();
     assert!(printed.contains("8BAD") && !printed.contains("* spec.requiredKeys[0]"), "{printed}");
-    covenant.plane.kubectl(&["-n", &namespace, "delete", "sctr", "old", "--wait=false"]).success();
+    covenant.cluster.kubectl(&["-n", &namespace, "delete", "sctr", "old", "--wait=false"]).success();
     edit(json!({"metadata": {"finalizers": null}})).success();
-    covenant.plane.kubectl(&["-n", &namespace, "get", "sctr", "old"]).failure();
+    covenant.cluster.kubectl(&["-n", &namespace, "get", "sctr", "old"]).failure();
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
     let namespace = covenant.namespace("webhook-away");
     covenant.kill_webhook();
     let printed = covenant
-        .plane
+        .cluster
         .kubectl(&[
             "-n",
             &namespace,
@@ -217,8 +217,8 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
         .failure();
     assert!(printed.contains("may not be set together with provision"), "{printed}");
     covenant.apply(&contract(&namespace, "any", json!({"secretRef": {"name": "s"}})));
-    covenant.plane.kubectl(&["-n", &namespace, "label", "sctr", "any", "a=b"]).success();
-    covenant.plane.kubectl(&["-n", &namespace, "delete", "sctr", "any"]).success();
+    covenant.cluster.kubectl(&["-n", &namespace, "label", "sctr", "any", "a=b"]).success();
+    covenant.cluster.kubectl(&["-n", &namespace, "delete", "sctr", "any"]).success();
     covenant.start_webhook();
     covenant.wait_until_asked();
 }
@@ -241,7 +241,7 @@ fn crd_rules_and_library_rules_agree() {
         for object in serde_saphyr::from_multiple::<Value>(&text).unwrap() {
             let findings = covenant::rules::shape(kind, &object, &installation);
             let printed = covenant
-                .plane
+                .cluster
                 .kubectl_with_input(&["apply", "--dry-run=server", "-f", "-"], &object.to_string())
                 .failure();
             let lines =
@@ -261,7 +261,7 @@ fn the_log_names_objects_and_rules_and_the_audit_log_has_the_rules() {
     let covenant = &Installation::new();
     let sample = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let object = sample.replace("name: five-faults", "name: logged");
-    covenant.plane.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object).failure();
+    covenant.cluster.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object).failure();
     let line = eventually("the review is logged", || covenant.logged_reviews("logged").pop());
     assert_eq!(
         (&line["kind"], &line["verdict"], &line["operation"]),

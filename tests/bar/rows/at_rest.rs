@@ -50,7 +50,7 @@ fn create_group(cluster: &Cluster, number: u32) {
 /// Counts the writes to Covenant's kinds, Secrets and Events. The leader's Lease is renewed all the time, and the
 /// test request to the webhook is a dry run.
 fn writes(cluster: &Cluster) -> u32 {
-    let metrics = cluster.covenant.plane.kubectl(&["get", "--raw=/metrics"]).success();
+    let metrics = cluster.covenant.cluster.kubectl(&["get", "--raw=/metrics"]).success();
     let write = r#"apiserver_request_total\{.*\bdry_run="".*\bresource="(?:postgresql\w+|secrets|events)".*verb="(?:POST|PUT|PATCH|APPLY|DELETE)".* (\d+)"#;
     let write = regex::Regex::new(write).unwrap();
     write.captures_iter(&metrics).map(|found| found[1].parse::<u32>().unwrap()).sum()

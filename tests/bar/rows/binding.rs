@@ -82,7 +82,7 @@ fn within(timeout: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
 
 /// Counts the controller's API requests so far, from the audit log.
 fn requests(cluster: &Cluster) -> usize {
-    let events = audit(&cluster.covenant.plane);
+    let events = audit(&cluster.covenant.cluster);
     events.iter().filter(|event| event.user_agent.starts_with("covenant-controller")).count()
 }
 

@@ -117,7 +117,7 @@ async fn verdicts(
 /// patch. The second is how long each patch took to appear in the contract's status.
 async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
     let kind = Kind::SecretContract;
-    let client = client::connect(Some(cluster.covenant.plane.kubeconfig()), "bar").await.expect("a client");
+    let client = client::connect(Some(cluster.covenant.cluster.kubeconfig()), "bar").await.expect("a client");
     let gvk = GroupVersionKind::gvk(kind.group(), kind.version(), kind.as_str());
     let resource = ApiResource::from_gvk_with_plural(&gvk, kind.plural());
     let contracts: Api<DynamicObject> = Api::all_with(client, &resource);

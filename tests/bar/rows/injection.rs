@@ -102,7 +102,7 @@ fn cpu_times(rig: &Rig, webhook: &Webhook) -> [f64; 2] {
 fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     cluster.namespace("shop");
     let kubeconfig =
-        cluster.covenant.plane.kubeconfig_for_service_account("covenant-system", "covenant-webhook");
+        cluster.covenant.cluster.kubeconfig_for_service_account("covenant-system", "covenant-webhook");
     std::fs::copy(kubeconfig.unwrap(), rig.path("kubeconfig")).unwrap();
     let plain = four_kib()["spec"].take();
     let mut injecting = plain.clone();

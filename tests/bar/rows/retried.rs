@@ -68,7 +68,7 @@ fn retried(rig: &Rig) -> Outcome {
         let patch = json!(patch).to_string();
         cluster
             .covenant
-            .plane
+            .cluster
             .kubectl(&["patch", "validatingwebhookconfiguration/covenant", "--type=json", "-p", &patch])
             .success();
         cluster.until("the full webhook is asked", &good_contract("again"), |answer| {

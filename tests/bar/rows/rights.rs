@@ -52,7 +52,7 @@ fn flattened(rules: &Value, into: &mut BTreeSet<String>) {
 fn actual_permissions(cluster: &Cluster, account: &str, namespace: &str) -> BTreeSet<String> {
     let review = json!({"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview",
         "spec": {"namespace": namespace}});
-    let plane = &cluster.covenant.plane;
+    let plane = &cluster.covenant.cluster;
     let kubeconfig = plane.kubeconfig_of(SYSTEM, account);
     let output = plane
         .kubectl_as(
@@ -129,7 +129,7 @@ fn rights(_: &Rig) -> Outcome {
         });
         let accounts = ["covenant-webhook", "covenant-controller"]
             .map(|name| format!("system:serviceaccount:{SYSTEM}:{name}"));
-        let events = audit(&cluster.covenant.plane);
+        let events = audit(&cluster.covenant.cluster);
         let ours: Vec<_> = events.iter().filter(|event| accounts.contains(&event.user.username)).collect();
         let refused: BTreeSet<&str> = ours
             .iter()

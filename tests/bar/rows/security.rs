@@ -123,7 +123,7 @@ pub(super) fn with_controller_binary<T>(
     level: &str,
     act: impl FnOnce(u16) -> T,
 ) -> (T, String) {
-    let plane = &cluster.covenant.plane;
+    let plane = &cluster.covenant.cluster;
     let kubeconfig = plane.kubeconfig_of(SYSTEM, "covenant-controller");
     let port = crate::webhook::free_address().port();
     let mut controller = Command::new(binary);
@@ -189,7 +189,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
         let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
         (judged["status"].to_string(), metrics)
     });
-    let events = cluster.covenant.plane.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;
+    let events = cluster.covenant.cluster.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;
     vec![
         ("the status", outputs.0),
         ("the controller's metrics", outputs.1),
@@ -282,7 +282,7 @@ fn restricted(_: &Rig) -> Outcome {
             // Use kubectl to parse the YAML, so that an octal file mode becomes the number that the API server expects.
             let file = shipped(&format!("{part}/deployment.yaml"));
             let read =
-                cluster.covenant.plane.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
+                cluster.covenant.cluster.kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]);
             let deployment: Value = serde_json::from_str(&read.stdout).expect("a Deployment");
             let pod = |change: &dyn Fn(&mut Value)| {
                 let mut pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": part},

@@ -62,7 +62,7 @@ fn measure(cluster: &Cluster, server: &PostgreSql, tables: usize) -> Outcome {
     create(cluster, NAMESPACE, 2);
     cluster
         .covenant
-        .plane
+        .cluster
         .kubectl(&["wait", "--for=condition=Ready", "pgt", "--all", "-n", NAMESPACE, "--timeout=60s"])
         .success();
     create_tables(server, OWNER, tables);

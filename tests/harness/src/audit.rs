@@ -109,8 +109,8 @@ impl AuditEvent {
 }
 
 /// Returns every request that the API server has completed during this test, in order of completion.
-pub fn audit(plane: &ControlPlane) -> Vec<AuditEvent> {
-    let bytes = std::fs::read(plane.folder().join("audit.log")).expect("the audit log");
+pub fn audit(cluster: &ControlPlane) -> Vec<AuditEvent> {
+    let bytes = std::fs::read(cluster.folder().join("audit.log")).expect("the audit log");
     // Decode lossily, because the last line may be half-written and end in the middle of a character.
     events(&String::from_utf8_lossy(&bytes)).expect("audit events")
 }

@@ -12,7 +12,7 @@ use crate::{Cluster, binary, cluster, eventually, wait_until};
 
 /// A running `covenant-controller` process, managed by the test control plane's process supervisor.
 pub struct Controller {
-    pub plane: &'static Cluster,
+    pub cluster: &'static Cluster,
     pub name: String,
     pub pid: u32,
     pub port: u16,
@@ -31,11 +31,11 @@ impl Controller {
     }
 
     /// Starts a controller with the token of the service account `account`.
-    pub fn start_as(plane: &'static Cluster, account: &str, name: &str, arguments: &[&str]) -> Self {
+    pub fn start_as(cluster: &'static Cluster, account: &str, name: &str, arguments: &[&str]) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        let kubeconfig = plane.kubeconfig_of("covenant-system", account);
+        let kubeconfig = cluster.kubeconfig_of("covenant-system", account);
         Self::start_with(
-            plane,
+            cluster,
             &kubeconfig,
             &format!("{name}-{}", COUNT.fetch_add(1, Ordering::Relaxed)),
             arguments,
@@ -43,16 +43,16 @@ impl Controller {
     }
 
     /// Starts a controller with this kubeconfig.
-    pub fn start_with(plane: &'static Cluster, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
+    pub fn start_with(cluster: &'static Cluster, kubeconfig: &Path, name: &str, arguments: &[&str]) -> Self {
         let name = format!("controller-{name}");
         let port = free_port();
-        let log = plane.processes().log_file(&name);
+        let log = cluster.processes().log_file(&name);
         crate::report::add_file(&log);
         let mut command = Command::new(binary("covenant-controller"));
         command.arg("--kubeconfig").arg(kubeconfig).env("HOSTNAME", &name);
         command.args([&format!("--metrics-listen=127.0.0.1:{port}"), "--log-level=trace"]).args(arguments);
-        let pid = plane.processes().start(&name, command).expect("the controller starts");
-        let controller = Self { plane, name, pid, port, log };
+        let pid = cluster.processes().start(&name, command).expect("the controller starts");
+        let controller = Self { cluster, name, pid, port, log };
         eventually("the controller answers", || controller.try_http("/livez"));
         controller
     }
@@ -92,7 +92,7 @@ impl Controller {
 
     /// Sends SIGTERM, waits, and returns the exit code.
     pub fn stop(self) -> Option<i32> {
-        self.plane
+        self.cluster
             .processes()
             .stop(&self.name, Signal::TERM, Duration::from_secs(40))
             .expect("it ends")
@@ -105,11 +105,11 @@ impl Controller {
 
     /// Starts the process again after [`Self::crash`], on the same port.
     pub fn start_again(&self) {
-        self.plane.processes().start_again(&self.name).expect("the controller starts");
+        self.cluster.processes().start_again(&self.name).expect("the controller starts");
     }
 
     pub fn crash(&self) {
-        self.plane.processes().signal(&self.name, Signal::KILL);
-        self.plane.processes().wait(&self.name, Duration::from_secs(30)).expect("it is gone");
+        self.cluster.processes().signal(&self.name, Signal::KILL);
+        self.cluster.processes().wait(&self.name, Duration::from_secs(30)).expect("it is gone");
     }
 }

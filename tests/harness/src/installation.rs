@@ -15,7 +15,7 @@ pub const SERVICE_NAME: &str = "covenant-webhook.covenant-system.svc";
 
 /// A control plane with Covenant's manifests applied and its webhook running.
 pub struct Installation {
-    pub plane: ClusterGuard,
+    pub cluster: ClusterGuard,
     /// The webhook's HTTPS port.
     pub port: u16,
     pub health_port: u16,
@@ -105,11 +105,11 @@ impl Installation {
     }
 
     /// Registers and starts the webhook, and waits until it rejects invalid objects.
-    pub fn on(plane: ClusterGuard) -> Self {
+    pub fn on(cluster: ClusterGuard) -> Self {
         let (port, health_port) = (free_port(), free_port());
-        let bundle = make_certificate(plane.folder());
-        let installation = Self { plane, port, health_port, bundle };
-        serve_locally(&installation.plane);
+        let bundle = make_certificate(cluster.folder());
+        let installation = Self { cluster, port, health_port, bundle };
+        serve_locally(&installation.cluster);
         installation.configure("Ignore", installation.port, &installation.bundle);
         installation.start_webhook();
         installation.wait_until_asked();
@@ -119,7 +119,7 @@ impl Installation {
     /// Applies the shipped webhook configuration with the given port and CA (PEM). `policy` is the `failurePolicy` for
     /// CREATE and UPDATE; DELETE keeps `Ignore`, as in production. The API server takes a moment to pick up the change.
     pub fn configure(&self, policy: &str, port: u16, authority: &str) {
-        register(&self.plane, policy, port, authority);
+        register(&self.cluster, policy, port, authority);
     }
 
     /// Like [`configure`](Self::configure), with the port and CA of this installation's webhook.
@@ -129,7 +129,7 @@ impl Installation {
 
     /// Starts the webhook as in production: as a separate process, under its own service account.
     pub fn start_webhook(&self) {
-        let kubeconfig = self.plane.kubeconfig_of("covenant-system", "covenant-webhook");
+        let kubeconfig = self.cluster.kubeconfig_of("covenant-system", "covenant-webhook");
         self.start_webhook_with(&kubeconfig);
     }
 
@@ -140,26 +140,26 @@ impl Installation {
 
     /// Starts the webhook with the given kubeconfig and extra flags.
     pub fn start_webhook_as(&self, kubeconfig: &Path, flags: &[&str]) {
-        spawn_webhook(&self.plane, self.port, self.health_port, kubeconfig, flags);
+        spawn_webhook(&self.cluster, self.port, self.health_port, kubeconfig, flags);
     }
 
     /// Kills the webhook with SIGKILL, and waits for it to exit.
     pub fn kill_webhook(&self) {
-        self.plane.processes().signal("webhook", Signal::KILL);
-        self.plane.processes().wait("webhook", crate::PATIENCE).unwrap();
+        self.cluster.processes().signal("webhook", Signal::KILL);
+        self.cluster.processes().wait("webhook", crate::PATIENCE).unwrap();
     }
 
     pub fn wait_until_asked(&self) {
-        wait_for_webhook(&self.plane);
+        wait_for_webhook(&self.cluster);
     }
 
     /// Applies an object as the administrator.
     pub fn apply(&self, object: &Value) -> Value {
-        self.plane.apply(object)
+        self.cluster.apply(object)
     }
 
     pub fn namespace(&self, name: &str) -> String {
-        self.plane.create_namespace(name)
+        self.cluster.create_namespace(name)
     }
 
     /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
@@ -177,6 +177,6 @@ impl Installation {
 
     /// Returns everything that the webhook has logged so far.
     pub fn webhook_log(&self) -> String {
-        std::fs::read_to_string(self.plane.processes().log_file("webhook")).unwrap()
+        std::fs::read_to_string(self.cluster.processes().log_file("webhook")).unwrap()
     }
 }

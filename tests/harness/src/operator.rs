@@ -38,33 +38,33 @@ pub fn real_or_built(cache: &Path) -> PathBuf {
 /// operator gets a stub that is marked Ready.
 pub fn install(lab: &Lab, vault: &Vault) {
     let Some(folder) = real() else {
-        install_stand_in(lab.plane());
+        install_stand_in(lab.cluster());
         return;
     };
-    lab.plane().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
-    lab.plane().wait_for_definitions();
+    lab.cluster().kubectl(&["apply", "--server-side", "-f", folder.join("crds").to_str().unwrap()]).success();
+    lab.cluster().wait_for_definitions();
     let server = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"ca.crt": vault.authority},
         "metadata": {"name": "covenant-openbao", "namespace": "covenant-system"}});
     let mut store: Value =
         serde_saphyr::from_str(&std::fs::read_to_string(shipped("openbao/store.yaml")).unwrap()).unwrap();
     store["spec"]["provider"]["vault"]["server"] = json!(vault.address);
-    lab.plane().kubectl_with_input(&["apply", "-f", "-"], &format!("{server}\n{store}")).success();
+    lab.cluster().kubectl_with_input(&["apply", "-f", "-"], &format!("{server}\n{store}")).success();
 }
 
 /// Installs minimal CRDs for the fake operator, and a stub ClusterSecretStore that is marked Ready.
-pub fn install_stand_in(plane: &Cluster) {
-    plane.apply(&definition([true, true]));
+pub fn install_stand_in(cluster: &Cluster) {
+    cluster.apply(&definition([true, true]));
     let stores = json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": {"name": "clustersecretstores.external-secrets.io"},
         "spec": {"group": "external-secrets.io", "scope": "Cluster",
             "names": {"kind": "ClusterSecretStore", "plural": "clustersecretstores"},
             "versions": [{"name": "v1", "served": true, "storage": true,
                 "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}});
-    plane.apply(&stores);
-    plane.wait_for_definitions();
+    cluster.apply(&stores);
+    cluster.wait_for_definitions();
     let store = json!({"apiVersion": "external-secrets.io/v1", "kind": "ClusterSecretStore", "metadata": {"name": "covenant"},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
-    let apply = || plane.kubectl_with_input(&["apply", "-f", "-"], &store.to_string());
+    let apply = || cluster.kubectl_with_input(&["apply", "-f", "-"], &store.to_string());
     wait_until("stores are served", || apply().is_success());
 }
 
@@ -74,10 +74,10 @@ pub fn break_store(lab: &Lab) {
         Some(_) => json!({"spec": {"provider": {"vault": {"auth": {"kubernetes": {"role": "mistyped"}}}}}}),
         None => json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),
     };
-    lab.plane()
+    lab.cluster()
         .kubectl(&["patch", "clustersecretstore/covenant", "--type=merge", "-p", &patch.to_string()])
         .success();
-    lab.plane()
+    lab.cluster()
         .kubectl(&["wait", "clustersecretstore/covenant", "--for=condition=Ready=False", "--timeout=2m"])
         .success();
 }
@@ -89,26 +89,26 @@ pub enum Operator {
 }
 
 impl Operator {
-    pub fn start_real(plane: &Cluster, folder: &Path) -> Self {
+    pub fn start_real(cluster: &Cluster, folder: &Path) -> Self {
         let processes = Processes::new().unwrap();
         let mut command = Command::new(folder.join("external-secrets"));
         command
             .args(["--metrics-addr=0", "--store-requeue-interval=5s"])
-            .env("KUBECONFIG", plane.kubeconfig());
+            .env("KUBECONFIG", cluster.kubeconfig());
         processes.start("external-secrets", command).unwrap();
         Self::Real(processes)
     }
 
     pub fn start(lab: &Lab, vault: &Arc<Vault>) -> Self {
-        let plane = lab.plane();
+        let cluster = lab.cluster();
         if let Some(folder) = real() {
-            return Self::start_real(plane, &folder);
+            return Self::start_real(cluster, &folder);
         }
         let (running, stopped) = mpsc::channel();
         let (namespace, vault) = (lab.namespace.clone(), vault.clone());
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-            let client = runtime.block_on(admin_client(plane));
+            let client = runtime.block_on(admin_client(cluster));
             while stopped.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
                 runtime.block_on(stand_in(&client, &namespace, &vault));
             }

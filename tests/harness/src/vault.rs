@@ -87,8 +87,8 @@ impl Vault {
     }
 
     /// Starts and unseals a Vault with a KV engine at `secret`, the policies from `manifests/openbao`, and Kubernetes auth
-    /// for `plane`.
-    pub fn start(plane: &Cluster, storage: &str) -> Self {
+    /// for `cluster`.
+    pub fn start(cluster: &Cluster, storage: &str) -> Self {
         let mut vault = Self::launch(storage);
         let keys = vault.post("sys/init", &json!({"secret_shares": 1, "secret_threshold": 1}));
         vault.unseal_key = keys["keys"][0].clone();
@@ -96,7 +96,7 @@ impl Vault {
         vault.unseal();
         vault.mount("secret");
 
-        let kubectl = |line: &str| plane.kubectl(&line.split(' ').collect::<Vec<_>>()).success();
+        let kubectl = |line: &str| cluster.kubectl(&line.split(' ').collect::<Vec<_>>()).success();
         let reviewer = vault.processes.folder().file_name().unwrap().to_string_lossy().to_lowercase();
         kubectl(&format!("create serviceaccount {reviewer} -n default"));
         kubectl(&format!(
@@ -104,7 +104,7 @@ impl Vault {
         ));
         let jwt = kubectl(&format!("create token {reviewer} -n default"));
         vault.post("sys/auth/kubernetes", &json!({"type": "kubernetes"}));
-        let config = json!({"kubernetes_host": plane.server(), "kubernetes_ca_cert": plane.authority_pem(),
+        let config = json!({"kubernetes_host": cluster.server(), "kubernetes_ca_cert": cluster.authority_pem(),
             "token_reviewer_jwt": jwt.trim(), "disable_local_ca_jwt": true});
         vault.post("auth/kubernetes/config", &config);
         for who in ["controller", "reader"] {

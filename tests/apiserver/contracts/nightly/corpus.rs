@@ -19,10 +19,11 @@ const AT_ONCE: usize = 16;
 #[test]
 #[ignore = "slow"]
 fn controller_status_matches_every_corpus_case() {
-    let plane = cluster();
-    plane.apply(&definition([true, true]));
-    plane.wait_for_definitions();
-    let controller = Controller::start_as(plane, "covenant-controller", "corpus", &["--leader-elect=false"]);
+    let cluster = cluster();
+    cluster.apply(&definition([true, true]));
+    cluster.wait_for_definitions();
+    let controller =
+        Controller::start_as(cluster, "covenant-controller", "corpus", &["--leader-elect=false"]);
     controller.ready();
 
     let cases = cases_as_of_now();
@@ -31,13 +32,13 @@ fn controller_status_matches_every_corpus_case() {
     let batches = (0..expiring).step_by(AT_ONCE).map(|first| first..expiring.min(first + AT_ONCE));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let wrong = runtime.block_on(async {
-        let cluster = CorpusRun { client: admin_client(plane).await };
+        let run = CorpusRun { client: admin_client(cluster).await };
         let mut wrong: Vec<String> = Vec::new();
         for batch in batches.chain(std::iter::once(expiring..cases.len())) {
             let cases = &cases_as_of_now()[batch];
-            let applied = stream::iter(cases).map(|case| cluster.apply(case)).buffer_unordered(AT_ONCE);
+            let applied = stream::iter(cases).map(|case| run.apply(case)).buffer_unordered(AT_ONCE);
             wrong.extend(applied.filter_map(std::future::ready).collect::<Vec<_>>().await);
-            wrong.extend(cluster.until_all_are_as_expected(cases).await);
+            wrong.extend(run.until_all_are_as_expected(cases).await);
         }
         wrong
     });

@@ -194,13 +194,13 @@ fn memory(pid: u32) -> (u64, u64) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn large_secrets_of_others_stay_out_of_memory() {
-    let plane = cluster();
-    let controller = cluster_wide(plane, "without");
+    let cluster = cluster();
+    let controller = cluster_wide(cluster, "without");
     let without = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
     let foreign: Api<Secret> =
-        Api::namespaced(client::connect(Some(plane.kubeconfig()), "fill").await.unwrap(), "default");
-    let controller = cluster_wide(plane, "watching");
+        Api::namespaced(client::connect(Some(cluster.kubeconfig()), "fill").await.unwrap(), "default");
+    let controller = cluster_wide(cluster, "watching");
     let value = STANDARD.encode("x".repeat(1_000_000));
     for number in 0..90 {
         let secret = json!({"metadata": {"name": format!("large-{number}")}, "data": {"value": value}});
@@ -208,14 +208,14 @@ async fn large_secrets_of_others_stay_out_of_memory() {
     }
     // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
     let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
-    plane.kubectl_with_input(&["apply", "-f", "-"], &mark).success();
+    cluster.kubectl_with_input(&["apply", "-f", "-"], &mark).success();
     eventually("the mark is judged", || {
-        let found = plane.kubectl(&["get", "secretcontract", "mark", "-o", "json"]).success();
+        let found = cluster.kubectl(&["get", "secretcontract", "mark", "-o", "json"]).success();
         condition(&serde_json::from_str(&found).ok()?, "Ready")
     });
     let watching = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
-    let controller = cluster_wide(plane, "listing");
+    let controller = cluster_wide(cluster, "listing");
     let listing = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
     for (name, (_, most)) in [("watched", watching), ("listed", listing)] {
@@ -228,8 +228,8 @@ async fn large_secrets_of_others_stay_out_of_memory() {
 }
 
 /// Starts a controller for all namespaces, and waits until its caches have synced.
-fn cluster_wide(plane: &'static Cluster, name: &str) -> Controller {
-    let controller = Controller::start_with(plane, plane.kubeconfig(), name, &["--leader-elect=false"]);
+fn cluster_wide(cluster: &'static Cluster, name: &str) -> Controller {
+    let controller = Controller::start_with(cluster, cluster.kubeconfig(), name, &["--leader-elect=false"]);
     controller.ready();
     controller
 }

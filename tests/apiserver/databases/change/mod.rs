@@ -23,7 +23,7 @@ const UNDO: &str = "Undo a deletion";
 fn world(id: &str, policy: &str) -> World {
     let world = World::inspected_often(id, *majors().last().unwrap());
     world.lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": policy}}})).unwrap();
-    add_webhook(world.lab.plane());
+    add_webhook(world.lab.cluster());
     world
 }
 
@@ -67,7 +67,7 @@ impl<'a> Orders<'a> {
     fn login_of(&self, tenant: &str) -> Value {
         let tenant = self.world.lab.until_reason(TENANT, tenant, "Ready");
         let name = tenant["status"]["secretName"].as_str().unwrap();
-        let secret = self.world.lab.plane().get("secret", &self.people.shop, name);
+        let secret = self.world.lab.cluster().get("secret", &self.people.shop, name);
         let text = |key: &str| {
             let bytes =
                 base64::engine::general_purpose::STANDARD.decode(secret["data"][key].as_str().unwrap());
@@ -99,7 +99,7 @@ impl<'a> Orders<'a> {
 
     fn rename(&mut self, policy: &str) {
         let [set_policy, replace, hand_back] = steps(RENAME);
-        let (cluster, before) = (self.world.lab.plane(), self.login());
+        let (cluster, before) = (self.world.lab.cluster(), self.login());
         self.start_from(policy);
         let _session = self.world.session(&before, "orders", "TABLE items");
         self.people.follow(&set_policy);

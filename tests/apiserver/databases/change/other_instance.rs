@@ -24,7 +24,7 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
     let twin = orders.login();
     assert_eq!(twin["username"], "_orders");
     for namespace in [&lab.namespace, "covenant-credentials"] {
-        lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+        lab.cluster().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
             "metadata": {"name": "secrets", "namespace": namespace}, "roleRef": {"kind": "ClusterRole", "name": "edit"},
             "subjects": [{"kind": "ServiceAccount", "name": "administrator", "namespace": lab.namespace}]}));
     }

@@ -81,7 +81,7 @@ impl Orders<'_> {
         lab.delete(TENANT, &rival);
         self.finish_move();
         self.assert_rows();
-        assert!(lab.plane().find("secret", &self.people.sales, "main-forgotten-postgresql").is_none());
+        assert!(lab.cluster().find("secret", &self.people.sales, "main-forgotten-postgresql").is_none());
         lab.patch(TENANT, &rival, &json!({"metadata": {"finalizers": null}})).unwrap();
     }
 

@@ -114,10 +114,10 @@ fn an_import_is_moved_recovered_and_started_empty() {
     let world = &world("change-import", "Retain");
     world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'of-the-import'");
     world.sql("postgres", "CREATE DATABASE orders OWNER orders");
-    world.lab.plane().apply(
+    world.lab.cluster().apply(
         &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
     );
-    world.lab.plane().apply(&json!({"apiVersion": "v1", "kind": "Secret",
+    world.lab.cluster().apply(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
         "stringData": {"username": "orders", "password": "of-the-import"}}));
     let import = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",

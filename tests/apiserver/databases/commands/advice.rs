@@ -51,7 +51,7 @@ mod nightly {
     fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
         let world = World::new("whose-secret", *majors().last().unwrap());
         let lab = &world.lab;
-        let (cluster, namespace) = (lab.plane(), &lab.namespace);
+        let (cluster, namespace) = (lab.cluster(), &lab.namespace);
         let secret = "main-shop-postgresql";
         let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": "web", "namespace": namespace},
@@ -69,7 +69,7 @@ mod nightly {
         let status = format!("status sctr/web -n {namespace}");
         let check = format!("check --server {}", file.display());
 
-        lab.plane()
+        lab.cluster()
             .kubectl(&["create", "secret", "generic", secret, "-n", namespace, "--from-literal=a=b"])
             .success();
         lab.create(TENANT, "shop", &new_database());

@@ -65,7 +65,7 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
     admin.run("hand-back --all --dry-run", 0, &named);
     admin.run(&format!("hand-back pgdb/{database}"), 2, &named);
 
-    lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+    lab.cluster().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
         "metadata": {"name": "without-list"},
         "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get", "patch", "reopen"]}]}));
     let unlisted = User::new(&world, "without-list").output(&dry_run);
@@ -152,7 +152,7 @@ mod nightly {
             {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
             {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old", "namespace": "covenant-credentials"},
                 "stringData": {"username": "old", "password": password}}]});
-            lab.plane().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+            lab.cluster().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
         };
         store("CANARY\n");
         let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",

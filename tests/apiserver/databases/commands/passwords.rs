@@ -127,10 +127,10 @@ fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
     let world = World::new("commands-import", *majors().last().unwrap());
     world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
     world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");
-    world.lab.plane().apply(
+    world.lab.cluster().apply(
         &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
     );
-    world.lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
+    world.lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
         "stringData": {"username": "legacy", "password": "made-up"}}));
     let import = json!({"instanceRef": {"name": "main"}, "database": "legacy", "loginRole": "legacy",

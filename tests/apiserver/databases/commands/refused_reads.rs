@@ -11,7 +11,7 @@ use harness::world::new_database;
 fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
     let world = world("refused-reopen");
     let lab = &world.lab;
-    let rig = Rig::for_user(lab.plane(), "covenant-resource-admin");
+    let rig = Rig::for_user(lab.cluster(), "covenant-resource-admin");
     let mut owner = "shop".to_owned();
     world.tenant(&owner, &new_database());
     let database = world.database_of(&owner);

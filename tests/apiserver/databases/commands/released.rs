@@ -32,7 +32,7 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
     admin.run(&format!("hand-back pgdb/{shop} --yes"), 1, "no Tenant waits");
     world.lab.create(TENANT, "shop", &new_database());
 
-    world.lab.plane().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+    world.lab.cluster().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
         "metadata": {"name": "patcher"}, "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get", "patch"]}]}));
     let patcher = User::new(&world, "patcher");
     for command in ["hand-back", "reopen"] {
@@ -80,7 +80,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     world.tenant("shop", &new_database());
     let database = release(&world, "shop");
     // A foreign Secret keeps the wanted Tenant from binding, so that the rival wins without a race.
-    lab.plane().create(&json!({"apiVersion": "v1", "kind": "Secret",
+    lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "foreign", "namespace": lab.namespace}}));
     lab.create(TENANT, "wanted", &json!({"databaseRef": {"name": database}, "secretName": "foreign"}));
     let line = format!("reopen pgdb/{database} --for {}/wanted", lab.namespace);

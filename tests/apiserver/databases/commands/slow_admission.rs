@@ -34,7 +34,7 @@ fn slow_webhooks(world: &World, namespaces: &[&str], delay: Duration, timeouts: 
                 {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["secrets", "configmaps"]},
                 {"apiGroups": [GROUP], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["postgresqltenants"]}]})
     });
-    let cluster = world.lab.plane();
+    let cluster = world.lab.cluster();
     cluster.create(
         &json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration",
         "metadata": {"name": "house-rules"}, "webhooks": webhooks.collect::<Vec<_>>()}),

@@ -46,7 +46,7 @@ fn status_describes_a_database_until_it_is_dropped() {
             && !own.out.contains(world.secret("shop")["password"].as_str().unwrap())
     );
     let details = team.output(&format!("status {tenant} -o json")).json()["results"][0]["details"].take();
-    let secret = lab.plane().get("secret", namespace, "main-shop-postgresql");
+    let secret = lab.cluster().get("secret", namespace, "main-shop-postgresql");
     assert_eq!(details["passwordTime"], secret["metadata"]["annotations"]["secrets.codepop.tech/rotated-at"]);
     assert_says(
         &team.output(&format!("status -n {namespace}")),
@@ -89,7 +89,7 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     const LONG_AGO: &str = "2020-01-01T00:00:00.000000Z";
     let world = World::new("evidence", *majors().last().unwrap());
     let lab = &world.lab;
-    let cluster = lab.plane();
+    let cluster = lab.cluster();
     let team = User::new(&world, "covenant-tenant-viewer");
     world.tenant("shop", &new_database());
     let status = format!("status pgt/shop -n {}", lab.namespace);
@@ -130,7 +130,7 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
 
     world.sql("shop", "GRANT CREATE ON SCHEMA public TO PUBLIC");
     for namespace in [lab.namespace.as_str(), "covenant-system"] {
-        lab.plane().kubectl(&["delete", "lease", LEASE, "-n", namespace]).success();
+        lab.cluster().kubectl(&["delete", "lease", LEASE, "-n", namespace]).success();
     }
     let mut guest = new_database();
     guest["delivery"] = json!({"database": "shop"});

@@ -19,7 +19,7 @@ pub struct User(PathBuf);
 impl User {
     /// A service account with the ClusterRole `role`, which must allow reading Tenants.
     pub fn new(world: &World, role: &str) -> Self {
-        let (cluster, namespace) = (world.lab.plane(), &world.lab.namespace);
+        let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
         cluster.create(&json!({"apiVersion": "v1", "kind": "ServiceAccount",
             "metadata": {"name": role, "namespace": namespace}}));
         cluster.create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",

@@ -93,9 +93,9 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
     world.on_credential("shop", "delete", &[]);
     lab.patch_status(DATABASE, &database, &json!({"identity": null}));
 
-    let (plane, credential) = (lab.plane(), uid(&lab.get(DATABASE, &database)));
+    let (cluster, credential) = (lab.cluster(), uid(&lab.get(DATABASE, &database)));
     let delete =
-        move || drop(plane.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
+        move || drop(cluster.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
     let records_identity =
         |write: &Request| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
     let rule = lab.rig.on(1, Fault::First(Arc::new(delete)), records_identity);

@@ -36,7 +36,7 @@ fn import(world: &World, name: &str, instance: &str, login: &Value) {
 }
 
 fn store_credential(world: &World, name: &str, login: &Value) {
-    world.lab.plane().apply(&json!({"apiVersion": "v1", "kind": "Secret",
+    world.lab.cluster().apply(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": name, "namespace": "covenant-credentials"},
         "stringData": {"username": login["username"], "password": login["password"]}}));
 }

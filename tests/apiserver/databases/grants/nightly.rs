@@ -30,7 +30,7 @@ const NOT_GRANTED: &str = "GRANT CONNECT ON DATABASE";
 fn create(world: &World, manifest: &str, namespace: &str, part: &str) -> String {
     let name = world
         .lab
-        .plane()
+        .cluster()
         .kubectl_with_input(&["create", "-n", namespace, "-f-", "-ojsonpath={.metadata.name}"], manifest)
         .success();
     let tenant = format!("{namespace}/{name}");
@@ -44,7 +44,7 @@ fn key(world: &World, tenant: &str, key: &str) -> String {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let (namespace, secret) = (text(&tenant["metadata"]["namespace"]), text(&tenant["status"]["secretName"]));
     let path = format!("-ojsonpath={{.data.{key}}}");
-    let encoded = world.lab.plane().kubectl(&["get", "secret", &secret, "-n", &namespace, &path]).success();
+    let encoded = world.lab.cluster().kubectl(&["get", "secret", &secret, "-n", &namespace, &path]).success();
     String::from_utf8(base64::engine::general_purpose::STANDARD.decode(encoded).unwrap()).unwrap()
 }
 
@@ -96,7 +96,7 @@ fn assert_nothing_is_left(world: &World, roles: &str) {
 fn status(world: &World, tenant: &str) -> String {
     let mut command = Command::new(binary("covenant"));
     command.args(["status", "pgt", tenant, "-n", &world.lab.namespace, "--wait=2m"]);
-    let status = program::run(command.env("KUBECONFIG", world.lab.plane().kubeconfig()), "");
+    let status = program::run(command.env("KUBECONFIG", world.lab.cluster().kubeconfig()), "");
     assert_eq!(status.code, 0, "{}{}", status.out, status.err);
     status.out
 }
@@ -113,7 +113,7 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         let reports = format!("{analytics}/reports");
         lab.another_namespace(&analytics);
         world.sql("template1", protect_schema);
-        lab.plane()
+        lab.cluster()
             .kubectl_with_input(
                 &["create", "-f-"],
                 &manifests.replace("analytics", &analytics).replace("shop", &lab.namespace),

@@ -102,7 +102,7 @@ impl<'a> Page<'a> {
         assert!(printed.contains(&format!("The Tenant {}/orders gets the data", people.shop)), "{printed}");
         people.follow(&self.replace_password);
         assert!(!world.logs_in(login));
-        assert!(world.lab.plane().find("secret", &people.sales, "main-orders-postgresql").is_none());
+        assert!(world.lab.cluster().find("secret", &people.sales, "main-orders-postgresql").is_none());
         assert_eq!(world.lab.get(DATABASE, &world.database_of("orders"))["spec"]["reclaimPolicy"], "Retain");
         world.lab.patch(TENANT, "orders", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
     }
@@ -128,7 +128,7 @@ fn import(world: &World, login: &Value) {
         {"apiVersion": "v1", "kind": "Secret", "stringData": login,
             "metadata": {"name": "imported", "namespace": "covenant-credentials"}},
     ]});
-    world.lab.plane().apply_text(&objects.to_string());
+    world.lab.cluster().apply_text(&objects.to_string());
     let spec = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "imported"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "imported", &spec);
@@ -295,7 +295,7 @@ fn a_wrong_name_is_refused_and_a_login_stops_acting_as_its_group() {
 #[ignore = "slow"]
 fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
     with_delete_by_default("takeover-slips", |world| {
-        add_webhook(world.lab.plane());
+        add_webhook(world.lab.cluster());
         world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'old'");
         world.sql("postgres", "CREATE DATABASE orders OWNER orders");
         create_items(world, &old_login("orders"));
@@ -324,7 +324,7 @@ fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
         people.follow(&page.mark);
         world.lab.until_reason(DATABASE, &world.database_of("orders"), "CredentialLost");
         people.follow(&page.mark);
-        assert!(world.lab.plane().find("secret", &people.shop, "main-orders-postgresql").is_none());
+        assert!(world.lab.cluster().find("secret", &people.shop, "main-orders-postgresql").is_none());
         people.follow(&page.start_again());
 
         page.take_over(NAMES, &old_login("orders"));

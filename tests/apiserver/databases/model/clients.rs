@@ -122,7 +122,7 @@ impl Clients {
     pub fn start(world: &World) -> Self {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let client = runtime.block_on(admin_client(world.lab.plane()));
+        let client = runtime.block_on(admin_client(world.lab.cluster()));
         let secrets: Api<Secret> = Api::namespaced(client.clone(), &world.lab.namespace);
         let watched = Arc::<Mutex<Watched>>::default();
         let (versions, record) = (watcher(secrets.clone(), watcher::Config::default()), watched.clone());

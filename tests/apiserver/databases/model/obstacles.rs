@@ -169,7 +169,7 @@ impl Run<'_> {
             Damage::PasswordsRestored => self.restore_passwords(name, &roles),
             Damage::CredentialLost => {
                 let credential = uid(&lab.get(DATABASE, &self[name].database));
-                lab.plane()
+                lab.cluster()
                     .kubectl(&[
                         "delete",
                         "--raw",

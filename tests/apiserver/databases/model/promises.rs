@@ -201,7 +201,7 @@ impl Run<'_> {
         let lab = &self.world.lab;
         let mut command = Command::new(binary("covenant"));
         command.args(["status", "pgt", self[name].tenant(), "-n", &lab.namespace, "--wait=1ms"]);
-        let status = program::run(command.env("KUBECONFIG", lab.plane().kubeconfig()), "");
+        let status = program::run(command.env("KUBECONFIG", lab.cluster().kubeconfig()), "");
         assert!(status.code < 2, "{}", status.err);
         if status.code == 0 {
             let catalog = self.read_catalog();

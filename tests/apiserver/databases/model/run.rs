@@ -76,7 +76,7 @@ impl<'a> Run<'a> {
     pub fn start(world: &'a Arc<World>) -> Self {
         let (lab, server) = (&world.lab, &world.server);
         // Delete the credentials left by earlier tests. Otherwise every `Restore` step would back them up and recreate them.
-        lab.plane()
+        lab.cluster()
             .kubectl(&["delete", "--raw", &format!("/api/v1/namespaces/{CREDENTIALS}/secrets")])
             .success();
         let account = json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "app"}});

@@ -98,7 +98,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     let namespace = world.lab.namespace.clone();
     let taken =
         ["create", "secret", "generic", "main-shop-postgresql", "-n", &namespace, "--from-literal=a=b"];
-    world.lab.plane().kubectl(&taken).success();
+    world.lab.cluster().kubectl(&taken).success();
     world.lab.create(TENANT, "shop", &new_database());
     let tenant = world.lab.until_reason(TENANT, "shop", "SecretNameTaken");
     world.lab.follow(&message(&tenant), "delete secret main-shop-postgresql");
@@ -110,7 +110,7 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     for arguments in [vec!["delete"], vec!["patch", "-p", edit]] {
         let arguments: Vec<&str> =
             arguments[..1].iter().chain(&of_secret).chain(&arguments[1..]).copied().collect();
-        world.lab.plane().kubectl(&arguments).success();
+        world.lab.cluster().kubectl(&arguments).success();
         harness::eventually("it is put back", || {
             world.find_secret("shop").filter(|secret| *secret == before)
         });

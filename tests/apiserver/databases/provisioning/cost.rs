@@ -49,7 +49,7 @@ fn the_echo_of_a_delivery_causes_no_read() {
 #[ignore = "slow"]
 fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
     let world = world("early-edit");
-    let (lab, cluster) = (&world.lab, world.lab.plane());
+    let (lab, cluster) = (&world.lab, world.lab.cluster());
     let delivered = world.tenant("shop", &new_database());
     lab.quiet();
     // This delivery has read the Secret and found it in order by the time that the gate is opened.
@@ -80,7 +80,7 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
     let delivered = world.tenant("shop", &new_database());
     lab.quiet();
     let edit = || {
-        lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}))
+        lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}))
     };
     // The repair of the first edit is stored, but its delivery has not ended when the second edit arrives.
     let gate = Gate::default();

@@ -87,7 +87,7 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
     let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
     assert_eq!((world.count("shop"), world.sql("postgres", left).as_str()), ((0, 0), "0"), "{case}");
     assert_eq!(world.sql("postgres", neighbours), before, "{case}");
-    assert!(world.lab.plane().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
+    assert!(world.lab.cluster().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
 }
 
 #[test]

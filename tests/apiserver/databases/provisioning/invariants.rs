@@ -226,7 +226,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         assert_eq!(again["password"], secret["password"]);
         assert!(world.logs_in(&again));
         let kept = ["get", "secrets", "-n", "covenant-credentials", "-o", "name"];
-        let kept = world.lab.plane().kubectl(&kept).success();
+        let kept = world.lab.cluster().kubectl(&kept).success();
         assert!(!kept.contains(&former), "the credential under the former UID is gone: {kept}");
     });
 }
@@ -364,7 +364,7 @@ fn an_import_is_dropped_by_its_own_role() {
             let mut notes = events.iter().filter_map(|event| event["note"].as_str());
             notes.any(|note| note.contains("role \"old\""))
         });
-        world.lab.plane().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
+        world.lab.cluster().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
     });
 }
 
@@ -378,7 +378,7 @@ fn an_import_follows_the_secret_that_it_names() {
     let patch = json!({"stringData": {"password": "since today"}}).to_string();
     world
         .lab
-        .plane()
+        .cluster()
         .kubectl(&["patch", "secret", "old", "-n", "covenant-credentials", "-p", &patch])
         .success();
     wait_until("its Tenant has the new password", || world.logs_in(&world.secret("shop")));

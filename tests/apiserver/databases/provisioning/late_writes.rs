@@ -56,9 +56,9 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let first = world.tenant("shop", &new_database());
     world.rotate("shop", "1");
     // The controller deletes an immutable Secret, and creates it again.
-    lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"immutable": true}));
+    lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"immutable": true}));
     eventually("it is replaced", || {
-        lab.plane().find("secret", &lab.namespace, SECRET).filter(|secret| secret["immutable"].is_null())
+        lab.cluster().find("secret", &lab.namespace, SECRET).filter(|secret| secret["immutable"].is_null())
     });
 
     // The new leader sets another password.
@@ -92,7 +92,7 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
         "{stored:?}"
     );
     wait_until("the late Secret is collected", || {
-        lab.plane().find("secret", &lab.namespace, SECRET).is_none()
+        lab.cluster().find("secret", &lab.namespace, SECRET).is_none()
     });
     lab.until_reason(TENANT, "successor", "Ready");
     assert!(world.logs_in(&successor) && !world.logs_in(&first));

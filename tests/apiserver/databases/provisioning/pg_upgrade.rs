@@ -73,7 +73,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
             .lab
             .patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": "Delete"}}))
             .unwrap();
-        world.lab.plane().kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace]).success();
+        world.lab.cluster().kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace]).success();
     }
     let left = "SELECT count(*) FROM pg_roles WHERE shobj_description(oid, 'pg_authid') LIKE 'covenant:%'";
     wait_until("both are dropped", || query(left) == "0");

@@ -33,7 +33,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
             world.lab.patch(DATABASE, &world.database_of("chat"), &edit).unwrap();
             wait_until("the limit follows", || limit() == expected);
         }
-        world.lab.plane().kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace]).success();
+        world.lab.cluster().kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace]).success();
         wait_until("the database is dropped", || world.count("chat") == (0, 0));
 
         world.lab.create(TENANT, "klingon", &provision(json!({"locale": "tlh_QO.UTF-8"})));
@@ -110,7 +110,7 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
 
     let secret_command = |words: &[&str]| {
         let place = ["secret/main-flows-postgresql", "-n", &world.lab.namespace];
-        world.lab.plane().kubectl(&[&words[..1], &place, &words[1..]].concat()).success()
+        world.lab.cluster().kubectl(&[&words[..1], &place, &words[1..]].concat()).success()
     };
     let metadata = || secret_command(&["get", "-o", "jsonpath={.metadata.labels}{.metadata.annotations}"]);
     assert!(metadata().contains(r#""example.com/reload":"yes""#) && metadata().contains("{{ text }}"));

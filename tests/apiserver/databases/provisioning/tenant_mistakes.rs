@@ -14,7 +14,7 @@ use serde_json::json;
 fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     let world = world("secret-name");
     let lab = &world.lab;
-    lab.plane()
+    lab.cluster()
         .kubectl(&["create", "secret", "generic", "db", "-n", &lab.namespace, "--from-literal=a=b"])
         .success();
     let mut spec = new_database();
@@ -39,7 +39,7 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
     world.rotate("shop", "1");
     let before = world.secret("shop");
     let edit = json!({"stringData": {"DATABASE_URL": "canary", "host": "canary"}}).to_string();
-    lab.plane()
+    lab.cluster()
         .kubectl(&["patch", "secret", "main-shop-postgresql", "-n", &lab.namespace, "-p", &edit])
         .success();
     let events = eventually("an Event", || {
@@ -113,12 +113,12 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
         let mut covenant = Command::new(env!("CARGO_BIN_EXE_covenant"));
         covenant
             .args(["status", "pgt/shop", "-n", &lab.namespace])
-            .env("KUBECONFIG", lab.plane().kubeconfig());
+            .env("KUBECONFIG", lab.cluster().kubeconfig());
         program::run(&mut covenant, "").out
     };
     assert!(!status().contains("Note: the annotation"));
     let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
-    lab.plane()
+    lab.cluster()
         .kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request])
         .success();
     let report = status();

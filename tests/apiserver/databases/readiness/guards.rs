@@ -44,7 +44,7 @@ fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     world.until_says(DATABASE, &database, "transaction");
     // A new controller does not know which login was delivered last.
     world.kill();
-    lab.plane().kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace]).success();
+    lab.cluster().kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace]).success();
 
     world.start();
 

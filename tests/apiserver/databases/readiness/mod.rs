@@ -33,10 +33,10 @@ fn until_usable(world: &World) {
 #[ignore = "slow"]
 fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
     let world = world("edited");
-    let (lab, plane, namespace) = (&world.lab, world.lab.plane(), world.lab.namespace.clone());
+    let (lab, cluster, namespace) = (&world.lab, world.lab.cluster(), world.lab.namespace.clone());
     let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
     let delivers = |write: &Request, value: &str| write.body["metadata"]["labels"]["edit"] == value;
-    let edit_again = move || drop(plane.patch(TENANT, &namespace, "shop", &edit("second")));
+    let edit_again = move || drop(cluster.patch(TENANT, &namespace, "shop", &edit("second")));
     lab.rig.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
     lab.patch(TENANT, "shop", &edit("first")).unwrap();
     lab.until(TENANT, "shop", "both edits are observed", |found| found["status"]["observedGeneration"] == 3);
@@ -104,7 +104,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     until_usable(&world);
     world
         .lab
-        .plane()
+        .cluster()
         .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
         .success();
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");

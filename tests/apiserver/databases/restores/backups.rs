@@ -267,7 +267,7 @@ fn a_namespace_is_restored_twice_with_its_status() {
         assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
         let owner = "-ojsonpath={.metadata.ownerReferences[*].uid}";
         assert_eq!(
-            lab.plane()
+            lab.cluster()
                 .kubectl(&["get", "secret", "main-shop-postgresql", "-n", &lab.namespace, owner])
                 .success(),
             uid(&tenant)

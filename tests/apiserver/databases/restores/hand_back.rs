@@ -26,7 +26,7 @@ fn import(world: &World, name: &str) -> Value {
         {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": CREDENTIALS},
             "stringData": {"username": name, "password": format!("password-of-{name}")}},
     ]});
-    world.lab.plane().apply_text(&objects.to_string());
+    world.lab.cluster().apply_text(&objects.to_string());
     let spec = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": name}});
     world.lab.create(DATABASE, name, &spec);
@@ -49,7 +49,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 
     // The `hand-back` annotation binds a recreated Tenant to its old Database. Set it too early, before the Tenant is
     // recreated. The controller must remove the annotation without acting on it.
-    lab.plane().kubectl(&["annotate", "pgdb", &database, &format!("{HAND_BACK}=now")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", &database, &format!("{HAND_BACK}=now")]).success();
     until_annotation_is_removed(&world, &database);
     lab.create(TENANT, "shop", &new_database());
     let waiting = lab.until_reason(TENANT, "shop", "Conflict");
@@ -109,7 +109,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     world.kill();
     // Back up a Database that has the `hand-back` annotation, which asks to bind it to a recreated Tenant. After the
     // restore, the controller must ignore this stale request.
-    lab.plane().kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", &databases[1], &format!("{HAND_BACK}=now")]).success();
     let backup = back_up(&world);
     lose(&world, &backup);
     restore(&world, &backup);
@@ -126,7 +126,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
         assert!(!message(&kept).contains("no database was made"), "{}", message(&kept));
         lab.until(TENANT, name, "it names the command", is_advised);
     }
-    lab.plane().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
 
     for ((name, database), secret) in names.iter().zip(&databases).zip(&secrets) {
         lab.until_reason(TENANT, name, "Ready");
@@ -167,7 +167,7 @@ fn tenants_are_restored_before_their_databases(with_status: bool) {
         lab.until(DATABASE, database, "it names the command", is_advised);
         lab.until(TENANT, name, "it names the command", is_advised);
     }
-    lab.plane().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
     for (name, database, secret) in before {
         lab.until_reason(TENANT, name, "Ready");
         assert_eq!((world.database_of(name), world.secret(name)), (database, secret));
@@ -217,7 +217,7 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
     let is_advised = |object: &Value| message(object).ends_with(&format!("kubectl delete pgdb {unused}"));
     lab.until(DATABASE, &unused, "it names the command", is_advised);
     let waiting = lab.until(TENANT, "other", "it names the command", is_advised);
-    lab.plane().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
     assert_ne!(until_annotation_is_removed(&world, &unused)["spec"]["tenantRef"]["uid"], uid(&waiting));
 
     lab.follow(&message(&waiting), "delete pgdb");
@@ -253,10 +253,10 @@ impl Drop for Reinstall<'_> {
     fn drop(&mut self) {
         let lab = &self.0.lab;
         self.0.kill();
-        lab.plane()
+        lab.cluster()
             .kubectl(&["apply", "-k", concat!(env!("CARGO_MANIFEST_DIR"), "/manifests/crds")])
             .success();
-        lab.plane().wait_for_definitions();
+        lab.cluster().wait_for_definitions();
     }
 }
 
@@ -275,7 +275,7 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
         let crds = crds.iter().map(String::as_str);
         world
             .lab
-            .plane()
+            .cluster()
             .kubectl(&["delete", "--timeout=2m"].into_iter().chain(crds).collect::<Vec<_>>())
             .success();
     }
@@ -292,9 +292,9 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
     let _reinstall = Reinstall(&world);
     let [instances, databases, tenants] =
         ["instances", "databases", "tenants"].map(|kind| format!("crd/postgresql{kind}.{GROUP}"));
-    lab.plane().kubectl(&["delete", "--timeout=2m", &instances]).success();
+    lab.cluster().kubectl(&["delete", "--timeout=2m", &instances]).success();
     world.kill();
-    lab.plane().kubectl(&["delete", "--wait=false", &databases, &tenants]).success();
+    lab.cluster().kubectl(&["delete", "--wait=false", &databases, &tenants]).success();
     // Start the controller directly. `World::start` waits for readiness, which the controller never reaches without the
     // CRDs.
     let _controller = Running::start(&lab.rig.kubeconfig, async |client, tasks, stop| {
@@ -303,7 +303,7 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend)).start(tasks, stop);
     });
     wait_until("the CRDs are gone", || {
-        lab.plane().kubectl(&["get", "--ignore-not-found", &databases, &tenants]).success().is_empty()
+        lab.cluster().kubectl(&["get", "--ignore-not-found", &databases, &tenants]).success().is_empty()
     });
     assert!(world.logs_in(&secret));
 }
@@ -340,7 +340,7 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let first = message(&lab.until_reason(DATABASE, "copy", "Conflict"));
     assert!(first.contains("still exists") && first.contains("choose other names"), "{first}");
     assert!(!first.contains("former-uid"), "{first}");
-    lab.plane().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
+    lab.cluster().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
     lab.quiet();
     wait_until("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists"));
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");

@@ -31,7 +31,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     let lock = world.session(&former, "shop", &format!("BEGIN; {describe}"));
     lab.create(TENANT, "next", &claim(&database));
     world.until_says(TENANT, "next", "cannot record");
-    assert!(lab.plane().find("secret", &lab.namespace, "main-next-postgresql").is_none());
+    assert!(lab.cluster().find("secret", &lab.namespace, "main-next-postgresql").is_none());
     drop(lock);
     lab.until_reason(TENANT, "next", "Ready");
     assert_eq!(world.sql("postgres", COMMENT), described("next"));

@@ -32,7 +32,7 @@ fn hold_secrets(world: &World, namespace: &str) -> Probe {
         let is_held = review["request"]["dryRun"] != true;
         if is_held { Reply { delay: Duration::from_hours(1), ..Reply::allow() } } else { Reply::allow() }
     });
-    let cluster = world.lab.plane();
+    let cluster = world.lab.cluster();
     let webhook = json!({"name": "rules.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
         "failurePolicy": "Ignore", "timeoutSeconds": 30,
         "clientConfig": {"url": format!("https://{}/", probe.address), "caBundle": STANDARD.encode(&probe.ca_pem)},

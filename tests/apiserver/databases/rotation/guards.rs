@@ -49,7 +49,7 @@ fn a_pod_on_the_second_page_keeps_the_old_login_open() {
     world.pod("worker", &["uri"]);
     // Pods are listed by name, so these fill the first page.
     for number in 0..PAGE {
-        world.lab.plane().create(&json!({"apiVersion": "v1", "kind": "Pod",
+        world.lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Pod",
             "metadata": {"name": format!("other-{number}"), "namespace": world.lab.namespace},
             "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app"}]}}));
     }
@@ -112,7 +112,7 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
     let database = world.database_of("shop");
     let credential = uid(&world.lab.get(DATABASE, &database));
     let stored_password =
-        || world.lab.plane().get("secret", CREDENTIALS, &credential)["data"]["password"].clone();
+        || world.lab.cluster().get("secret", CREDENTIALS, &credential)["data"]["password"].clone();
     let before = stored_password();
     let held = hold(&wire, "DISCARD ALL", || world.ask(TENANT, "shop", "rotate", "1"));
 

@@ -56,7 +56,7 @@ fn a_rotation_that_is_not_done_says_why() {
     let status = |name: &str| {
         let mut command = Command::new(binary("covenant"));
         run(
-            command.args(["status", "pgdb", name, "--wait=0s"]).env("KUBECONFIG", lab.plane().kubeconfig()),
+            command.args(["status", "pgdb", name, "--wait=0s"]).env("KUBECONFIG", lab.cluster().kubeconfig()),
             "",
         )
     };
@@ -108,7 +108,9 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     ask(json!("1"));
     let note = world.until_says(TENANT, "shop", "no effect on a tenant");
     let mut status = Command::new(binary("covenant"));
-    status.args(["status", "pgt", "shop", "-n", &lab.namespace]).env("KUBECONFIG", lab.plane().kubeconfig());
+    status
+        .args(["status", "pgt", "shop", "-n", &lab.namespace])
+        .env("KUBECONFIG", lab.cluster().kubeconfig());
     let output = run(&mut status, "");
     let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
     assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
@@ -153,7 +155,7 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
     let gate = Gate::default();
     let rule = lab.rig.on_reads(1, gate.fault(), is_compared);
-    lab.plane()
+    lab.cluster()
         .kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace])
         .success();
     wait_until("a delivery is under way", || lab.rig.hits(rule) == 1);
@@ -172,7 +174,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.tenant("shop", &new_database());
     let (lab, database, secret) = (&world.lab, world.database_of("shop"), "main-shop-postgresql");
     let kubectl = |line: &str, input: Option<&str>| {
-        lab.plane()
+        lab.cluster()
             .kubectl_with_input(
                 &line.split(' ').chain(["-n", &lab.namespace]).collect::<Vec<_>>(),
                 input.unwrap_or_default(),
@@ -182,7 +184,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     kubectl("create serviceaccount team", None);
     kubectl("create role team --verb=get --resource=secrets,secretcontracts", None);
     kubectl(&format!("create rolebinding team --role=team --serviceaccount={}:team", lab.namespace), None);
-    let team = lab.plane().kubeconfig_of(&lab.namespace, "team");
+    let team = lab.cluster().kubeconfig_of(&lab.namespace, "team");
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "shop"}, "spec": {"secretRef": {"name": secret}}});
     kubectl("apply -f -", Some(&contract.to_string()));
@@ -196,11 +198,11 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
         let arguments = ["status", "sctr/shop", "-n", &lab.namespace, "--wait=0s"];
         run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", kubeconfig), "")
     };
-    assert_eq!(wait(lab.plane().kubeconfig()).code, 0);
+    assert_eq!(wait(lab.cluster().kubeconfig()).code, 0);
 
     world.server.stop().unwrap();
     kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
-    let output = wait(lab.plane().kubeconfig());
+    let output = wait(lab.cluster().kubeconfig());
     assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
@@ -211,18 +213,21 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    let output = wait(lab.plane().kubeconfig());
+    let output = wait(lab.cluster().kubeconfig());
     assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);
     let wait_for_tenant = |limit: &str| {
         let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit];
-        run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", lab.plane().kubeconfig()), "")
+        run(
+            Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", lab.cluster().kubeconfig()),
+            "",
+        )
     };
     let output = wait_for_tenant("0s");
     assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
     lab.rig.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
-    let output = wait(lab.plane().kubeconfig());
+    let output = wait(lab.cluster().kubeconfig());
     assert!(output.code == 1 && output.err.contains("has not seen the latest Secret"), "{}", output.err);
     kubectl("delete sctr/shop", None);
 }

@@ -13,7 +13,7 @@ use super::{begin_waiting_revocation, blocked_login, blocked_pids, lock_lobby, s
 fn revoke(world: &World, target: &str) -> String {
     let arguments = ["revoke", target, "-n", &world.lab.namespace, "--yes"];
     let result = run(
-        Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", world.lab.plane().kubeconfig()),
+        Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", world.lab.cluster().kubeconfig()),
         "",
     );
     assert_eq!(result.code, 0, "{}", result.err);

@@ -14,32 +14,32 @@ use crate::gitops::cluster::GitOpsCluster;
 use crate::gitops::{REVOKE, SYSTEM, contract, deployment, namespace, tenant};
 
 /// Applies `objects` as the Flux Kustomization `name`, and waits up to `wait` for them to become healthy.
-fn reconcile(cluster: &GitOpsCluster, name: &str, objects: &[Value], wait: &str) -> Output {
+fn reconcile(gitops: &GitOpsCluster, name: &str, objects: &[Value], wait: &str) -> Output {
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| go::build("flux"));
     let mut flux = Command::new(&*PROGRAM);
     flux.args(["-name", name, "-wait", wait, "-inventory"]);
-    flux.arg(cluster.plane.folder().join(format!("{name}.inventory")));
-    cluster.run(flux, &objects.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"))
+    flux.arg(gitops.cluster.folder().join(format!("{name}.inventory")));
+    gitops.run(flux, &objects.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"))
 }
 
 /// Applies and prunes without waiting for health. Returns Flux's report lines, except those for unchanged objects.
 #[track_caller]
-pub fn sync(cluster: &GitOpsCluster, name: &str, objects: &[Value]) -> Vec<String> {
-    let report = reconcile(cluster, name, objects, "0").success();
+pub fn sync(gitops: &GitOpsCluster, name: &str, objects: &[Value]) -> Vec<String> {
+    let report = reconcile(gitops, name, objects, "0").success();
     assert!(report.lines().count() >= objects.len(), "{report}");
     report.lines().filter(|line| !line.ends_with(" unchanged")).map(str::to_owned).collect()
 }
 
 #[track_caller]
-fn sync_until_healthy(cluster: &GitOpsCluster, name: &str, objects: &[Value]) {
-    reconcile(cluster, name, objects, "2m").success();
+fn sync_until_healthy(gitops: &GitOpsCluster, name: &str, objects: &[Value]) {
+    reconcile(gitops, name, objects, "2m").success();
 }
 
 /// Asserts that Flux's health check times out and reports the `expected` objects as InProgress.
 #[track_caller]
-fn assert_in_progress(cluster: &GitOpsCluster, name: &str, objects: &[Value], expected: &[&str]) {
+fn assert_in_progress(gitops: &GitOpsCluster, name: &str, objects: &[Value], expected: &[&str]) {
     eventually("Flux reads every object", || {
-        let error = reconcile(cluster, name, objects, "2s").failure();
+        let error = reconcile(gitops, name, objects, "2s").failure();
         // On a busy machine, the wait can expire before Flux has read an object. Only that excuses a round.
         if error.contains("can't determine status for") || error.contains("status: 'Unknown'") {
             return None;
@@ -56,34 +56,34 @@ const NO_CHANGES: [&str; 0] = [];
 #[test]
 #[ignore = "slow"]
 fn a_second_sync_of_the_chart_changes_nothing() {
-    let cluster = installed_by_flux();
-    assert_eq!(sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat()), NO_CHANGES);
+    let gitops = installed_by_flux();
+    assert_eq!(sync(&gitops, "covenant", &[vec![namespace(SYSTEM)], gitops.chart()].concat()), NO_CHANGES);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_overlay_does_not_drift_and_its_namespace_is_not_pruned_by_a_switch_to_the_chart() {
-    let cluster = GitOpsCluster::start();
-    let overlay = cluster.kustomize(&["overlays/self-managed"], &["gitops"]);
-    sync(&cluster, "covenant", &overlay);
-    cluster.start_webhook();
-    cluster.start_controller(&[]);
-    cluster.wait_for_webhook();
-    assert_eq!(sync(&cluster, "covenant", &overlay), NO_CHANGES);
+    let gitops = GitOpsCluster::start();
+    let overlay = gitops.kustomize(&["overlays/self-managed"], &["gitops"]);
+    sync(&gitops, "covenant", &overlay);
+    gitops.start_webhook();
+    gitops.start_controller(&[]);
+    gitops.wait_for_webhook();
+    assert_eq!(sync(&gitops, "covenant", &overlay), NO_CHANGES);
 
-    let ca = || cluster.get(&format!("secret/covenant-webhook-ca -n {SYSTEM}"))["data"].take();
+    let ca = || gitops.get(&format!("secret/covenant-webhook-ca -n {SYSTEM}"))["data"].take();
     let before = ca();
-    let changes = sync(&cluster, "covenant", &cluster.chart());
+    let changes = sync(&gitops, "covenant", &gitops.chart());
     assert!(changes.contains(&format!("Namespace/{SYSTEM} skipped")), "{changes:?}");
-    assert_eq!(cluster.get(&format!("namespace/{SYSTEM}"))["status"]["phase"], "Active");
+    assert_eq!(gitops.get(&format!("namespace/{SYSTEM}"))["status"]["phase"], "Active");
     assert_eq!(ca(), before);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_folder_is_healthy_only_once_its_secret_logs_in() {
-    let cluster = installed_by_flux();
-    let [_, mut instance] = cluster.instance();
+    let gitops = installed_by_flux();
+    let [_, mut instance] = gitops.instance();
     instance["metadata"]["name"] = json!("late");
     let secret = "late-orders-postgresql";
     let folder = [
@@ -94,25 +94,25 @@ fn a_folder_is_healthy_only_once_its_secret_logs_in() {
     ];
     let waiting = ["PostgreSQLTenant/wait/orders", "SecretContract/wait/web"];
 
-    cluster.stop_controller();
-    assert_in_progress(&cluster, "wait", &folder, &waiting);
-    cluster.start_controller(&[]);
-    cluster.wait_for("pgt/orders -n wait", |tenant| {
+    gitops.stop_controller();
+    assert_in_progress(&gitops, "wait", &folder, &waiting);
+    gitops.start_controller(&[]);
+    gitops.wait_for("pgt/orders -n wait", |tenant| {
         tenant["status"]["conditions"][0]["reason"] == "InstanceNotFound"
     });
-    assert_in_progress(&cluster, "wait", &folder, &waiting);
+    assert_in_progress(&gitops, "wait", &folder, &waiting);
 
-    sync(&cluster, "late", &[instance]);
-    sync_until_healthy(&cluster, "wait", &folder);
-    assert!(cluster.logs_in(&cluster.get(&format!("secret/{secret} -n wait"))));
-    assert_eq!(sync(&cluster, "wait", &folder), NO_CHANGES);
+    sync(&gitops, "late", &[instance]);
+    sync_until_healthy(&gitops, "wait", &folder);
+    assert!(gitops.logs_in(&gitops.get(&format!("secret/{secret} -n wait"))));
+    assert_eq!(sync(&gitops, "wait", &folder), NO_CHANGES);
 }
 
 #[test]
 #[ignore = "slow"]
 fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
-    let cluster = installed_by_flux();
-    let [_, mut instance] = cluster.instance();
+    let gitops = installed_by_flux();
+    let [_, mut instance] = gitops.instance();
     instance["metadata"]["name"] = json!("unseen");
     let database = json!({"apiVersion": instance["apiVersion"], "kind": "PostgreSQLDatabase", "metadata": {"name": "unseen"},
         "spec": {"instanceRef": {"name": "main"}, "source": "Provision", "database": "unseen", "loginRole": "unseen"}});
@@ -124,12 +124,12 @@ fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
         "PostgreSQLTenant/unseen/new",
         "SecretContract/unseen/web",
     ];
-    cluster.stop_controller();
-    assert_in_progress(&cluster, "unseen", &folder, &objects);
+    gitops.stop_controller();
+    assert_in_progress(&gitops, "unseen", &folder, &objects);
     for object in ["pgi/unseen", "pgdb/unseen", "pgt/new", "sctr/web"] {
         let mut status = Command::new(harness::binary("covenant"));
         status.args(["status", object, "-n", "unseen", "-o", "json"]);
-        let report: Value = serde_json::from_str(&cluster.run(status, "").stdout).unwrap();
+        let report: Value = serde_json::from_str(&gitops.run(status, "").stdout).unwrap();
         let result = &report["results"][0];
         let verdict = ["ready", "reason", "phase", "problems"].map(|name| result.get(name).expect(name));
         assert_eq!(json!(verdict), json!(["Unknown", null, null, []]), "{report}");
@@ -139,7 +139,7 @@ fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
 #[test]
 #[ignore = "slow"]
 fn metadata_and_objects_that_leave_git_leave_the_cluster() {
-    let cluster = installed_by_flux();
+    let gitops = installed_by_flux();
     let secret = "main-removed-postgresql";
     let plain = [
         namespace("removal"),
@@ -152,42 +152,40 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
         object["metadata"]["labels"] = json!({"team": "shop"});
         object["metadata"]["annotations"] = json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
     }
-    sync_until_healthy(&cluster, "removal", &marked);
-    sync_until_healthy(&cluster, "removal", &plain);
+    sync_until_healthy(&gitops, "removal", &marked);
+    sync_until_healthy(&gitops, "removal", &plain);
     let objects = ["pgt/removed -n removal", "sctr/web -n removal"];
     for object in objects {
-        let metadata = &cluster.get(object)["metadata"];
+        let metadata = &gitops.get(object)["metadata"];
         assert!(metadata["labels"]["team"].is_null() && metadata["annotations"].is_null(), "{metadata:#}");
     }
-    sync(&cluster, "removal", &plain[..1]);
+    sync(&gitops, "removal", &plain[..1]);
     for object in objects {
-        cluster.wait_for(object, Value::is_null);
+        gitops.wait_for(object, Value::is_null);
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
-    let cluster = installed_by_flux();
+    let gitops = installed_by_flux();
     let folder = [namespace("leak"), tenant("leak", "leaked", "main")];
-    sync_until_healthy(&cluster, "leak", &folder);
-    let secret = || cluster.get("secret/main-leaked-postgresql -n leak");
+    sync_until_healthy(&gitops, "leak", &folder);
+    let secret = || gitops.get("secret/main-leaked-postgresql -n leak");
     let leaked = secret();
 
     // Stop the controller, so that Flux syncs before the controller has seen the `revoke` annotation.
-    cluster.stop_controller();
-    cluster
+    gitops.stop_controller();
+    gitops
         .kubectl(&format!(
             "annotate --overwrite pgt leaked -n leak {REVOKE}=1 --field-manager=covenant-request"
         ))
         .success();
-    cluster.kubectl("annotate pgt leaked -n leak without-field-manager=1").success();
-    sync(&cluster, "leak", &folder);
-    assert_eq!(cluster.get("pgt/leaked -n leak")["metadata"]["annotations"], json!({REVOKE: "1"}));
+    gitops.kubectl("annotate pgt leaked -n leak without-field-manager=1").success();
+    sync(&gitops, "leak", &folder);
+    assert_eq!(gitops.get("pgt/leaked -n leak")["metadata"]["annotations"], json!({REVOKE: "1"}));
 
-    cluster.start_controller(&[]);
-    cluster
-        .kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m")
-        .success();
-    assert!(!cluster.logs_in(&leaked) && cluster.logs_in(&secret()));
+    gitops.start_controller(&[]);
+    gitops.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m").success();
+    assert!(!gitops.logs_in(&leaked) && gitops.logs_in(&secret()));
 }

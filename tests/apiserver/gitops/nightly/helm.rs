@@ -8,29 +8,29 @@ use crate::gitops::cluster::GitOpsCluster;
 use crate::gitops::tenant;
 
 /// Installs a chart with one Tenant. The Helm release, the namespace and the Tenant are all called `name`.
-fn install(cluster: &GitOpsCluster, name: &str, instance: &str, timeout: &str) -> Output {
-    let chart = cluster.plane.folder().join(name);
+fn install(gitops: &GitOpsCluster, name: &str, instance: &str, timeout: &str) -> Output {
+    let chart = gitops.cluster.folder().join(name);
     std::fs::create_dir_all(chart.join("templates")).unwrap();
     std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: shop, version: 1.0.0}").unwrap();
     let template = serde_json::to_string_pretty(&tenant(name, name, instance)).unwrap();
     std::fs::write(chart.join("templates/tenant.yaml"), template).unwrap();
     let chart = chart.to_str().unwrap();
-    cluster.helm(&["install", name, chart, "-n", name, "--create-namespace", "--wait", "--timeout", timeout])
+    gitops.helm(&["install", name, chart, "-n", name, "--create-namespace", "--wait", "--timeout", timeout])
 }
 
 #[test]
 #[ignore = "slow"]
 fn wait_returns_when_the_tenant_is_ready() {
-    let cluster = installed_by_flux();
-    cluster.stop_controller();
+    let gitops = installed_by_flux();
+    gitops.stop_controller();
     std::thread::scope(|scope| {
-        let helm = scope.spawn(|| install(&cluster, "ready", "main", "2m"));
-        cluster.wait_for("pgt/ready -n ready", |tenant| !tenant.is_null());
-        cluster.start_controller(&[]);
+        let helm = scope.spawn(|| install(&gitops, "ready", "main", "2m"));
+        gitops.wait_for("pgt/ready -n ready", |tenant| !tenant.is_null());
+        gitops.start_controller(&[]);
         helm.join().unwrap().success();
     });
-    assert_eq!(cluster.get("pgt/ready -n ready")["status"]["phase"], "Ready");
-    assert!(cluster.logs_in(&cluster.get("secret/main-ready-postgresql -n ready")));
+    assert_eq!(gitops.get("pgt/ready -n ready")["status"]["phase"], "Ready");
+    assert!(gitops.logs_in(&gitops.get("secret/main-ready-postgresql -n ready")));
 }
 
 #[test]

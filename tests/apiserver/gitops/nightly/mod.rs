@@ -8,11 +8,11 @@ use super::{GitOpsCluster, SYSTEM, namespace};
 
 /// Starts a cluster in which Flux has installed the chart and the Instance `main`.
 fn installed_by_flux() -> GitOpsCluster {
-    let cluster = GitOpsCluster::start();
-    flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], cluster.chart()].concat());
-    cluster.start_webhook();
-    cluster.start_controller(&[]);
-    cluster.wait_for_webhook();
-    flux::sync(&cluster, "platform", &cluster.instance());
-    cluster
+    let gitops = GitOpsCluster::start();
+    flux::sync(&gitops, "covenant", &[vec![namespace(SYSTEM)], gitops.chart()].concat());
+    gitops.start_webhook();
+    gitops.start_controller(&[]);
+    gitops.wait_for_webhook();
+    flux::sync(&gitops, "platform", &gitops.instance());
+    gitops
 }

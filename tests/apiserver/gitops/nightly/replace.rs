@@ -10,29 +10,27 @@ use crate::gitops::{SYSTEM, contract, deployment, namespace};
 #[test]
 #[ignore = "slow"]
 fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
-    let cluster = installed_by_flux();
+    let gitops = installed_by_flux();
     // Make the controller load the key that it uses to fingerprint Secrets. It loads the key on first use, so create a
     // contract with a Secret and a workload.
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "replace", "name": "db"},
         "stringData": {"password": "any"}});
     let folder = [namespace("replace"), secret, contract("replace", "db"), deployment("replace", "db", 0)];
-    flux::sync(&cluster, "replace", &folder);
-    cluster.wait_for("sctr/web -n replace", |contract| contract["status"]["content"].is_object());
+    flux::sync(&gitops, "replace", &folder);
+    gitops.wait_for("sctr/web -n replace", |contract| contract["status"]["content"].is_object());
     let [fingerprint, ca, leaf] = ["fingerprint", "webhook-ca", "webhook-tls"]
         .map(|name| format!("secret/covenant-{name} -n {SYSTEM}"));
-    let key = cluster.get(&fingerprint)["data"]["key"].take();
+    let key = gitops.get(&fingerprint)["data"]["key"].take();
     assert!(key.is_string());
 
-    let chart = cluster.chart();
+    let chart = gitops.chart();
     let is_filled_in = |object: &&Value| object["kind"] == "Secret" || object["webhooks"].is_array();
-    cluster
-        .kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>())
-        .success();
-    cluster.wait_for(&fingerprint, |secret| secret["data"]["key"] == key);
+    gitops.kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>()).success();
+    gitops.wait_for(&fingerprint, |secret| secret["data"]["key"] == key);
     for secret in [ca, leaf] {
-        cluster.wait_for(&secret, |secret| secret["data"]["tls.key"].is_string());
+        gitops.wait_for(&secret, |secret| secret["data"]["tls.key"].is_string());
     }
     // Sync the chart again, because the next test on this shared cluster expects Flux to manage these objects.
-    flux::sync(&cluster, "covenant", &[vec![namespace(SYSTEM)], chart].concat());
-    cluster.wait_for_webhook();
+    flux::sync(&gitops, "covenant", &[vec![namespace(SYSTEM)], chart].concat());
+    gitops.wait_for_webhook();
 }

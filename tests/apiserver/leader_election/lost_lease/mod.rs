@@ -46,7 +46,7 @@ impl Race {
     /// Starts the binary with leader election, and returns once it has sent the statement.
     fn start_leader(&self) -> Controller {
         let lab = &self.world.lab;
-        let leader = Controller::start_with(lab.plane(), &lab.rig.kubeconfig, &lab.namespace, &[]);
+        let leader = Controller::start_with(lab.cluster(), &lab.rig.kubeconfig, &lab.namespace, &[]);
         eventually("the statement is held", || {
             if self.wire.is_over() {
                 return Some(());
@@ -109,7 +109,7 @@ fn until_disconnected(world: &World) {
 }
 
 fn has_exited(controller: &Controller) -> bool {
-    controller.plane.processes().exited(&controller.name).is_some()
+    controller.cluster.processes().exited(&controller.name).is_some()
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn has_exited(controller: &Controller) -> bool {
 fn a_leader_whose_lease_is_taken_sends_no_further_change() {
     let race = Race::new("lease-taken");
     let leader = race.start_leader();
-    let processes = leader.plane.processes();
+    let processes = leader.cluster.processes();
     race.take_lease();
     // A leader that has not noticed the loss may work until its last renewal runs out.
     let _ = processes.wait(&leader.name, lease::DEADLINE);
@@ -141,10 +141,10 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
         write.resource() == ["leases", ELECTION_LEASE] && write.body["spec"]["holderIdentity"] == ""
     });
     let leader = race.start_leader();
-    let processes = leader.plane.processes();
+    let processes = leader.cluster.processes();
     processes.signal(&leader.name, Signal::TERM);
     wait_until("it no longer leads", || {
-        let lease = lab.plane().get("lease", "covenant-system", ELECTION_LEASE);
+        let lease = lab.cluster().get("lease", "covenant-system", ELECTION_LEASE);
         lease["spec"]["holderIdentity"] == "" || has_exited(&leader)
     });
     race.take_lease();

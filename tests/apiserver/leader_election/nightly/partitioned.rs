@@ -17,7 +17,7 @@ use harness::{Cluster, Finished as _, PATIENCE, admin_client, eventually, eventu
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::paused::{ACCOUNTS, lease, plane_without_controller, rounds};
+use super::paused::{ACCOUNTS, cluster_without_controller, lease, rounds};
 
 /// A kind of network partition between the leader and the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,10 +42,10 @@ struct Replica {
 }
 
 impl Replica {
-    fn start(plane: &'static Cluster, account: &str, name: &str) -> Self {
-        let rig = Rig::start(plane, account, name);
+    fn start(cluster: &'static Cluster, account: &str, name: &str) -> Self {
+        let rig = Rig::start(cluster, account, name);
         rig.exempt_from_lag();
-        let controller = Controller::start_with(plane, &rig.kubeconfig, name, &[]);
+        let controller = Controller::start_with(cluster, &rig.kubeconfig, name, &[]);
         Self { controller, rig, user: format!("system:serviceaccount:covenant-system:{account}") }
     }
 
@@ -78,8 +78,8 @@ impl Replica {
 
     /// Waits until the process exits by itself with code 1, as it does after losing the Lease.
     fn until_exited(&self) {
-        let plane = self.controller.plane;
-        let status = plane.processes().wait(&self.controller.name, PATIENCE).expect("it ends");
+        let cluster = self.controller.cluster;
+        let status = cluster.processes().wait(&self.controller.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "{}", self.controller.log());
     }
 
@@ -98,7 +98,7 @@ impl Replica {
             let received: Timestamp = event.request_received_timestamp.parse().unwrap();
             changes && event.user.username == self.user && received > time
         };
-        let events = audit(self.controller.plane).into_iter().filter(late);
+        let events = audit(self.controller.cluster).into_iter().filter(late);
         events
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
             .collect()
@@ -108,7 +108,7 @@ impl Replica {
 /// Asserts that `replica` holds the leader election Lease, and returns when it acquired it.
 #[track_caller]
 fn taken_by(replica: &Replica) -> Timestamp {
-    let lease = lease(replica.controller.plane);
+    let lease = lease(replica.controller.cluster);
     let holder = lease["spec"]["holderIdentity"].as_str().unwrap();
     assert!(holder.starts_with(&replica.controller.name), "{holder}");
     lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap()
@@ -116,33 +116,33 @@ fn taken_by(replica: &Replica) -> Timestamp {
 
 /// Takes a cluster without a controller, and starts recording the history of its Tenants and Databases.
 fn prepared() -> (&'static Cluster, tokio::runtime::Runtime, History) {
-    let plane = plane_without_controller();
+    let cluster = cluster_without_controller();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let admin = runtime.block_on(admin_client(plane));
+    let admin = runtime.block_on(admin_client(cluster));
     let history = History::follow(&runtime, admin);
-    (plane, runtime, history)
+    (cluster, runtime, history)
 }
 
-fn create_tenants(plane: &Cluster, names: &[String]) {
+fn create_tenants(cluster: &Cluster, names: &[String]) {
     let items = names.iter().map(|name| {
         json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": name, "namespace": "default"},
             "spec": {"provision": {"instanceRef": {"name": "main"}}}})
     });
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items.collect::<Vec<_>>()});
-    plane.kubectl_with_input(&["create", "-f", "-"], &list.to_string()).success();
+    cluster.kubectl_with_input(&["create", "-f", "-"], &list.to_string()).success();
 }
 
-fn delete_tenants(plane: &Cluster, names: &[String]) {
+fn delete_tenants(cluster: &Cluster, names: &[String]) {
     let names = names.iter().map(String::as_str);
     let arguments: Vec<&str> =
         ["delete", "postgresqltenants", "--wait=false"].into_iter().chain(names).collect();
-    plane.kubectl(&arguments).success();
+    cluster.kubectl(&arguments).success();
 }
 
-fn items(plane: &Cluster, what: &[&str]) -> Vec<Value> {
+fn items(cluster: &Cluster, what: &[&str]) -> Vec<Value> {
     let arguments: Vec<&str> = ["get", "-o", "json"].into_iter().chain(what.iter().copied()).collect();
-    let list: Value = serde_json::from_str(&plane.kubectl(&arguments).success()).unwrap();
+    let list: Value = serde_json::from_str(&cluster.kubectl(&arguments).success()).unwrap();
     list["items"].as_array().unwrap().clone()
 }
 
@@ -151,12 +151,12 @@ fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
 }
 
 /// Sets reclaimPolicy Delete on the Databases of these Tenants.
-fn mark_for_deletion(plane: &Cluster, tenants: &[String]) {
-    for tenant in items(plane, &["postgresqltenants"]) {
+fn mark_for_deletion(cluster: &Cluster, tenants: &[String]) {
+    for tenant in items(cluster, &["postgresqltenants"]) {
         if tenants.iter().any(|name| name == text(&tenant, "/metadata/name")) {
             let patch = r#"{"spec": {"reclaimPolicy": "Delete"}}"#;
             let name = text(&tenant, "/status/databaseRef/name");
-            plane.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", patch]).success();
+            cluster.kubectl(&["patch", "postgresqldatabase", name, "--type=merge", "-p", patch]).success();
         }
     }
 }
@@ -164,15 +164,15 @@ fn mark_for_deletion(plane: &Cluster, tenants: &[String]) {
 /// Waits until exactly `tenants` Tenants are bound, and `released` Databases are in the phase Released (their Tenant was
 /// deleted). Each Database must have two Leases, which reserve its database and role names.
 #[track_caller]
-fn until_settled(plane: &Cluster, tenants: usize, released: usize) {
+fn until_settled(cluster: &Cluster, tenants: usize, released: usize) {
     let last = std::cell::RefCell::new(String::new());
     let settled = || {
-        let databases = items(plane, &["postgresqldatabases"]);
+        let databases = items(cluster, &["postgresqldatabases"]);
         let mut of: HashMap<&str, Vec<&Value>> = HashMap::new();
         for database in &databases {
             of.entry(text(database, "/spec/tenantRef/uid")).or_default().push(database);
         }
-        let live = items(plane, &["postgresqltenants"]);
+        let live = items(cluster, &["postgresqltenants"]);
         let is_bound = |tenant: &&Value| {
             let own = of.get(text(tenant, "/metadata/uid")).map(Vec::as_slice).unwrap_or_default();
             let [one] = own else { return false };
@@ -183,7 +183,7 @@ fn until_settled(plane: &Cluster, tenants: usize, released: usize) {
         let (bound, gone) =
             (live.iter().filter(is_bound).count(), databases.iter().filter(is_released).count());
         let claims =
-            items(plane, &["leases", "-n", "covenant-system", "-l", "database.ayatori.ddupan.top/claim"]);
+            items(cluster, &["leases", "-n", "covenant-system", "-l", "database.ayatori.ddupan.top/claim"]);
         last.replace(format!(
             "{} Tenants, {bound} bound; {} Databases, {gone} Released; {} claims",
             live.len(),
@@ -206,24 +206,24 @@ fn named(prefix: &str, count: usize) -> Vec<String> {
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
 fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
-    let (plane, _runtime, history) = prepared();
-    let mut leader = Replica::start(plane, ACCOUNTS[0], "cut");
+    let (cluster, _runtime, history) = prepared();
+    let mut leader = Replica::start(cluster, ACCOUNTS[0], "cut");
     wait_until("the first leads", || leader.leads());
     let (mut tenants, mut released) = (0, 0);
     let mut to_go: Vec<String> = Vec::new();
     for round in 0..rounds(3) {
         let way = WAYS[round % WAYS.len()];
-        let next = Replica::start(plane, ACCOUNTS[(round + 1) % 2], &format!("cut-{round}"));
+        let next = Replica::start(cluster, ACCOUNTS[(round + 1) % 2], &format!("cut-{round}"));
         next.until_waiting();
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
-        mark_for_deletion(plane, dropped);
+        mark_for_deletion(cluster, dropped);
         // Partition the leader while it is binding Tenants to Databases, then create and delete more Tenants.
-        create_tenants(plane, &named(&format!("before{round}"), 12));
+        create_tenants(cluster, &named(&format!("before{round}"), 12));
         leader.cut(way);
         let cut: Timestamp = covenant::process::clock::now();
-        create_tenants(plane, &named(&format!("during{round}"), 8));
+        create_tenants(cluster, &named(&format!("during{round}"), 8));
         if !to_go.is_empty() {
-            delete_tenants(plane, &to_go);
+            delete_tenants(cluster, &to_go);
         }
         wait_until("the other leads", || next.leads());
         let taken = taken_by(&next);
@@ -233,7 +233,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         leader.heal();
         tenants += 12 + 8 - to_go.len();
         released += kept.len();
-        until_settled(plane, tenants, released);
+        until_settled(cluster, tenants, released);
         let sent = leader.rig.writes_after(taken);
         assert!(sent.is_empty(), "round {round}, {way:?}: sent after {taken}: {sent:#?}");
         let late = leader.audited_after(taken);
@@ -262,8 +262,8 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
 #[test]
 #[ignore = "slow"]
 fn delayed_requests_of_a_partitioned_leader_are_harmless() {
-    let (plane, _runtime, history) = prepared();
-    let leader = Replica::start(plane, ACCOUNTS[0], "kept");
+    let (cluster, _runtime, history) = prepared();
+    let leader = Replica::start(cluster, ACCOUNTS[0], "kept");
     wait_until("the first leads", || leader.leads());
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
@@ -271,35 +271,35 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
     });
     let names = named("kept", 20);
-    create_tenants(plane, &names);
+    create_tenants(cluster, &names);
     wait_until("the way is cut", || leader.rig.is_cut());
     wait_until("what was let through is done", || leader.rig.is_answered());
     // Delete the Tenants that are still waiting for their Database to be created. For at least one of them, the old leader
     // has sent the create request, and the proxy is holding it back.
-    let made = items(plane, &["postgresqldatabases"]);
+    let made = items(cluster, &["postgresqldatabases"]);
     let is_made = |tenant: &Value| {
         made.iter().any(|database| text(database, "/spec/tenantRef/uid") == text(tenant, "/metadata/uid"))
     };
-    let begun: Vec<String> = items(plane, &["postgresqltenants"])
+    let begun: Vec<String> = items(cluster, &["postgresqltenants"])
         .iter()
         .filter(|tenant| text(tenant, "/status/phase") == "Binding" && !is_made(tenant))
         .map(|tenant| text(tenant, "/metadata/name").to_owned())
         .collect();
     assert!(!begun.is_empty(), "a creation is under way");
-    delete_tenants(plane, &begun);
+    delete_tenants(cluster, &begun);
     // Start the new leader only now, so that these Tenants are already being deleted when it first sees them.
-    let next = Replica::start(plane, ACCOUNTS[1], "kept-next");
+    let next = Replica::start(cluster, ACCOUNTS[1], "kept-next");
     wait_until("the other leads", || next.leads());
     let taken = taken_by(&next);
     leader.until_exited();
     let tenants = names.len() - begun.len();
-    until_settled(plane, tenants, 0);
+    until_settled(cluster, tenants, 0);
     leader.heal();
     let kept = eventually("all that was kept arrives", || leader.rig.kept());
     let created = |kept: &&String| kept.starts_with("201 POST") && kept.contains("/postgresqldatabases");
     let orphans = kept.iter().filter(created).count();
     assert!(orphans > 0, "a creation was kept: {kept:#?}");
-    until_settled(plane, tenants, orphans);
+    until_settled(cluster, tenants, orphans);
     assert!(
         leader.rig.writes_after(taken).is_empty(),
         "sent after {taken}: {:#?}",

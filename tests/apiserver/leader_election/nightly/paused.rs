@@ -22,7 +22,7 @@ pub(super) fn rounds(few: usize) -> usize {
 
 /// Creates a second service account with the controller's permissions, so that the audit log tells the two controllers
 /// apart.
-pub(super) fn second_account(plane: &Cluster) {
+pub(super) fn second_account(cluster: &Cluster) {
     let subject = json!([{"kind": "ServiceAccount", "name": ACCOUNTS[1], "namespace": "covenant-system"}]);
     let role =
         |kind: &str, name: &str| json!({"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name});
@@ -36,11 +36,11 @@ pub(super) fn second_account(plane: &Cluster) {
         binding("ClusterRoleBinding", "second-secrets", role("ClusterRole", "covenant-controller-secrets"), None),
         binding("RoleBinding", "second-controller", role("Role", "covenant-controller"), Some("covenant-system")),
     ]});
-    plane.kubectl_with_input(&["apply", "-f", "-"], &all.to_string()).success();
+    cluster.kubectl_with_input(&["apply", "-f", "-"], &all.to_string()).success();
 }
 
-pub(super) fn lease(plane: &Cluster) -> Value {
-    let text = plane
+pub(super) fn lease(cluster: &Cluster) -> Value {
+    let text = cluster
         .kubectl(&["get", "lease", "covenant-controller", "-n", "covenant-system", "-o", "json"])
         .success();
     serde_json::from_str(&text).unwrap()
@@ -58,9 +58,9 @@ fn tenants(round: usize) -> String {
 
 /// Waits until `count` Tenants are bound to a Database. On timeout, prints the unbound ones and the leader's log.
 #[track_caller]
-fn until_bound(plane: &Cluster, count: usize, leader: &Controller) {
+fn until_bound(cluster: &Cluster, count: usize, leader: &Controller) {
     let read = || -> Value {
-        let tenants = plane.kubectl(&["get", "postgresqltenants", "-o", "json"]).success();
+        let tenants = cluster.kubectl(&["get", "postgresqltenants", "-o", "json"]).success();
         serde_json::from_str(&tenants).unwrap()
     };
     let is_bound = |tenant: &&Value| tenant["status"]["phase"] == "Bound";
@@ -83,52 +83,52 @@ fn until_bound(plane: &Cluster, count: usize, leader: &Controller) {
 }
 
 /// Deletes all Tenants and their Databases, so that every round has the same load.
-fn delete_all_tenants(plane: &Cluster) {
+fn delete_all_tenants(cluster: &Cluster) {
     let patch = ["patch", "-f", "-", "--type=merge", "-p", r#"{"spec": {"reclaimPolicy": "Delete"}}"#];
-    let databases = plane.kubectl(&["get", "postgresqldatabases", "-o", "json"]).success();
-    plane.kubectl_with_input(&patch, &databases).success();
-    plane.kubectl(&["delete", "postgresqltenants", "--all", "--wait=false"]).success();
+    let databases = cluster.kubectl(&["get", "postgresqldatabases", "-o", "json"]).success();
+    cluster.kubectl_with_input(&patch, &databases).success();
+    cluster.kubectl(&["delete", "postgresqltenants", "--all", "--wait=false"]).success();
     wait_until("nothing is left", || {
         let left = ["get", "postgresqltenants,postgresqldatabases", "-A", "-o", "name"];
-        plane.kubectl(&left).success().trim().is_empty()
+        cluster.kubectl(&left).success().trim().is_empty()
     });
 }
 
 /// Returns the test's cluster with both controller service accounts and an Instance. No controller runs yet.
-pub(super) fn plane_without_controller() -> &'static Cluster {
-    let plane = cluster();
-    second_account(plane);
+pub(super) fn cluster_without_controller() -> &'static Cluster {
+    let cluster = cluster();
+    second_account(cluster);
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
-    plane.kubectl_with_input(&["apply", "-f", "-"], &instance.to_string()).success();
-    plane
+    cluster.kubectl_with_input(&["apply", "-f", "-"], &instance.to_string()).success();
+    cluster
 }
 
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
 fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
-    let plane = plane_without_controller();
+    let cluster = cluster_without_controller();
 
-    let mut leader = Controller::start_as(plane, ACCOUNTS[0], "round", &[]);
+    let mut leader = Controller::start_as(cluster, ACCOUNTS[0], "round", &[]);
     wait_until("the first leads", || leader.metric("covenant_leader") > 0.0);
     for round in 0..rounds(2) {
         let (old, new) = (ACCOUNTS[round % 2], ACCOUNTS[(round + 1) % 2]);
-        let next = Controller::start_as(plane, new, "round", &[]);
-        plane.kubectl_with_input(&["create", "-f", "-"], &tenants(round)).success();
-        plane.processes().signal(&leader.name, Signal::STOP);
+        let next = Controller::start_as(cluster, new, "round", &[]);
+        cluster.kubectl_with_input(&["create", "-f", "-"], &tenants(round)).success();
+        cluster.processes().signal(&leader.name, Signal::STOP);
         wait_until("the other leads", || next.metric("covenant_leader") > 0.0);
-        let taken: Timestamp = lease(plane)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
-        plane.processes().signal(&leader.name, Signal::CONT);
-        let status = plane.processes().wait(&leader.name, PATIENCE).expect("it ends");
+        let taken: Timestamp = lease(cluster)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
+        cluster.processes().signal(&leader.name, Signal::CONT);
+        let status = cluster.processes().wait(&leader.name, PATIENCE).expect("it ends");
         assert_eq!(status.code(), Some(1), "it says that it was overtaken");
-        until_bound(plane, 40, &next);
+        until_bound(cluster, 40, &next);
         let user = format!("system:serviceaccount:covenant-system:{old}");
         let late = |event: &AuditEvent| {
             let time: Timestamp = event.request_received_timestamp.parse().unwrap();
             event.is_write() && event.user.username == user && time > taken
         };
-        let late: Vec<String> = audit(plane)
+        let late: Vec<String> = audit(cluster)
             .into_iter()
             .filter(late)
             .map(|event| format!("{} {} {}", event.request_received_timestamp, event.verb, event.request_uri))
@@ -137,13 +137,13 @@ fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
         // eight for Tenants and eight for Databases.
         assert!(late.len() <= 16, "round {round}: after {taken}: {late:#?}");
         let databases = ["get", "postgresqldatabases", "-o", "jsonpath={.items[*].spec.tenantRef.uid}"];
-        let databases = plane.kubectl(&databases).success();
+        let databases = cluster.kubectl(&databases).success();
         let mut tenants: Vec<&str> = databases.split(' ').collect();
         tenants.sort_unstable();
         tenants.dedup();
         assert_eq!((tenants.len(), databases.split(' ').count()), (40, 40), "one each");
         println!("round {round}: {} writes were on their way", late.len());
-        delete_all_tenants(plane);
+        delete_all_tenants(cluster);
         leader = next;
     }
     assert_eq!(leader.stop(), Some(0));

@@ -36,7 +36,7 @@ fn the_repeated_test_request_leaves_no_trace() {
     let covenant = Installation::new();
     let controller = start_controller(&covenant);
     let until_another_canary = || {
-        let sent = || audit(&covenant.plane).into_iter().filter(is_canary).count();
+        let sent = || audit(&covenant.cluster).into_iter().filter(is_canary).count();
         let before = sent();
         wait_until("a test request", || sent() > before);
     };
@@ -45,7 +45,7 @@ fn the_repeated_test_request_leaves_no_trace() {
     wait_until("the first test request", || controller.log().contains("SendCanary done"));
     until_another_canary();
     let traces = || {
-        let writes = audit(&covenant.plane).into_iter().filter(AuditEvent::is_write_attempt);
+        let writes = audit(&covenant.cluster).into_iter().filter(AuditEvent::is_write_attempt);
         let writes = writes.filter(|write| write.user.username.contains(":covenant-system:"));
         (writes.count(), controller.log(), covenant.webhook_log())
     };
@@ -61,7 +61,7 @@ fn the_repeated_test_request_leaves_no_trace() {
 #[ignore = "slow"]
 fn normal_work_fires_nothing() {
     let covenant = Installation::new();
-    let cluster = covenant.plane.as_static();
+    let cluster = covenant.cluster.as_static();
     let start =
         |name| Controller::start_as(cluster, "covenant-controller", name, &["--certificates=external"]);
     let leader = start("leader");
@@ -88,7 +88,7 @@ fn normal_work_fires_nothing() {
 
 /// Makes a rotation wait for a session, and returns the status of its Tenant as it would be a week later.
 fn rotate_for_a_week(server: &Server<'_>, name: &str) -> Value {
-    let cluster = &server.covenant.plane;
+    let cluster = &server.covenant.cluster;
     let secret = cluster.get("secret", "team", &format!("main-{name}-postgresql"));
     let password = STANDARD.decode(secret["data"]["password"].as_str().unwrap()).unwrap();
     server.hold_session(name, &String::from_utf8(password).unwrap(), name);
@@ -108,7 +108,7 @@ fn rotate_for_a_week(server: &Server<'_>, name: &str) -> Value {
 #[ignore = "slow"]
 fn each_fault_gives_one_alert_that_names_its_database_and_lasts() {
     let covenant = Installation::new();
-    let cluster = covenant.plane.as_static();
+    let cluster = covenant.cluster.as_static();
     let controller = start_controller(&covenant);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
     let server = Server::register(&covenant);
@@ -197,7 +197,7 @@ fn databases_without_their_locale_give_one_warning_for_the_instance() {
     let controller = start_controller(&covenant);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
     let server = Server::register(&covenant);
-    covenant.plane.create_namespace("team");
+    covenant.cluster.create_namespace("team");
     for name in ["shop", "mail", "blog"] {
         server.tenant("team", name);
     }
@@ -215,7 +215,7 @@ fn databases_without_their_locale_give_one_warning_for_the_instance() {
     controller.start_again();
     prometheus.until_data("covenant_unreachable_databases{name='main'} == 2");
     until(&["CovenantDatabasesUnreachable main"]);
-    let tenant = covenant.plane.get(TENANT, "team", "shop");
+    let tenant = covenant.cluster.get(TENANT, "team", "shop");
     assert!(condition(&tenant, "Ready").is_some_and(|(_, reason)| reason == "Ready"), "{tenant}");
 
     set_locale(&locale);
@@ -232,7 +232,7 @@ impl Server<'_> {
         let mut psql = Command::new(self.postgresql.programs().join("psql"));
         psql.args(["--host=127.0.0.1", "--command=SELECT pg_sleep(3600)", database]);
         psql.env("PGPORT", self.postgresql.port.to_string()).env("PGUSER", user).env("PGPASSWORD", password);
-        self.covenant.plane.processes().start(&format!("session-{user}"), psql).unwrap();
+        self.covenant.cluster.processes().start(&format!("session-{user}"), psql).unwrap();
         let count = format!(
             "SELECT count(*) FROM pg_stat_activity WHERE usename = '{user}' AND wait_event = 'PgSleep'"
         );
@@ -240,12 +240,12 @@ impl Server<'_> {
     }
 
     fn drop_tenant(&self, name: &str, database: &str) {
-        self.covenant.plane.patch(
+        self.covenant.cluster.patch(
             "postgresqldatabase",
             "",
             database,
             &json!({"spec": {"reclaimPolicy": "Delete"}}),
         );
-        self.covenant.plane.kubectl(&["delete", TENANT, name, "--namespace=team"]).success();
+        self.covenant.cluster.kubectl(&["delete", TENANT, name, "--namespace=team"]).success();
     }
 }

@@ -22,7 +22,7 @@ fn read(file: &str) -> String {
 
 fn start_controller(covenant: &Installation) -> Controller {
     let flags = ["--leader-elect=false", "--certificates=external"];
-    Controller::start_as(covenant.plane.as_static(), "covenant-controller", "monitored", &flags)
+    Controller::start_as(covenant.cluster.as_static(), "covenant-controller", "monitored", &flags)
 }
 
 fn set_secret(covenant: &Installation, namespace: &str, name: &str, data: &Value) {
@@ -57,7 +57,7 @@ impl<'a> Server<'a> {
 
     /// Creates a Tenant, waits until it is Ready, and returns the name of its Database.
     fn tenant(&self, namespace: &str, name: &str) -> String {
-        let cluster = &self.covenant.plane;
+        let cluster = &self.covenant.cluster;
         cluster.create(&json!({"apiVersion": DATABASES, "kind": "PostgreSQLTenant",
             "metadata": {"namespace": namespace, "name": name},
             "spec": {"provision": {"instanceRef": {"name": "main"}}, "rotation": {}}}));
@@ -68,7 +68,12 @@ impl<'a> Server<'a> {
 
     fn ask(&self, kind: &str, namespace: &str, name: &str, request: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{request}"): "1"});
-        self.covenant.plane.patch(kind, namespace, name, &json!({"metadata": {"annotations": annotations}}));
+        self.covenant.cluster.patch(
+            kind,
+            namespace,
+            name,
+            &json!({"metadata": {"annotations": annotations}}),
+        );
     }
 }
 
@@ -76,7 +81,7 @@ impl<'a> Server<'a> {
 #[ignore = "slow"]
 fn alerts_name_their_objects_and_the_dashboard_has_data() {
     let covenant = Installation::new();
-    let cluster = covenant.plane.as_static();
+    let cluster = covenant.cluster.as_static();
     let controller = start_controller(&covenant);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
     let until_firing = |expected: &[&str]| {

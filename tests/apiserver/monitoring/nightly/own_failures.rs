@@ -19,7 +19,7 @@ fn an_unreachable_webhook_pages_and_a_stopped_one_pages_once() {
     let controller = start_controller(&covenant);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
     prometheus.until_data("covenant_test_request{result='reached'} == 1");
-    let configuration = || covenant.plane.get("validatingwebhookconfiguration", "", "covenant");
+    let configuration = || covenant.cluster.get("validatingwebhookconfiguration", "", "covenant");
 
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     covenant.configure("Fail", silent.local_addr().unwrap().port(), &covenant.bundle);
@@ -41,9 +41,9 @@ fn an_unreachable_webhook_pages_and_a_stopped_one_pages_once() {
 #[ignore = "slow"]
 fn a_leader_that_cannot_read_tenants_pages_but_a_limited_one_does_not() {
     let covenant = Installation::new();
-    let cluster = covenant.plane.as_static();
+    let cluster = covenant.cluster.as_static();
     let account = "system:serviceaccount:covenant-system:covenant-controller";
-    covenant.plane.kubectl(&["delete", "clusterrolebinding", "covenant-controller-secrets"]).success();
+    covenant.cluster.kubectl(&["delete", "clusterrolebinding", "covenant-controller-secrets"]).success();
     let secrets = json!({"namespace": "default", "resource": "secrets", "verb": "list"});
     wait_until("the binding is gone", || !cluster.allows(account, &secrets));
     let flags = ["--leader-elect=false", "--certificates=external", "--watch-namespace=default"];

@@ -18,7 +18,7 @@ impl Prometheus {
     /// Scrapes as the Operator would for the PodMonitor. Each `for` is 15 seconds, and each `keep_firing_for` is 30.
     pub fn start(covenant: &Installation, controllers: &[&Controller]) -> Self {
         let port = free_port();
-        let folder = covenant.plane.folder().join(format!("prometheus-{port}"));
+        let folder = covenant.cluster.folder().join(format!("prometheus-{port}"));
         std::fs::create_dir(&folder).unwrap();
         let mut rules = read("alerts.rules.yml");
         // The certificates of the tests are valid for hours, so a day counts as a minute.
@@ -37,7 +37,11 @@ impl Prometheus {
         let mut command = Command::new("prometheus");
         command.arg("--config.file").arg(folder.join("config.yml")).arg("--storage.tsdb.path").arg(&folder);
         command.arg(format!("--web.listen-address=127.0.0.1:{port}"));
-        covenant.plane.processes().start("prometheus", command).expect("the package prometheus is installed");
+        covenant
+            .cluster
+            .processes()
+            .start("prometheus", command)
+            .expect("the package prometheus is installed");
         let prometheus = Self(port);
         prometheus.until_data(&format!("sum(up) == {}", targets.len()));
         prometheus

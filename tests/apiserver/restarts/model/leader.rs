@@ -59,7 +59,7 @@ impl Leader {
 
     /// Starts the process again if it has lost its Lease, which can happen on a busy machine. Any other exit is a failure.
     pub fn keep_running(&self) {
-        let processes = self.0.plane.processes();
+        let processes = self.0.cluster.processes();
         if let Some(status) = processes.exited(&self.0.name) {
             let log = processes.last_lines(&self.0.name);
             assert!(log.contains("leadership is lost"), "the controller ended with {status}:\n{log}");
@@ -70,7 +70,7 @@ impl Leader {
     pub fn end(self, end: End) {
         if end == End::Shutdown {
             let grace = Duration::from_secs(40);
-            self.0.plane.processes().stop(&self.0.name, Signal::TERM, grace).unwrap();
+            self.0.cluster.processes().stop(&self.0.name, Signal::TERM, grace).unwrap();
         }
     }
 }

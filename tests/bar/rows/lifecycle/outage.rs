@@ -93,7 +93,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
                 .wait(cluster.rest.post(&collection(kind, "default"), &object))
                 .success("an object of ours");
         }
-        let plane = &cluster.covenant.plane;
+        let plane = &cluster.covenant.cluster;
         cluster.covenant.kill_webhook();
         // Allow only one second for the shutdown, as in a real outage. A graceful shutdown would wait a minute for open
         // watches.

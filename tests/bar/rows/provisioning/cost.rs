@@ -67,7 +67,7 @@ pub(super) fn server_cpu(server: &PostgreSql) -> Duration {
 }
 
 fn requests(cluster: &Cluster) -> u32 {
-    let metrics = cluster.covenant.plane.kubectl(&["get", "--raw=/metrics"]).success();
+    let metrics = cluster.covenant.cluster.kubectl(&["get", "--raw=/metrics"]).success();
     let series = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{"));
     series.map(|line| line.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()).sum()
 }

@@ -69,7 +69,7 @@ pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "h2", "namespace": names::NAMESPACE},
         "stringData": {"username": server.administrator, "password": server.administrator_password,
             "ca.crt": server.authority}});
-    cluster.covenant.plane.kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
+    cluster.covenant.cluster.kubectl_with_input(&["apply", "-f", "-"], &secret.to_string()).success();
     let spec = json!({"endpoint": {"host": "localhost", "hostaddr": "127.0.0.1", "port": server.port},
         "adminCredentialRef": {"name": "h2"}});
     let instance = object(Kind::PostgreSQLInstance, "", "h2", &spec);
@@ -78,7 +78,7 @@ pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
         .success("an Instance");
     cluster
         .covenant
-        .plane
+        .cluster
         .kubectl(&["wait", "--for=condition=Ready", "postgresqlinstance/h2", "--timeout=60s"])
         .success();
 }

@@ -25,11 +25,11 @@ pub(super) fn requests() -> [usize; 2] {
             register(cluster, &server);
             for number in 1..=TENANTS {
                 let namespace = cluster.namespace(&format!("single{number}"));
-                let before = audit::audit(&cluster.covenant.plane).len();
+                let before = audit::audit(&cluster.covenant.cluster).len();
                 create(cluster, &namespace, 1);
                 until_ready(port, number);
                 std::thread::sleep(SETTLING);
-                let mut requests = audit::audit(&cluster.covenant.plane).split_off(before);
+                let mut requests = audit::audit(&cluster.covenant.cluster).split_off(before);
                 requests.retain(is_for_a_tenant);
                 let written = requests.iter().filter(|request| request.is_write_attempt()).count();
                 reads.push(requests.len() - written);

@@ -142,7 +142,7 @@ fn beside_new_tenants(leak: &Leak<'_>, tenants: usize) -> Duration {
 }
 
 fn after_restart(leak: &Leak<'_>, tenants: usize) -> Duration {
-    let processes = leak.cluster.covenant.plane.processes();
+    let processes = leak.cluster.covenant.cluster.processes();
     let sessions = leak.open(1);
     processes.stop("controller", Signal::TERM, PATIENCE).unwrap();
     let before = tested_logins(leak.server);

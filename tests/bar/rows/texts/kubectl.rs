@@ -60,7 +60,7 @@ impl Form {
             }
         }
         arguments.extend(["--dry-run=server", "-f", "-"]);
-        cluster.covenant.plane.kubectl_with_input(&arguments, &input)
+        cluster.covenant.cluster.kubectl_with_input(&arguments, &input)
     }
 }
 
@@ -231,7 +231,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let texts = print_all(cluster);
         let all: String = texts.iter().map(Texts::on_file).collect();
-        let version = cluster.covenant.plane.version();
+        let version = cluster.covenant.cluster.version();
         let [common, own] = files(version);
         if std::env::var_os(REMAKE).is_some() {
             remake(version, &common, &own, &all);

@@ -111,7 +111,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
         post(&contract("good", "GOOD")).success("allowed");
         post(&contract("bad", "9BAD")).causes("refused");
         let let_through = edited(cluster, &old);
-        let seen: BTreeMap<(String, u16), BTreeMap<String, String>> = audit(&cluster.covenant.plane)
+        let seen: BTreeMap<(String, u16), BTreeMap<String, String>> = audit(&cluster.covenant.cluster)
             .into_iter()
             .filter_map(|event| {
                 let (code, of) = (event.response_status?.code, event.object_ref?);

@@ -45,10 +45,11 @@ impl Lab {
     fn sh(&self, command: &str) -> std::process::Command {
         const PROGRAMS: &str =
             r#"kubectl() { command "$KUBECTL" "$@"; }; covenant() { "$COVENANT" "$@" --yes; }"#;
-        let (plane, mut sh) = (self.plane(), Command::new("sh"));
+        let (cluster, mut sh) = (self.cluster(), Command::new("sh"));
         sh.arg("-c").arg(format!("{PROGRAMS}\n{command}"));
-        sh.env("KUBECTL", plane.kubectl_binary()).env("COVENANT", binary("covenant"));
-        sh.env("KUBECONFIG", plane.kubeconfig()).env("KUBECACHEDIR", plane.folder().join("kubectl-cache"));
+        sh.env("KUBECTL", cluster.kubectl_binary()).env("COVENANT", binary("covenant"));
+        sh.env("KUBECONFIG", cluster.kubeconfig())
+            .env("KUBECACHEDIR", cluster.folder().join("kubectl-cache"));
         sh
     }
 }

@@ -40,7 +40,7 @@ const CONTROLLER_USER: &str = "system:serviceaccount:covenant-system:covenant-co
 /// The environment of one certificate test. It starts with empty CA and TLS Secrets, no webhook configuration, and neither
 /// the webhook nor the controller running.
 pub struct CertificateSetup {
-    pub plane: &'static Cluster,
+    pub cluster: &'static Cluster,
     /// The webhook's HTTPS port.
     pub port: u16,
     health_port: u16,
@@ -52,13 +52,13 @@ pub struct CertificateSetup {
 impl CertificateSetup {
     pub fn new() -> Self {
         let guard = ClusterGuard::take();
-        let plane = guard.as_static();
-        serve_locally(plane);
-        plane.apply_folder("rbac/certificates");
+        let cluster = guard.as_static();
+        serve_locally(cluster);
+        cluster.apply_folder("rbac/certificates");
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let admin = runtime.block_on(admin_client(plane));
-        Self { plane, port: free_port(), health_port: free_port(), runtime, admin, _guard: guard }
+        let admin = runtime.block_on(admin_client(cluster));
+        Self { cluster, port: free_port(), health_port: free_port(), runtime, admin, _guard: guard }
     }
 
     pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
@@ -72,7 +72,7 @@ impl CertificateSetup {
     // Helpers for the CA Secret and the TLS Secret.
 
     pub fn patch_secret(&self, name: &str, patch: &Value) {
-        self.plane.patch("secret", SYSTEM, name, patch);
+        self.cluster.patch("secret", SYSTEM, name, patch);
     }
 
     /// Sets `tls.crt` and `tls.key` in the webhook's TLS Secret. `None` removes the entry.
@@ -88,7 +88,7 @@ impl CertificateSetup {
 
     /// Returns the decoded value of `key` in a Secret, or an empty string if the key is missing.
     pub fn value(&self, secret: &str, key: &str) -> String {
-        let secret = self.plane.get("secret", SYSTEM, secret);
+        let secret = self.cluster.get("secret", SYSTEM, secret);
         let value = secret["data"][key].as_str().unwrap_or_default();
         String::from_utf8(STANDARD.decode(value).unwrap()).unwrap()
     }
@@ -108,7 +108,7 @@ impl CertificateSetup {
     /// Applies the webhook configuration from `manifests/` with `kubectl apply`.
     pub fn apply_configuration(&self) {
         let configuration = self.shipped_configuration().to_string();
-        self.plane.kubectl_with_input(&["apply", "-f", "-"], &configuration).success();
+        self.cluster.kubectl_with_input(&["apply", "-f", "-"], &configuration).success();
     }
 
     pub fn configuration(&self) -> Value {
@@ -139,15 +139,15 @@ impl CertificateSetup {
     /// hold its port.
     fn start(&self, name: &'static str, program: PathBuf, health_port: u16, args: &[String]) {
         for _ in 0..20 {
-            let _ = std::fs::remove_file(self.plane.processes().log_file(name));
+            let _ = std::fs::remove_file(self.cluster.processes().log_file(name));
             let mut command = Command::new(&program);
             command.args(args);
-            if self.plane.processes().start(name, command).is_err() {
+            if self.cluster.processes().start(name, command).is_err() {
                 std::thread::sleep(Duration::from_millis(500));
                 continue;
             }
             let lives = eventually(&format!("{name} lives or has ended"), || {
-                let ended = self.plane.processes().exited(name).is_some();
+                let ended = self.cluster.processes().exited(name).is_some();
                 let lives = ask(health_port, "/livez").is_some_and(|(code, _)| code == 200);
                 (lives || ended).then_some(lives && !ended)
             });
@@ -161,7 +161,7 @@ impl CertificateSetup {
 
     /// Starts the webhook under its shipped service account, with `--tls-secret` and the extra flags in `more`.
     pub fn start_webhook(&self, more: &[String]) {
-        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-webhook");
+        let kubeconfig = self.cluster.kubeconfig_of(SYSTEM, "covenant-webhook");
         let mut args = vec![
             format!("--kubeconfig={}", kubeconfig.display()),
             format!("--listen=127.0.0.1:{}", self.port),
@@ -176,7 +176,7 @@ impl CertificateSetup {
 
     /// Starts the controller under its shipped service account, and returns its health port.
     pub fn start_controller(&self, more: &[&str]) -> u16 {
-        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-controller");
+        let kubeconfig = self.cluster.kubeconfig_of(SYSTEM, "covenant-controller");
         let port = free_port();
         let mut args = vec![
             format!("--kubeconfig={}", kubeconfig.display()),
@@ -189,11 +189,11 @@ impl CertificateSetup {
     }
 
     pub fn kill(&self, name: &'static str) {
-        let _ = self.plane.processes().stop(name, Signal::KILL, Duration::ZERO);
+        let _ = self.cluster.processes().stop(name, Signal::KILL, Duration::ZERO);
     }
 
     pub fn log(&self, name: &str) -> String {
-        std::fs::read_to_string(self.plane.processes().log_file(name)).unwrap()
+        std::fs::read_to_string(self.cluster.processes().log_file(name)).unwrap()
     }
 
     /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
@@ -218,18 +218,18 @@ impl CertificateSetup {
 
     /// Runs only the certificate controller, inside the test process, with the given certificate lifetimes.
     pub fn start_authority(&self, lifetimes: Lifetimes) -> Running {
-        let kubeconfig = self.plane.kubeconfig_of(SYSTEM, "covenant-controller");
+        let kubeconfig = self.cluster.kubeconfig_of(SYSTEM, "covenant-controller");
         authority(&kubeconfig, lifetimes)
     }
 
     pub fn rig(&self, name: &str) -> Rig {
-        Rig::start(self.plane, "covenant-controller", name)
+        Rig::start(self.cluster, "covenant-controller", name)
     }
 
     /// Counts the controller's writes in the audit log, keyed by `RESOURCE/NAME`.
     pub fn writes(&self) -> BTreeMap<String, usize> {
         let mut writes = BTreeMap::new();
-        for event in audit(self.plane).iter().filter(|event| event.is_write()) {
+        for event in audit(self.cluster).iter().filter(|event| event.is_write()) {
             let Some(object) = event.object_ref.as_ref() else { continue };
             if event.user.username == CONTROLLER_USER {
                 *writes.entry(format!("{}/{}", object.resource, object.name)).or_default() += 1;
@@ -241,7 +241,7 @@ impl CertificateSetup {
     /// Dry-run creates an invalid contract and returns kubectl's output.
     pub fn create_faulty(&self) -> Output {
         let file = shipped("samples/refused/contract-five-faults.yaml");
-        self.plane.kubectl(&["create", "--dry-run=server", "-f", &file])
+        self.cluster.kubectl(&["create", "--dry-run=server", "-f", &file])
     }
 }
 

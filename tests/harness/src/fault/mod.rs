@@ -155,16 +155,16 @@ pub struct Rig {
 }
 
 impl Rig {
-    /// Starts a proxy in front of `plane`'s API server, for the service account `account` in `covenant-system`. `name` makes
+    /// Starts a proxy in front of `cluster`'s API server, for the service account `account` in `covenant-system`. `name` makes
     /// the kubeconfig's file name unique.
-    pub fn start(plane: &'static Cluster, account: &str, name: &str) -> Self {
+    pub fn start(cluster: &'static Cluster, account: &str, name: &str) -> Self {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);
-        let proxy = Proxy::start(plane, name, plan.clone(), held.subscribe(), cut.subscribe());
-        let own = plane.kubeconfig_of("covenant-system", account);
+        let proxy = Proxy::start(cluster, name, plan.clone(), held.subscribe(), cut.subscribe());
+        let own = cluster.kubeconfig_of("covenant-system", account);
         let text = std::fs::read_to_string(own).expect("the kubeconfig");
-        let kubeconfig = plane.folder().join(format!("{name}.rig.kubeconfig"));
+        let kubeconfig = cluster.folder().join(format!("{name}.rig.kubeconfig"));
         std::fs::write(&kubeconfig, proxy.rewritten(&text)).expect("a kubeconfig");
         Self { plan, held, cut, kubeconfig, _proxy: proxy }
     }

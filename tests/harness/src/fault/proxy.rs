@@ -51,7 +51,7 @@ pub struct Proxy {
 
 impl Proxy {
     pub fn start(
-        plane: &'static Cluster,
+        cluster: &'static Cluster,
         name: &str,
         plan: Arc<Mutex<Plan>>,
         held: watch::Receiver<Vec<String>>,
@@ -77,20 +77,20 @@ impl Proxy {
         let listener = runtime.block_on(TcpListener::bind(("127.0.0.1", 0))).unwrap();
         let address = format!("https://{}", listener.local_addr().unwrap());
         let upstream = runtime.block_on(async {
-            let mut config = kube::Config::new(plane.server().parse().unwrap());
-            let authority = CertificateDer::from_pem_slice(plane.authority_pem().as_bytes()).unwrap();
+            let mut config = kube::Config::new(cluster.server().parse().unwrap());
+            let authority = CertificateDer::from_pem_slice(cluster.authority_pem().as_bytes()).unwrap();
             config.root_cert = Some(vec![authority.to_vec()]);
             config.read_timeout = None;
             kube::Client::try_from(config).unwrap()
         });
-        let log = Tail::named(&plane.folder().join(format!("{name}.rig.requests")));
+        let log = Tail::named(&cluster.folder().join(format!("{name}.rig.requests")));
         let shared = Shared { upstream, plan, held, cut, log };
         runtime.spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), shared));
         Self {
             address,
             ca_pem: authority.cert_pem(),
-            server: plane.server().to_owned(),
-            upstream_ca: plane.authority_pem().to_owned(),
+            server: cluster.server().to_owned(),
+            upstream_ca: cluster.authority_pem().to_owned(),
             runtime: Some(runtime),
         }
     }

@@ -10,7 +10,7 @@ use crate::{Finished as _, wait_until};
 impl Lab {
     /// Runs `kubectl` as the cluster administrator, and returns whether the command failed.
     pub fn is_refused(&self, arguments: &[&str]) -> bool {
-        self.plane.kubectl(arguments).code != Some(0)
+        self.cluster.kubectl(arguments).code != Some(0)
     }
 
     /// Waits until `holds` returns true, unless the test has already failed.
@@ -35,12 +35,12 @@ impl Lab {
     /// Removes the top-level validation rules from the Tenant CRD.
     pub fn without_rules_of_tenants(&self) -> RulesAway<'_> {
         let name = format!("postgresqltenants.{GROUP}");
-        let text = self.plane().kubectl(&["get", "crd", &name, "-o", "json"]).success();
+        let text = self.cluster().kubectl(&["get", "crd", &name, "-o", "json"]).success();
         let mut definition: Value = serde_json::from_str(&text).unwrap();
         let schema = &mut definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         assert!(schema.as_object_mut().unwrap().remove("x-kubernetes-validations").is_some(), "it has rules");
         let away = RulesAway(self);
-        self.plane().kubectl_with_input(&["replace", "-f", "-"], &definition.to_string()).success();
+        self.cluster().kubectl_with_input(&["replace", "-f", "-"], &definition.to_string()).success();
         wait_until("the rules are gone", || self.accepts_invalid_tenant());
         away
     }
@@ -67,7 +67,7 @@ impl AdmissionAway<'_> {
     pub fn asks(&self, narrowing: Narrowing) {
         let file = shipped("webhook/validating-webhook-configuration.yaml");
         let text =
-            self.0.plane().kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]).success();
+            self.0.cluster().kubectl(&["create", "--dry-run=client", "-o", "json", "-f", &file]).success();
         let mut configuration: Value = serde_json::from_str(&text).unwrap();
         for webhook in configuration["webhooks"].as_array_mut().unwrap() {
             webhook["clientConfig"] = json!({"url": "https://127.0.0.1:1/validate"});
@@ -80,14 +80,14 @@ impl AdmissionAway<'_> {
                 webhook.as_object_mut().unwrap().remove("matchConditions");
             }
         }
-        self.0.plane().kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
+        self.0.cluster().kubectl_with_input(&["apply", "-f", "-"], &configuration.to_string()).success();
     }
 }
 
 impl Drop for AdmissionAway<'_> {
     fn drop(&mut self) {
         let gone = ["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"];
-        let _ = self.0.plane.kubectl(&gone);
+        let _ = self.0.cluster.kubectl(&gone);
         self.0.settle(Lab::is_admitted);
     }
 }
@@ -98,7 +98,7 @@ pub struct RulesAway<'a>(&'a Lab);
 impl Drop for RulesAway<'_> {
     fn drop(&mut self) {
         let file = shipped("crds/postgresqltenants.yaml");
-        let _ = self.0.plane.kubectl(&["replace", "-f", &file]);
+        let _ = self.0.cluster.kubectl(&["replace", "-f", &file]);
         self.0.settle(|lab| !lab.accepts_invalid_tenant());
     }
 }

@@ -120,7 +120,7 @@ impl Lab {
         ];
         let mut objects = BTreeMap::new();
         for collection in collections {
-            let list = self.plane().get_path(&collection).success("a list");
+            let list = self.cluster().get_path(&collection).success("a list");
             for object in list["items"].as_array().into_iter().flatten() {
                 let text = |field: &str| object["metadata"][field].as_str().unwrap().to_owned();
                 let title = format!("{} in a {}", text("name"), list["kind"].as_str().unwrap());

@@ -43,7 +43,7 @@ pub struct Lab {
     running: Mutex<Option<Running>>,
     admin: Client,
     runtime: Runtime,
-    plane: ClusterGuard,
+    cluster: ClusterGuard,
 }
 
 impl Lab {
@@ -52,13 +52,13 @@ impl Lab {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         // Add a counter to the name, because files such as the proxy's kubeconfig are named after it.
         let namespace = format!("{}-{}", id.to_lowercase(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let plane = ClusterGuard::take();
+        let cluster = ClusterGuard::take();
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let rig = Rig::start(plane.as_static(), "covenant-controller", &namespace);
-        let admin = runtime.block_on(admin_client(&plane));
+        let rig = Rig::start(cluster.as_static(), "covenant-controller", &namespace);
+        let admin = runtime.block_on(admin_client(&cluster));
         let history = History::follow(&runtime, admin.clone());
-        plane.create_namespace(&namespace);
+        cluster.create_namespace(&namespace);
         Self {
             namespace,
             rig,
@@ -67,7 +67,7 @@ impl Lab {
             running: Mutex::new(None),
             admin,
             runtime,
-            plane,
+            cluster,
         }
     }
 
@@ -142,8 +142,8 @@ impl Lab {
         self.until_reason(DATABASE, database, "ServerNotObserved");
     }
 
-    pub fn plane(&self) -> &'static Cluster {
-        self.plane.as_static()
+    pub fn cluster(&self) -> &'static Cluster {
+        self.cluster.as_static()
     }
 
     pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {

@@ -32,7 +32,7 @@ impl Lab {
 
     /// Creates a namespace in addition to the test's own.
     pub fn another_namespace(&self, name: &str) {
-        self.plane.create_namespace(name);
+        self.cluster.create_namespace(name);
     }
 
     pub fn post(
@@ -211,9 +211,9 @@ impl Lab {
         let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
             "metadata": {"name": user}, "subjects": [{"kind": "User", "name": user}],
             "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}});
-        self.plane.apply(&binding);
+        self.cluster.apply(&binding);
         let patch = json!({"verb": "patch", "group": GROUP, "resource": "postgresqldatabases"});
-        wait_until("the role is in force", || self.plane.allows(user, &patch));
+        wait_until("the role is in force", || self.cluster.allows(user, &patch));
     }
 
     /// Grants the ClusterRole `role` to `user`, then applies a JSON patch to a Database or Instance as that user.

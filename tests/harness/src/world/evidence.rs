@@ -113,7 +113,7 @@ impl Store for World {
 pub fn set_time_of_change(world: &World, tenant: &str, time: &str) {
     let name = uid(&world.lab.get(DATABASE, &world.database_of(tenant)));
     let edit = json!({"metadata": {"annotations": {ROTATED_AT_ANNOTATION: time}}});
-    world.lab.plane().patch("secret", CREDENTIALS, &name, &edit);
+    world.lab.cluster().patch("secret", CREDENTIALS, &name, &edit);
 }
 
 /// Adds a key to `delivery` of the Tenant `shop` while an outage with this `error` keeps it from the Secret.

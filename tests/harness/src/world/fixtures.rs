@@ -101,7 +101,7 @@ pub fn import(world: &World) {
         {"apiVersion": "v1", "kind": "Secret", "stringData": {"username": "old", "password": "long ago"},
             "metadata": {"name": "old", "namespace": "covenant-credentials"}},
     ]});
-    world.lab.plane().apply_text(&credentials.to_string());
+    world.lab.cluster().apply_text(&credentials.to_string());
     let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "old", &spec);

@@ -149,7 +149,7 @@ impl World {
     pub fn admin_secret(&self, name: &str, data: &Value) {
         let secret = json!({"apiVersion": "v1", "kind": "Secret", "stringData": data,
             "metadata": {"name": name, "namespace": "covenant-system"}});
-        self.lab.plane().apply(&secret);
+        self.lab.cluster().apply(&secret);
     }
 
     /// Deletes the admin Secret of the Instance `main`.
@@ -185,7 +185,7 @@ impl World {
     pub fn find_secret(&self, tenant: &str) -> Option<Value> {
         let tenant = self.lab.get(TENANT, tenant);
         let name = tenant["status"]["secretName"].as_str().expect("a Secret's name");
-        let secret = self.lab.plane().find("secret", &self.lab.namespace, name)?;
+        let secret = self.lab.cluster().find("secret", &self.lab.namespace, name)?;
         let decoded = secret["data"].as_object().unwrap().iter().map(|(key, value)| {
             use base64::Engine as _;
             let bytes = base64::engine::general_purpose::STANDARD.decode(value.as_str().unwrap()).unwrap();

@@ -67,7 +67,9 @@ pub fn delete_with_secret(world: &World, tenant: &str) {
     lab.delete(TENANT, tenant);
     lab.until_gone(TENANT, tenant);
     let secret = format!("main-{tenant}-postgresql");
-    lab.plane().kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"]).success();
+    lab.cluster()
+        .kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"])
+        .success();
 }
 
 /// Deletes the Tenant `shop`, and returns the name of its Database once that is Available.

@@ -101,12 +101,12 @@ impl World {
         ]});
         for mut object in objects["items"].as_array().unwrap().iter().cloned() {
             object["metadata"]["namespace"] = self.lab.namespace.as_str().into();
-            self.lab.plane().apply(&object);
+            self.lab.cluster().apply(&object);
         }
     }
 
     pub fn delete_pod(&self, name: &str) {
-        self.lab.plane().kubectl(&["delete", "pod", name, "-n", &self.lab.namespace]).success();
+        self.lab.cluster().kubectl(&["delete", "pod", name, "-n", &self.lab.namespace]).success();
     }
 
     /// The login of the admin role, in the shape of a Secret.
@@ -162,7 +162,7 @@ impl World {
     pub fn on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
         let uid = crate::lab::uid(&self.lab.get(DATABASE, &self.database_of(tenant)));
         self.lab
-            .plane()
+            .cluster()
             .kubectl(&[&[verb, "secret", &uid, "-n", "covenant-credentials"], arguments].concat())
             .success();
     }

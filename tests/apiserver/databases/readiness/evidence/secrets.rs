@@ -59,7 +59,7 @@ fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     world.on_credential("shop", "delete", &[]);
-    lab.plane().patch("secret", &lab.namespace, SECRET, &json!({"data": {"password": null}}));
+    lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"data": {"password": null}}));
     let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
     world.check_across_restart("shop");
     world.assert_never_ready(&reported);

@@ -14,7 +14,7 @@ use super::{password_works, until_password_is_refused};
 fn back_up_credential(world: &World) -> String {
     let name = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
     let text =
-        world.lab.plane().kubectl(&["get", "secret", &name, "-n", CREDENTIALS, "-o", "json"]).success();
+        world.lab.cluster().kubectl(&["get", "secret", &name, "-n", CREDENTIALS, "-o", "json"]).success();
     let mut secret: Value = serde_json::from_str(&text).unwrap();
     secret["metadata"]["resourceVersion"] = json!("");
     secret.to_string()
@@ -22,7 +22,7 @@ fn back_up_credential(world: &World) -> String {
 
 fn restore_credential(world: &World, backup: &str) {
     world.kill();
-    world.lab.plane().kubectl_with_input(&["replace", "-f", "-"], backup).success();
+    world.lab.cluster().kubectl_with_input(&["replace", "-f", "-"], backup).success();
     world.start();
 }
 
@@ -115,7 +115,7 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     let reword = r#"[{"op": "replace", "path": "/status/conditions/0/message", "value": "Other words."}]"#;
     world
         .lab
-        .plane()
+        .cluster()
         .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword])
         .success();
     world.start();

@@ -16,7 +16,7 @@ fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
     limit_overlap(&world, "lost", "30s");
     // Only the stored limit outlasts its Tenant.
     let name = uid(&world.lab.get(DATABASE, &world.database_of("released")));
-    world.lab.plane().wait_for("secret", CREDENTIALS, &name, |stored| {
+    world.lab.cluster().wait_for("secret", CREDENTIALS, &name, |stored| {
         stored["metadata"]["annotations"].to_string().contains("PT30S")
     });
     world.lab.quiet();

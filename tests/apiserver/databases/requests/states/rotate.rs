@@ -32,7 +32,9 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     let world = world("unwritable");
     let lab = &world.lab;
     let on_secret = |verb: &str, arguments: &[&str]| {
-        lab.plane().kubectl(&[&[verb, "secret", SECRET, "-n", &lab.namespace], arguments].concat()).success();
+        lab.cluster()
+            .kubectl(&[&[verb, "secret", SECRET, "-n", &lab.namespace], arguments].concat())
+            .success();
     };
 
     let working = world.tenant("shop", &new_database());
@@ -49,7 +51,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     let working = world.secret("shop");
     world.kill();
     on_secret("delete", &[]);
-    lab.plane().kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace]).success();
+    lab.cluster().kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace]).success();
     world.start();
     lab.until_reason(TENANT, "shop", "SecretNameTaken");
     rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));

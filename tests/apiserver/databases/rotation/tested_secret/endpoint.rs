@@ -32,7 +32,7 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     assert!(world.secret("shop") == first);
     world
         .lab
-        .plane()
+        .cluster()
         .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
         .success();
     assert!(eventually("the Secret is back", || world.find_secret("shop")) == first);
@@ -141,7 +141,7 @@ fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
-    lab.plane().kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace]).success();
+    lab.cluster().kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace]).success();
     world.start();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     assert!(message(&lab.until_reason(TENANT, "shop", "DeliveryPending")).contains("not known to work"));
@@ -159,7 +159,7 @@ fn an_edited_port_is_not_taken_for_the_working_endpoint() {
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
-    lab.plane().patch(
+    lab.cluster().patch(
         "secret",
         &lab.namespace,
         "main-shop-postgresql",
