@@ -29,11 +29,11 @@ fn the_tenants_own_database_already_exists() {
         let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
     });
-    let rule = lab.rig.on(1, make, |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.on(1, make, |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
     lab.check();
-    assert_eq!(lab.rig.hits(rule), 1, "its own creation came too late");
+    assert_eq!(lab.proxy.hits(rule), 1, "its own creation came too late");
     let steps = lab.steps();
     let reports =
         steps.iter().filter(|step| ["BeginBinding", "tenant-status"].contains(&step.as_str())).count();
@@ -58,7 +58,7 @@ fn the_tenants_own_database_already_exists_and_is_being_deleted() {
         lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
         lab.delete(DATABASE, &name);
     });
-    lab.rig.on(1, make, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, make, |write| point(write) == "BindDatabase");
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
     let waiting = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
@@ -80,7 +80,7 @@ fn a_label_that_admission_adds_does_not_block_binding() {
     let lab = Arc::new(Lab::running("mutated-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["metadata"]["labels"]["cost-centre"] = json!("a"));
-    lab.rig.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
     lab.check();
@@ -94,7 +94,7 @@ fn spec_mutated_by_admission_is_a_conflict() {
     let lab = Arc::new(Lab::running("mutated-spec"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["spec"]["database"] = json!("another"));
-    lab.rig.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&shop).contains("spec.database"), "{}", message(&shop));
@@ -111,9 +111,9 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
     });
-    let rule = lab.rig.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
-    wait_until("it was changed", || lab.rig.hits(rule) > 0);
+    wait_until("it was changed", || lab.proxy.hits(rule) > 0);
     // The proxy strips `tenantRef` from the first two writes to the Database. The Tenant must not become Bound until a write
     // gets through intact.
     let shop = lab.until_bound("shop");
@@ -132,12 +132,16 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["metadata"].as_object_mut().unwrap().remove("finalizers");
     });
-    let rule = lab.rig.on(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
+    let rule = lab.proxy.on(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
     lab.tenant("shop");
-    wait_until("it was tried in six passes", || lab.rig.hits(rule) > 5 * 16);
+    wait_until("it was tried in six passes", || lab.proxy.hits(rule) > 5 * 16);
     std::thread::sleep(Duration::from_secs(4));
-    assert!(lab.rig.hits(rule) <= 7 * 16, "each rests longer than the one before: {}", lab.rig.hits(rule));
-    lab.rig.clear();
+    assert!(
+        lab.proxy.hits(rule) <= 7 * 16,
+        "each rests longer than the one before: {}",
+        lab.proxy.hits(rule)
+    );
+    lab.proxy.clear();
     lab.until_bound("shop");
     lab.check();
 }

@@ -42,9 +42,9 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     let lab = lab(id, asks);
     let fault = fault(&lab);
     let kills = matches!(fault, Fault::KillBefore(_) | Fault::KillAfter(_));
-    let rule = lab.rig.on(1, fault, move |write| point(write) == at);
+    let rule = lab.proxy.on(1, fault, move |write| point(write) == at);
     ask(&lab, asks);
-    wait_until("the fault is met", || lab.rig.hits(rule) == 1);
+    wait_until("the fault is met", || lab.proxy.hits(rule) == 1);
     if kills {
         wait_until("it is killed", || !lab.is_running());
         lab.start();
@@ -117,7 +117,7 @@ fn the_target_is_changed_before_binding_begins() {
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
     });
-    lab.rig.on(1, change, |write| point(write) == "BeginBinding");
+    lab.proxy.on(1, change, |write| point(write) == "BeginBinding");
     ask(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["database"], "other");
@@ -133,7 +133,7 @@ fn the_tenant_is_labelled_before_the_completion() {
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
     });
-    lab.rig.on(1, change, |write| point(write) == "CompleteBinding");
+    lab.proxy.on(1, change, |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["metadata"]["labels"]["team"], "a");
@@ -151,7 +151,7 @@ fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
             lab.claimant("shop", "orders");
         }
     });
-    lab.rig.on(1, vanish, |write| point(write) == "CompleteBinding");
+    lab.proxy.on(1, vanish, |write| point(write) == "CompleteBinding");
     // A later read could already find the Tenant gone or replaced.
     let first = uid(&lab.claimant("shop", "orders"));
     lab.until(DATABASE, "orders", "Released", |database| database["status"]["phase"] == "Released");
@@ -201,14 +201,14 @@ fn a_foreign_database_has_the_generated_name() {
 #[ignore = "slow"]
 fn admission_denies_the_creation() {
     let lab = lab("creation-denied", Asks::New);
-    lab.rig.on(usize::MAX, Fault::Answer(403), |write| {
+    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     ask(&lab, Asks::New);
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
     assert_eq!(tenant["status"]["phase"], "Pending", "the target can be put right");
     lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"loginRole": "shopkeeper"}}})).unwrap();
-    lab.rig.clear();
+    lab.proxy.clear();
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["loginRole"], "shopkeeper");
     assert!(
@@ -223,7 +223,7 @@ fn admission_denies_the_creation() {
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_completion() {
     let lab = lab("database-deleted", Asks::New);
-    lab.rig.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
+    lab.proxy.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
     wait_until("it is killed", || !lab.is_running());
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
@@ -243,7 +243,7 @@ fn the_database_is_deleted_before_the_completion() {
 #[ignore = "slow"]
 fn the_status_of_the_database_cannot_be_written() {
     let lab = lab("record-forbidden", Asks::New);
-    lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
+    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
     ask(&lab, Asks::New);
     lab.until_bound("shop");
     lab.check();
@@ -301,7 +301,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
         lab.delete(TENANT, "shop");
     });
     // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
-    lab.rig.on(1, go, |write| point(write) == "AddTenantFinalizer");
+    lab.proxy.on(1, go, |write| point(write) == "AddTenantFinalizer");
     ask(&lab, Asks::New);
     lab.until(TENANT, "shop", "deleting", |tenant| !tenant["metadata"]["deletionTimestamp"].is_null());
     lab.check();

@@ -59,7 +59,7 @@ fn a_lost_database_is_not_replaced() {
 #[ignore = "slow"]
 fn the_database_is_recreated_before_the_completion() {
     let lab = with_orders("database-recreated");
-    lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     let first = uid(&lab.get(DATABASE, "orders"));
@@ -94,7 +94,7 @@ fn an_unused_database_can_be_deleted() {
 #[ignore = "slow"]
 fn cached_state_is_confirmed_by_a_live_read() {
     let lab = bound("live-read");
-    lab.rig.hold("postgresqltenants");
+    lab.proxy.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     lab.until_reason(TENANT, "shop", "DatabaseDeleting");
@@ -104,7 +104,7 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
     assert!(lab.find(DATABASE, "orders").is_some(), "the Tenant still lives, whatever the store shows");
-    lab.rig.release("postgresqltenants");
+    lab.proxy.release("postgresqltenants");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.check();
@@ -114,8 +114,8 @@ fn cached_state_is_confirmed_by_a_live_read() {
 #[ignore = "slow"]
 fn uncached_tenant_record_blocks_deletion() {
     let lab = with_orders("uncached-record");
-    let hold = just_before(&lab, |lab| lab.rig.hold("postgresqltenants"));
-    lab.rig.on(1, hold, |write| point(write) == "CompleteBinding");
+    let hold = just_before(&lab, |lab| lab.proxy.hold("postgresqltenants"));
+    lab.proxy.on(1, hold, |write| point(write) == "CompleteBinding");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.quiet();
@@ -124,7 +124,7 @@ fn uncached_tenant_record_blocks_deletion() {
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(message(&database).contains("/shop"), "{}", message(&database));
-    lab.rig.release("postgresqltenants");
+    lab.proxy.release("postgresqltenants");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");

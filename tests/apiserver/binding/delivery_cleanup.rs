@@ -55,9 +55,9 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     external_secret(&lab, "of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
     // Make reads of ExternalSecrets fail, as they do when the External Secrets Operator's conversion webhook is down.
     let reads = |read: &Request| read.resource().first() == Some(&"externalsecrets");
-    let rule = lab.rig.on_reads(usize::MAX, Fault::Answer(500), reads);
+    let rule = lab.proxy.on_reads(usize::MAX, Fault::Answer(500), reads);
     lab.delete(TENANT, "shop");
-    wait_until("it is read in vain", || lab.rig.hits(rule) > 0);
+    wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
     assert!(
         !lab.steps().contains(&"RecordRelease".to_owned()),
@@ -66,7 +66,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     );
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "of-a-person of-another");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
@@ -77,7 +77,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
 #[ignore = "slow"]
 fn a_forbidden_removal_does_not_block_deletion() {
     let (lab, tenant) = delivered("cleanup-forbidden");
-    lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
+    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "main-shop-postgresql", "it is left to the garbage collection");
@@ -89,7 +89,7 @@ fn a_forbidden_removal_does_not_block_deletion() {
 #[ignore = "slow"]
 fn killed_after_the_removal() {
     let (lab, tenant) = delivered("cleanup-crash");
-    lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
+    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     assert_eq!(external_secrets(&lab), "");
@@ -135,14 +135,14 @@ fn the_operators_webhook_is_unreachable() {
 #[ignore = "slow"]
 fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
     let (lab, _) = delivered("cleanup-retries");
-    let refused = lab.rig.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
+    let refused = lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     let unanswered =
-        lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
+        lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
     lab.delete(TENANT, "shop");
-    wait_until("it is tried again", || lab.rig.hits(unanswered) > 2);
-    let (tried, times) = (lab.rig.hits(refused), lab.rig.hits(unanswered));
+    wait_until("it is tried again", || lab.proxy.hits(unanswered) > 2);
+    let (tried, times) = (lab.proxy.hits(refused), lab.proxy.hits(unanswered));
     assert!(tried <= times + 2, "once a pass, not in circles: {tried} and {times}");
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.check();
 }

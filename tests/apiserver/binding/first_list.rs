@@ -10,14 +10,14 @@ fn nothing_is_written_until_every_kind_is_listed() {
     lab.instance("main");
     lab.tenant("shop");
     let gate = Gate::default();
-    lab.rig.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["postgresqldatabases"]);
+    lab.proxy.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["postgresqldatabases"]);
 
     let writes = std::thread::scope(|scope| {
         // This returns only once the controller is ready.
         scope.spawn(|| lab.start());
         gate.until_holding();
         lab.at_rest();
-        let writes = lab.rig.writes();
+        let writes = lab.proxy.writes();
         gate.open();
         writes
     });

@@ -14,11 +14,11 @@ const LONGEST_ADMISSION: Duration = Duration::from_secs(34);
 fn a_write_is_not_given_up_before_the_api_server_would_end_it() {
     let lab = Lab::running("hanging-write");
     let hanging =
-        lab.rig.on(1, Fault::Delay(Duration::from_hours(1)), |write| point(write) == "BindDatabase");
+        lab.proxy.on(1, Fault::Delay(Duration::from_hours(1)), |write| point(write) == "BindDatabase");
     let begun = Instant::now();
     lab.tenant("shop");
     lab.until_bound("shop");
-    assert_eq!(lab.rig.hits(hanging), 1);
+    assert_eq!(lab.proxy.hits(hanging), 1);
     // A busy machine only makes this longer.
     assert!(begun.elapsed() >= LONGEST_ADMISSION, "it was sent again within {:?}", begun.elapsed());
 }

@@ -73,9 +73,9 @@ fn nothing_is_written_while_nothing_changes() {
     eventually("its one Event", || lab.events().into_iter().find(|event| event["reason"] == "NotAvailable"));
     lab.check();
     lab.at_rest();
-    let before = lab.rig.writes().len();
+    let before = lab.proxy.writes().len();
     let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
     std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));
-    let after = lab.rig.writes();
+    let after = lab.proxy.writes();
     assert_eq!(after.len(), before, "{:?}", after.get(before..));
 }

@@ -36,7 +36,7 @@ fn lose_claims(lab: &Lab, held_up: &str, (kind, rival): (&str, &str)) {
     // A reconcile that changes nothing is invisible, so make the rival report its Conflict again.
     lab.patch_status(kind, rival, &json!({"conditions": null}));
     let (gate, uid) = (Gate::default(), uid(&lab.get(DATABASE, held_up)));
-    lab.rig.on(usize::MAX, gate.fault(), move |write| {
+    lab.proxy.on(usize::MAX, gate.fault(), move |write| {
         point(write).starts_with("claim") && write.body["spec"]["holderIdentity"] == uid.as_str()
     });
     lab.start();
@@ -88,7 +88,7 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.claimant("shop", "orders");
     delete_claims(&lab);
     let gate = Gate::default();
-    lab.rig.on(usize::MAX, gate.fault(), |write| point(write).starts_with("claim"));
+    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write).starts_with("claim"));
     lab.start();
     gate.until_holding();
     let early = lab.until(TENANT, "shop", "evaluated", |tenant| ready(tenant).is_some());

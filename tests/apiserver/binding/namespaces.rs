@@ -34,7 +34,7 @@ fn a_namespace_is_deleted_with_all_its_tenants() {
 /// because a terminating namespace rejects new Events and deletes existing ones.
 fn events_sent(lab: &Lab, namespace: &str) -> usize {
     let path = format!("/namespaces/{namespace}/events");
-    lab.rig.writes().iter().filter(|write| write.contains(&path)).count()
+    lab.proxy.writes().iter().filter(|write| write.contains(&path)).count()
 }
 
 #[test]
@@ -109,16 +109,16 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
     keep_tenants(&lab);
-    lab.rig.hold("postgresqltenants");
+    lab.proxy.hold("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");
-    let asked = lab.rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
+    let asked = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
         read.target.ends_with("/namespaces/doomed-first")
     });
-    lab.rig.release("postgresqltenants");
+    lab.proxy.release("postgresqltenants");
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
     // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
-    wait_until("it is asked whether the namespace goes", || lab.rig.hits(asked) > 0);
+    wait_until("it is asked whether the namespace goes", || lab.proxy.hits(asked) > 0);
     let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
     assert!(

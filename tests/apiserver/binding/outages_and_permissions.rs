@@ -28,14 +28,14 @@ fn two_replicas_without_an_election_bind_and_release_once() {
 #[ignore = "slow"]
 fn binding_survives_an_admission_outage() {
     let lab = Arc::new(Lab::running("admission-outage"));
-    let rule = lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionUnavailable");
     assert_eq!(tenant["status"]["phase"], "Binding", "whether it was done is not known");
-    let before = lab.rig.hits(rule);
+    let before = lab.proxy.hits(rule);
     std::thread::sleep(std::time::Duration::from_secs(3));
-    assert!(lab.rig.hits(rule) - before <= 3, "no busy loop");
-    lab.rig.clear();
+    assert!(lab.proxy.hits(rule) - before <= 3, "no busy loop");
+    lab.proxy.clear();
     lab.until_bound("shop");
     lab.check();
 }
@@ -47,17 +47,17 @@ fn admission_denies_the_binding_of_an_existing_database() {
     lab.verified();
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
-    let rule = lab.rig.on(usize::MAX, Fault::Answer(403), |write| {
+    let rule = lab.proxy.on(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     lab.claimant("shop", "orders");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
-    assert!(message(&tenant).contains("the fault rig answers 403"), "{}", message(&tenant));
-    let before = lab.rig.hits(rule);
+    assert!(message(&tenant).contains("the fault proxy answers 403"), "{}", message(&tenant));
+    let before = lab.proxy.hits(rule);
     std::thread::sleep(std::time::Duration::from_secs(3));
-    assert!(lab.rig.hits(rule) - before <= 3, "no hot loop");
+    assert!(lab.proxy.hits(rule) - before <= 3, "no hot loop");
     lab.check();
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_bound("shop");
     lab.check();
 }

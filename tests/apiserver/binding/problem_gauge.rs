@@ -32,7 +32,7 @@ fn a_deleted_tenant_leaves_the_gauge() {
     let lab = Lab::new("problem-gauge");
     lab.instance("main");
     let mut registry = Registry::default();
-    let _running = controllers::start_with(&lab.rig.kubeconfig, |client| {
+    let _running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         FakeBackend::controller(client, lab.observer.clone()).with_metrics(&mut registry)
     });
     lab.tenant("shop");

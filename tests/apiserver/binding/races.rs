@@ -26,8 +26,8 @@ fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> 
 /// Creates two Tenants, each with a name and a role, that want the database `orders`. Neither sees the other in time.
 pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
     let (databases, leases) = (Gate::default(), Gate::default());
-    lab.rig.on(usize::MAX, databases.fault(), |write| point(write) == "BindDatabase");
-    lab.rig.on(usize::MAX, leases.fault(), |write| point(write) == "claim-database");
+    lab.proxy.on(usize::MAX, databases.fault(), |write| point(write) == "BindDatabase");
+    lab.proxy.on(usize::MAX, leases.fault(), |write| point(write) == "claim-database");
     for (name, role) in tenants {
         let provision = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": role});
         lab.create(TENANT, name, &json!({"provision": provision}));
@@ -43,7 +43,7 @@ pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
 /// as unbound. Returns the winner and the loser.
 fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     let gate = Gate::default();
-    lab.rig.on(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
+    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
     let other = format!("{}-b", lab.namespace);
     lab.another_namespace(&other);
     let second = format!("{other}/{second}");
@@ -160,11 +160,11 @@ fn the_database_changes_after_it_was_validated() {
     let label = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
     });
-    lab.rig.on(1, label, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, label, |write| point(write) == "BindDatabase");
     let status = just_before(&lab, |lab| {
         lab.patch_status(DATABASE, "orders", &json!({"tenant": "forged/one"}));
     });
-    lab.rig.on(1, status, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, status, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     lab.until_both_bound("shop");
     lab.check();
@@ -178,7 +178,7 @@ fn the_database_changes_after_it_was_validated() {
 fn a_database_that_is_no_longer_verified_is_not_bound() {
     let lab = with_orders("unverified");
     let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
-    lab.rig.on(1, change, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, change, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     wait_until("the binding was sent", || lab.steps().contains(&"BindDatabase".to_owned()));
     lab.until_reason(TENANT, "shop", "NotAvailable");
@@ -196,7 +196,7 @@ fn the_instance_is_recreated_with_the_same_name() {
         lab.patch_if_there(INSTANCE, "main", &json!({"metadata": {"finalizers": null}}));
         lab.instance("main");
     });
-    lab.rig.on(1, renew, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, renew, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.check();
@@ -208,16 +208,16 @@ fn the_instance_is_recreated_with_the_same_name() {
 #[ignore = "slow"]
 fn binding_decision_uses_live_reads() {
     let lab = with_orders("stale-cache");
-    lab.rig.hold("postgresqldatabases");
+    lab.proxy.hold("postgresqldatabases");
     // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
-    lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
+    lab.proxy.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
     lab.patch(DATABASE, "orders", &stranger).unwrap();
     lab.claimant("shop", "orders");
     lab.until_reason(TENANT, "shop", "Conflict");
     assert!(!lab.steps().contains(&"BindDatabase".to_owned()), "{:?}", lab.steps());
-    lab.rig.clear();
-    lab.rig.release("postgresqldatabases");
+    lab.proxy.clear();
+    lab.proxy.release("postgresqldatabases");
     lab.check();
 }
 
@@ -226,7 +226,7 @@ fn binding_decision_uses_live_reads() {
 fn provisioned_database_cannot_be_claimed_by_another_tenant() {
     let lab = Arc::new(Lab::running("created-bound"));
     let gate = Gate::default();
-    lab.rig.on(usize::MAX, gate.fault(), |write| point(write) == "CompleteBinding");
+    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write) == "CompleteBinding");
     let shop = lab.tenant("shop");
     gate.until_holding();
     lab.claimant("thief", &format!("tenant-{}", uid(&shop)));
@@ -254,7 +254,7 @@ fn two_new_databases_want_one_name_on_the_server() {
 fn the_database_is_deleted_before_it_is_bound() {
     let lab = with_orders("deleted-unbound");
     let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
-    lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, delete, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
@@ -266,7 +266,7 @@ fn the_database_is_deleted_before_it_is_bound() {
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = with_orders("deleted-unrecorded");
-    lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(DATABASE, "orders");

@@ -25,11 +25,11 @@ fn denied_deletion_is_reported_on_the_database() {
     let (lab, name) = with_shop("refused-deletion");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
-    lab.rig.on(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
+    lab.proxy.on(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until(DATABASE, &name, "told", |database| message_contains(database, "needs a ticket"));
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_gone(DATABASE, &name);
     lab.check();
 }
@@ -40,10 +40,10 @@ fn denied_claim_is_reported_on_the_database() {
     let lab = Lab::running("refused-claim");
     lab.verified();
     let refusal = Fault::Say(403, "exceeded quota: leases".to_owned());
-    lab.rig.on(usize::MAX, refusal, |write| point(write).starts_with("claim"));
+    lab.proxy.on(usize::MAX, refusal, |write| point(write).starts_with("claim"));
     lab.database("orders");
     lab.until(DATABASE, "orders", "told", |database| message_contains(database, "exceeded quota"));
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.check();
 }
@@ -54,7 +54,7 @@ fn denied_claim_is_reported_on_the_database() {
 fn denial_that_dry_run_misses_causes_no_retry_storm() {
     let lab = Lab::running("refused-dry");
     let refusal = Fault::Say(403, "no cost centre".to_owned());
-    lab.rig.on(usize::MAX, refusal, |write| point(write) == "BindDatabase");
+    lab.proxy.on(usize::MAX, refusal, |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     let late = late_steps(&lab);

@@ -205,9 +205,9 @@ fn released_databases_cause_no_writes() {
     let (lab, _) = released("released-idle");
     lab.check();
     lab.at_rest();
-    let before = lab.rig.writes().len();
+    let before = lab.proxy.writes().len();
     std::thread::sleep(std::time::Duration::from_secs(5));
-    assert_eq!(lab.rig.writes().len(), before);
+    assert_eq!(lab.proxy.writes().len(), before);
 }
 
 #[test]

@@ -148,9 +148,9 @@ fn many_released_databases_are_not_polled() {
     });
     lab.check();
     lab.at_rest();
-    let before = (lab.rig.reads(), lab.rig.writes().len());
+    let before = (lab.proxy.reads(), lab.proxy.writes().len());
     std::thread::sleep(std::time::Duration::from_secs(10));
-    assert_eq!((lab.rig.reads(), lab.rig.writes().len()), before, "they cost neither a read nor a write");
+    assert_eq!((lab.proxy.reads(), lab.proxy.writes().len()), before, "they cost neither a read nor a write");
     assert_eq!(lab.all(DATABASE).len(), COUNT);
     lab.check();
 }

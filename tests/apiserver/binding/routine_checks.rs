@@ -88,7 +88,7 @@ fn routine_checks_do_not_pile_up_on_a_slow_server() {
     lab.instance("main");
     lab.verified();
     let server = Arc::new(SlowServer::new(lab.observer.clone()));
-    let _running = controllers::start_with(&lab.rig.kubeconfig, |client| {
+    let _running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         FakeBackend::controller(client, server.clone()).testing_logins_every(Duration::ZERO)
     });
     for name in DATABASES {

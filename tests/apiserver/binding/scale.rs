@@ -27,10 +27,10 @@ fn count() -> usize {
 #[expect(clippy::print_stdout, reason = "a figure for whoever asks with --nocapture")]
 fn binding_costs_at_most_six_writes_and_ten_reads() {
     let lab = Arc::new(Lab::running("many"));
-    lab.rig.exempt_from_lag();
+    lab.proxy.exempt_from_lag();
     let count = count();
     lab.quiet();
-    let reads = lab.rig.reads();
+    let reads = lab.proxy.reads();
     let begun = Instant::now();
     // Create the Tenants concurrently, so that creating them does not dominate the measured time.
     std::thread::scope(|scope| {
@@ -54,7 +54,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     });
     println!("{count} Tenants: made in {made:.1?}, bound {:.1?} after the first was made", begun.elapsed());
     lab.check();
-    let reads = lab.rig.reads() - reads;
+    let reads = lab.proxy.reads() - reads;
     let mut writes: HashMap<String, usize> = HashMap::new();
     for step in lab.steps() {
         *writes.entry(step).or_default() += 1;

@@ -92,7 +92,7 @@ impl Drop for Controllers {
 
 impl Controllers {
     fn start(&self, lab: &Lab) {
-        let running = controllers::start_fake(&lab.rig.kubeconfig, self.servers.clone());
+        let running = controllers::start_fake(&lab.proxy.kubeconfig, self.servers.clone());
         assert!(self.running.lock().unwrap().replace(running).is_none(), "they run already");
     }
 
@@ -312,10 +312,10 @@ fn silent_instance_blocks_only_its_own_databases() {
     lab.until_bound("new");
     lab.silent_for(Duration::from_secs(5));
     lab.check_invariants();
-    let before = lab.rig.requests().len();
+    let before = lab.proxy.requests().len();
     std::thread::sleep(Duration::from_secs(5));
     // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
-    let writes = lab.rig.requests();
+    let writes = lab.proxy.requests();
     for write in &writes[before..] {
         assert_eq!(write.resource(), ["events"], "{write}");
         let repeats = writes.iter().filter(|other| {
@@ -370,23 +370,23 @@ fn server_messages_are_sanitized_and_truncated() {
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     // Denial messages from admission are sanitized too.
-    lab.rig.on(usize::MAX, Fault::Say(403, hostile()), |write| {
+    lab.proxy.on(usize::MAX, Fault::Say(403, hostile()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     until_sanitized(TENANT, "shop", "refused: no  kind: Secret");
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_both_bound("shop");
     lab.check();
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
         assert_sanitized(event["note"].as_str().unwrap_or_default());
     }
     // The sanitized text is stable, so a restarted controller has nothing to rewrite.
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.at_rest();
-    let before = lab.rig.writes().len();
+    let before = lab.proxy.writes().len();
     world.restart();
     lab.check();
-    assert_eq!(lab.rig.writes().len(), before, "{:?}", lab.rig.writes().split_off(before));
+    assert_eq!(lab.proxy.writes().len(), before, "{:?}", lab.proxy.writes().split_off(before));
 }

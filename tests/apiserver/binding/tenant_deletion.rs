@@ -15,7 +15,7 @@ use super::crashes::just_before;
 /// Tenant and restarts the controllers.
 fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
-    lab.rig.on(1, lab.kill_at(after), move |write| point(write) == at);
+    lab.proxy.on(1, lab.kill_at(after), move |write| point(write) == at);
     lab.tenant("shop");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
@@ -58,7 +58,7 @@ fn deleted_after_a_new_database_is_bound() {
 #[ignore = "slow"]
 fn deleted_after_an_existing_database_is_bound() {
     let lab = with_orders("bound-existing");
-    lab.rig.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
     let shop = lab.claimant("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
@@ -74,7 +74,7 @@ fn deleted_after_an_existing_database_is_bound() {
 fn deleted_between_validation_and_binding() {
     let lab = with_orders("before-binding");
     let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
-    lab.rig.on(1, delete, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, delete, |write| point(write) == "BindDatabase");
     lab.claimant("shop", "orders");
     lab.until_gone(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
@@ -90,7 +90,7 @@ fn the_binding_lands_after_its_tenant_is_gone() {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
     });
-    lab.rig.on(1, vanish, |write| point(write) == "BindDatabase");
+    lab.proxy.on(1, vanish, |write| point(write) == "BindDatabase");
     let shop = lab.claimant("shop", "orders");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert!(lab.find(TENANT, "shop").is_none());
@@ -143,7 +143,7 @@ fn assert_release_survives_kill(id: &str, at: &'static str) {
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab.quiet();
-    lab.rig.on(1, lab.kill_at(true), move |write| point(write) == at);
+    lab.proxy.on(1, lab.kill_at(true), move |write| point(write) == at);
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     lab.start();
@@ -235,7 +235,7 @@ fn release_records_the_latest_policy() {
     let change = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     });
-    lab.rig.on(1, change, |write| point(write) == "RecordRelease");
+    lab.proxy.on(1, change, |write| point(write) == "RecordRelease");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
@@ -366,13 +366,13 @@ fn failed_release_blocks_tenant_deletion() {
     let lab = with_orders("release-fails");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
-    lab.rig.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
+    lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(3));
     let tenant = lab.get(TENANT, "shop");
     assert_eq!(tenant["metadata"]["finalizers"], json!([names::TENANT_FINALIZER]));
     assert!(ready(&tenant).is_some());
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.check();
@@ -385,11 +385,12 @@ fn policy_that_blocks_tenant_deletion_is_reported() {
     lab.tenant("shop");
     lab.until_bound("shop");
     let policy = "every object needs the label cost-centre".to_owned();
-    lab.rig.on(usize::MAX, Fault::Say(403, policy.clone()), |write| point(write) == "RemoveTenantFinalizer");
+    lab.proxy
+        .on(usize::MAX, Fault::Say(403, policy.clone()), |write| point(write) == "RemoveTenantFinalizer");
     lab.delete(TENANT, "shop");
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains(&policy), "{text}");
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.check();
 }

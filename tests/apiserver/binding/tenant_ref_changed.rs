@@ -22,7 +22,7 @@ fn bound(id: &str) -> Arc<Lab> {
 /// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the Tenant in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
-    lab.rig.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
+    lab.proxy.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
     lab.claimant("shop", "orders");
     lab.until_bound("shop");
     lab
@@ -98,9 +98,9 @@ fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
             std::thread::sleep(Duration::from_millis(50));
         }
     });
-    let held_up = lab.rig.on(1, taken_off, |write| point(write) == "CompleteBinding");
+    let held_up = lab.proxy.on(1, taken_off, |write| point(write) == "CompleteBinding");
     lab.claimant("shop", "orders");
-    wait_until("CompleteBinding was held up", || lab.rig.hits(held_up) > 0);
+    wait_until("CompleteBinding was held up", || lab.proxy.hits(held_up) > 0);
     let shop = lab.until(TENANT, "shop", "told", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| !matches!(reason.as_str(), "Binding" | "BindingComplete"))
     });
@@ -136,7 +136,7 @@ fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
     let lab = bound_before_the_record("removed-unrecorded");
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
-    lab.rig.clear();
+    lab.proxy.clear();
     delete_original_tenant(&lab);
     restore_and_reopen(&lab);
 }
@@ -164,7 +164,7 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     lab.delete(TENANT, "shop");
     // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
-    lab.rig.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
+    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     wait_until("it is killed", || !lab.is_running());
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
@@ -190,7 +190,7 @@ fn move_to_another_tenant(lab: &Lab) {
     let thief = lab.claimant("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     lab.kill();
-    lab.rig.clear();
+    lab.proxy.clear();
     set_tenant_ref(lab, &Value::Null);
     set_tenant_ref(lab, &identity(lab, &thief));
     lab.start();

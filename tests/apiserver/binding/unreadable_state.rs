@@ -33,15 +33,15 @@ fn while_reads_fail(
     for (number, fault) in faults.into_iter().enumerate() {
         let turn = current.clone();
         let fails = move |read: &Request| turn.load(Ordering::SeqCst) == number && matches(read);
-        let rule = lab.rig.on_reads(usize::MAX, fault, fails);
+        let rule = lab.proxy.on_reads(usize::MAX, fault, fails);
         current.store(number, Ordering::SeqCst);
         act(number);
-        wait_until("it is read in vain", || lab.rig.hits(rule) > 0);
+        wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
         // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
         assert_eq!(lab.steps(), steps, "nothing follows from a read that failed");
     }
-    lab.rig.clear();
+    lab.proxy.clear();
     act(last);
 }
 

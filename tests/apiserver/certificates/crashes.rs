@@ -8,7 +8,7 @@ use std::time::Duration;
 use covenant::authority::Lifetimes;
 use harness::certificates::steady::Steady;
 use harness::certificates::{AUTHORITY, CertificateSetup, LEAF, Place, authority};
-use harness::fault::{Fault, Gate, Request, Rig};
+use harness::fault::{Fault, Gate, Proxy, Request};
 use harness::running::Running;
 use harness::{eventually, wait_until};
 use jiff::SignedDuration;
@@ -20,19 +20,19 @@ fn is_persisted(write: &Request) -> bool {
 
 /// Kills the controller twice for each write. The first kill comes before the write reaches the API server. The restarted
 /// controller retries, and the second kill comes after the write is stored. Returns a counter of the kills.
-fn kill_at_every_write(rig: &Rig, place: &Place) -> Arc<AtomicUsize> {
+fn kill_at_every_write(proxy: &Proxy, place: &Place) -> Arc<AtomicUsize> {
     let kill: Arc<dyn Fn() + Send + Sync> = {
         let place = place.clone();
         Arc::new(move || drop(place.lock().unwrap().take()))
     };
     let count = Arc::new(AtomicUsize::new(0));
     let (first, second) = (count.clone(), count.clone());
-    rig.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
+    proxy.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_persisted(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
     // Kill the controller again after the retried write is stored. Only retries reach this rule, because the rule above
     // catches every first attempt.
-    rig.on(usize::MAX, Fault::KillAfter(kill), move |write| {
+    proxy.on(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_persisted(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
@@ -48,11 +48,11 @@ impl Drop for End {
 }
 
 /// Restarts the controller each time it is killed, until `done` returns true.
-fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
+fn restart_until(proxy: &Proxy, place: &Place, lifetimes: Lifetimes, what: &str, done: impl Fn() -> bool) {
     wait_until(what, || {
         // Hold the lock until the new controller is stored in `place`. The proxy may kill the controller at its very first
         // write, and needs to find it in `place` to do so.
-        place.lock().unwrap().get_or_insert_with(|| authority(&rig.kubeconfig, lifetimes));
+        place.lock().unwrap().get_or_insert_with(|| authority(&proxy.kubeconfig, lifetimes));
         done()
     });
 }
@@ -61,15 +61,15 @@ fn restart_until(rig: &Rig, place: &Place, lifetimes: Lifetimes, what: &str, don
 #[ignore = "slow"]
 fn controller_recovers_from_a_crash_at_any_write() {
     let setup = CertificateSetup::new();
-    let rig = setup.rig("certificates-crashes");
+    let proxy = setup.proxy("certificates-crashes");
     let place = Place::default();
     let _end = End(place.clone());
-    let killed = kill_at_every_write(&rig, &place);
+    let killed = kill_at_every_write(&proxy, &place);
     setup.apply_configuration();
     setup.start_webhook(&[]);
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(3600), leaf: seconds(600), seen_after: seconds(1) };
-    restart_until(&rig, &place, lifetimes, "it comes to refuse", || setup.is_strict());
+    restart_until(&proxy, &place, lifetimes, "it comes to refuse", || setup.is_strict());
     setup.until_ready();
     let begun = killed.load(Ordering::Relaxed);
     assert!(begun >= 8, "authority, leaf, bundle and failurePolicy, twice each: {begun}");
@@ -80,7 +80,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
     let steady = Steady::start(&setup);
     drop(place.lock().unwrap().take());
     let lifetimes = Lifetimes { authority: seconds(36_000), ..lifetimes };
-    restart_until(&rig, &place, lifetimes, "another authority signs the leaf", || {
+    restart_until(&proxy, &place, lifetimes, "another authority signs the leaf", || {
         let signing = setup.value(AUTHORITY, "tls.crt");
         signing != first && setup.value(LEAF, "ca.crt") == signing
     });
@@ -101,14 +101,14 @@ fn controller_recovers_from_a_crash_at_any_write() {
 #[ignore = "slow"]
 fn two_racing_controllers_create_one_ca() {
     let setup = CertificateSetup::new();
-    let rig = setup.rig("certificates-race");
+    let proxy = setup.proxy("certificates-race");
     // Hold the writes, so that both controllers read the empty CA Secret before either one fills it.
     let gate = Gate::default();
-    rig.on(usize::MAX, gate.fault(), |write| write.resource() == ["secrets", AUTHORITY]);
+    proxy.on(usize::MAX, gate.fault(), |write| write.resource() == ["secrets", AUTHORITY]);
     setup.apply_configuration();
     setup.start_webhook(&[]);
     let before = setup.writes();
-    let _both: [Running; 2] = [0, 1].map(|_| authority(&rig.kubeconfig, Lifetimes::default()));
+    let _both: [Running; 2] = [0, 1].map(|_| authority(&proxy.kubeconfig, Lifetimes::default()));
     gate.until_racing("/data/tls.crt");
     gate.open();
     setup.until_ready();

@@ -23,18 +23,18 @@ fn a_new_certificate_waits_for_a_late_bundle_of_the_injection() {
         setup.cluster.kubectl(&["apply", "-f", &shipped(&format!("injection/{file}.yaml"))]).success();
     }
     setup.start_webhook(&[]);
-    let rig = setup.rig("late-bundle");
+    let proxy = setup.proxy("late-bundle");
     let seen_after = SignedDuration::from_secs(3);
-    let _running = authority(&rig.kubeconfig, Lifetimes { seen_after, ..Lifetimes::default() });
+    let _running = authority(&proxy.kubeconfig, Lifetimes { seen_after, ..Lifetimes::default() });
     setup.until_strict();
     let leaf = setup.value(LEAF, "tls.crt");
 
     let begun = clock::now();
     let times_of = |is_it: fn(&Request) -> bool| -> Vec<Timestamp> {
-        let writes = rig.requests_after(begun).into_iter();
+        let writes = proxy.requests_after(begun).into_iter();
         writes.filter(|(_, write)| is_it(write)).map(|(time, _)| time).collect()
     };
-    rig.on(usize::MAX, Fault::Answer(503), is_injection_bundle);
+    proxy.on(usize::MAX, Fault::Answer(503), is_injection_bundle);
     // Without its key, the CA is replaced.
     setup.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
     let mut last_refusal = begun;
@@ -45,7 +45,7 @@ fn a_new_certificate_waits_for_a_late_bundle_of_the_injection() {
     });
     assert_eq!(setup.value(LEAF, "tls.crt"), leaf);
 
-    rig.clear();
+    proxy.clear();
     // A change ends the backoff, which would otherwise pass for the wait.
     setup.patch_secret(AUTHORITY, &json!({"metadata": {"labels": {"touched": "1"}}}));
     wait_until("a new certificate", || setup.value(LEAF, "tls.crt") != leaf);

@@ -2,7 +2,7 @@
 
 use harness::cluster;
 use harness::contracts::secret;
-use harness::fault::{Rig, names_a_refusal, refuse_each_read};
+use harness::fault::{Proxy, names_a_refusal, refuse_each_read};
 use harness::program::covenant;
 use serde_json::json;
 
@@ -12,7 +12,7 @@ use super::affected::{application, deployment};
 #[ignore = "slow"]
 fn an_affected_contract_gets_no_wrong_result_when_each_read_is_refused() {
     let namespace = &application();
-    let rig = Rig::for_user(cluster(), "cluster-admin");
+    let proxy = Proxy::for_user(cluster(), "cluster-admin");
     let arguments = ["check", "--server", "--affected", "--strict", "-n", namespace, "-"];
     let with_password = |password| secret(namespace, "web", &json!({"user": "shop", "password": password}));
     // Each input, with its exit code and its result.
@@ -22,9 +22,9 @@ fn an_affected_contract_gets_no_wrong_result_when_each_read_is_refused() {
         (deployment("other"), 1, "ReferenceMissing"),
         (deployment("password"), 0, "contracts: 1 Ready"),
     ];
-    refuse_each_read(&rig, |round| {
+    refuse_each_read(&proxy, |round| {
         round.begin();
-        let runs = cases.each_ref().map(|(input, ..)| covenant(&rig.kubeconfig, &arguments, input));
+        let runs = cases.each_ref().map(|(input, ..)| covenant(&proxy.kubeconfig, &arguments, input));
         round.allow();
         for (run, (input, code, result)) in runs.iter().zip(&cases) {
             let said = format!("{}{}", run.out, run.err);
@@ -34,7 +34,7 @@ fn an_affected_contract_gets_no_wrong_result_when_each_read_is_refused() {
             // Without its result, the check must not pass, and must not blame the objects.
             let is_undecided = run.code == 2 || (run.code == 1 && run.out.contains("1 Unknown"));
             assert!(!round.is_recorded() && is_undecided && names_a_refusal(&said), "{round}: {said}");
-            let again = covenant(&rig.kubeconfig, &arguments, input);
+            let again = covenant(&proxy.kubeconfig, &arguments, input);
             assert!(again.code == *code && again.out.contains(result), "{round}: {}{}", again.out, again.err);
         }
     });

@@ -1,7 +1,7 @@
 //! Tests that admission validates a Database's `spec.tenantRef` even for a cluster administrator. Also tests that a Tenant
 //! cannot change its database or Secret name once the controller has begun to bind it to a Database.
 
-use harness::fault::Rig;
+use harness::fault::Proxy;
 use harness::health::metric;
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
@@ -184,8 +184,8 @@ fn webhook_waits_for_an_uncached_tenant() {
     let cluster = cluster();
     let shop = cluster.namespace("behind");
     cluster.create(&instance("main")).success();
-    let rig = Rig::start(cluster.cluster.as_static(), "covenant-webhook", "behind");
-    cluster.restart_webhook_with(&rig.kubeconfig);
+    let proxy = Proxy::start(cluster.cluster.as_static(), "covenant-webhook", "behind");
+    cluster.restart_webhook_with(&proxy.kubeconfig);
     cluster.ready();
     let received = || metric(cluster.health_port, "covenant_webhook_body_bytes_count");
     // The webhook waits only one second for an unknown Tenant. A busy machine can miss that, so a round is repeated if
@@ -196,7 +196,7 @@ fn webhook_waits_for_an_uncached_tenant() {
         let name = format!("legacy{round}");
         let legacy = database(&name, "main", &name, &name);
         cluster.create(&legacy).success();
-        rig.hold("postgresqltenants");
+        proxy.hold("postgresqltenants");
         let asks = existing(&shop, &format!("asks{round}"), &name);
         let uid = cluster.created(&asks);
         let printed = cluster.patch(&legacy, &bind(&asks, &uid), &[]).failure();
@@ -207,7 +207,7 @@ fn webhook_waits_for_an_uncached_tenant() {
             wait_until("the review arrives", || received() > before);
             // A webhook that does not wait has refused by then.
             std::thread::sleep(std::time::Duration::from_millis(200));
-            rig.release("postgresqltenants");
+            proxy.release("postgresqltenants");
             bound.join().unwrap()
         });
         let logged = eventually("three reviews are logged", || {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
-use harness::fault::Rig;
+use harness::fault::Proxy;
 use harness::health::metric;
 use harness::lab::fake::{FakeBackend, FakeServers};
 use harness::{Finished as _, eventually, wait_until};
@@ -174,10 +174,10 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     cluster.create(&database("lagging-legacy", "main", "old", "owner")).success();
     let of_database = ["postgresqldatabase", "lagging-legacy"];
     cluster.until(&of_database, "is Available", |found| ready(found).0 == "Available");
-    let rig = Rig::start(cluster.cluster.as_static(), "covenant-webhook", "lagging");
-    cluster.restart_webhook_with(&rig.kubeconfig);
+    let proxy = Proxy::start(cluster.cluster.as_static(), "covenant-webhook", "lagging");
+    cluster.restart_webhook_with(&proxy.kubeconfig);
     cluster.ready();
-    rig.hold("postgresqltenants");
+    proxy.hold("postgresqltenants");
     cluster.create(&existing(&shop, "asks", "lagging-legacy")).success();
     // The webhook counts a review before it answers, but may log it later.
     let labels = r#"kind="PostgreSQLDatabase",operation="update",verdict="refused",dry_run="false""#;
@@ -194,7 +194,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     });
     assert!(!reasons.borrow().iter().any(|reason| reason == "AdmissionDenied"), "{reasons:?}");
     assert_eq!(reported["status"]["phase"], "Binding");
-    rig.release("postgresqltenants");
+    proxy.release("postgresqltenants");
     let tenant = cluster.until(&of_tenant, "is bound", |tenant| tenant["status"]["phase"] == "Bound");
     let database = cluster.get(&of_database).unwrap();
     assert_eq!(database["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use harness::contracts::until;
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Proxy};
 use harness::{cluster, namespace, wait_until};
 use serde_json::json;
 
@@ -21,12 +21,12 @@ fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
     for number in 0..40 {
         create(&slow, &format!("web-{number}"));
     }
-    let rig = Rig::start(cluster(), "covenant-controller", &slow);
-    let hanging =
-        rig.on(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| write.target.contains(&slow));
-    let _controller = Controller::start_with(cluster(), &rig.kubeconfig, &other, &["--leader-elect=false"]);
+    let proxy = Proxy::start(cluster(), "covenant-controller", &slow);
+    let hanging = proxy
+        .on(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| write.target.contains(&slow));
+    let _controller = Controller::start_with(cluster(), &proxy.kubeconfig, &other, &["--leader-elect=false"]);
     // Eight workers that wait for their timeouts would not get this far before the test gives up.
-    wait_until("all writes hang at once", || rig.hits(hanging) >= 40);
+    wait_until("all writes hang at once", || proxy.hits(hanging) >= 40);
     create(&other, "web");
     until(&["sctr", &other, "web"], "Ready", "False", "SecretNotFound");
 }

@@ -70,9 +70,9 @@ fn a_grant_to_public_is_noted_once_and_left_alone() {
         assert_says(&check(world, &database), "Every role of the server may connect");
         let note = message(&lab.until_reason(TENANT, "shop", "Ready"));
 
-        let writes = lab.rig.writes();
+        let writes = lab.proxy.writes();
         check(world, &database);
-        assert_eq!(lab.rig.writes(), writes);
+        assert_eq!(lab.proxy.writes(), writes);
         assert!(lab.events().iter().all(|event| event["type"] == "Normal"));
 
         world.follow_sql("postgres", &note, "REVOKE");

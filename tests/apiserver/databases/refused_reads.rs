@@ -51,7 +51,7 @@ fn an_overlap_ends_only_without_its_pods_when_each_read_is_refused() {
     let check_now = |max_overlap: &str| {
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": max_overlap}}})).unwrap();
     };
-    refuse_each_read(&world.lab.rig, |round| {
+    refuse_each_read(&world.lab.proxy, |round| {
         let [old, new] = begin_overlap(world, round, &["first-pod", "last-pod"]);
         // Once the message omits this Pod, the new controller has decided with the other one in place.
         world.delete_pod("first-pod");
@@ -91,7 +91,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
     let world = &world("refused-revocation");
     tenant_with_row(world, "shop", &rotating_database(), "Delete");
     let database = world.database_of("shop");
-    refuse_each_read(&world.lab.rig, |round| {
+    refuse_each_read(&world.lab.proxy, |round| {
         let leaked = begin_overlap(world, round, &["api"]);
         let _sessions = leaked.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
         let request = round.number.to_string();
@@ -120,7 +120,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
 fn a_drop_leaves_nothing_behind_when_each_read_is_refused() {
     let world = &world("refused-drop");
     let (lab, cluster) = (&world.lab, world.lab.cluster());
-    refuse_each_read(&lab.rig, |round| {
+    refuse_each_read(&lab.proxy, |round| {
         world.start_if_killed();
         world.tenant("shop", &rotating_database());
         lab.quiet();

@@ -17,7 +17,7 @@ use serde_json::json;
 fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
     let world = Arc::new(world("reopen-matrix"));
     let lab = &world.lab;
-    lab.rig.exempt_from_lag();
+    lab.proxy.exempt_from_lag();
     let mut former = "shop".to_owned();
     world.tenant(&former, &rotating_database());
     world.ask(TENANT, &former, "rotate", "1");
@@ -35,7 +35,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
             lab.until_reason(TENANT, &next, "NotAvailable");
             // The re-opening ends with the write that binds the Database. The later ones have the phase Bound.
             let seen = AtomicUsize::new(0);
-            let rule = lab.rig.on(1, fault.clone(), move |write| {
+            let rule = lab.proxy.on(1, fault.clone(), move |write| {
                 let is_of_database =
                     write.target.contains("postgresqldatabases") && write.body["status"]["phase"] != "Bound";
                 (is_of_database || is_credential(write)) && seen.fetch_add(1, Ordering::Relaxed) == position
@@ -47,11 +47,11 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
                 world.start_if_killed();
                 ready(&lab.get(TENANT, &next)).is_some_and(|(status, _)| status == "True")
             });
-            lab.rig.clear();
+            lab.proxy.clear();
             assert!(!world.logs_in(&old), "{next}: the former team can log in");
             assert!(world.logs_in(&world.secret(&next)), "{next}");
             former = next;
-            if lab.rig.hits(rule) == 0 {
+            if lab.proxy.hits(rule) == 0 {
                 assert!(position >= 5, "only {position} writes");
                 break;
             }

@@ -17,7 +17,7 @@ use covenant::cluster::client;
 use covenant::controller::database::credentials::{Credential, CredentialStore};
 use covenant::controller::database::delivery::{Delivery, DeliveryError, check_guard, deliver};
 use covenant::controller::database::provision::Endpoint;
-use harness::fault::Rig;
+use harness::fault::Proxy;
 use harness::{Finished as _, cluster, eventually, namespace};
 use kube::Client;
 use serde_json::{Value, json};
@@ -42,11 +42,11 @@ enum Delivered {
 }
 
 /// A test namespace with the Tenant `orders`, and a client that has the controller's permissions. The client's requests go
-/// through the fault-injecting proxy `rig`.
+/// through the fault-injecting proxy.
 struct Team {
     namespace: String,
     tenant_uid: String,
-    rig: Rig,
+    proxy: Proxy,
     client: Client,
     runtime: Runtime,
 }
@@ -54,13 +54,14 @@ struct Team {
 impl Team {
     fn new(name: &str) -> Self {
         let namespace = namespace(name);
-        let rig = Rig::start(cluster(), "covenant-controller", &namespace);
+        let proxy = Proxy::start(cluster(), "covenant-controller", &namespace);
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let client = runtime.block_on(client::connect(Some(&rig.kubeconfig), "covenant-controller")).unwrap();
+        let client =
+            runtime.block_on(client::connect(Some(&proxy.kubeconfig), "covenant-controller")).unwrap();
         eventually("covenant-secrets is in force", || runtime.block_on(check_guard(&client)).ok());
         let tenant_uid = tenant(&namespace, "orders");
-        Self { namespace, tenant_uid, rig, client, runtime }
+        Self { namespace, tenant_uid, proxy, client, runtime }
     }
 
     fn store(&self) -> CredentialStore {
@@ -84,9 +85,9 @@ impl Team {
     }
 
     fn deliver(&self, credential: &Credential) -> Result<Delivered, DeliveryError> {
-        let before = self.rig.writes().len();
+        let before = self.proxy.writes().len();
         self.runtime.block_on(deliver(&self.client, &self.delivery(credential)))?;
-        Ok(if self.rig.writes().len() == before { Delivered::Unchanged } else { Delivered::Written })
+        Ok(if self.proxy.writes().len() == before { Delivered::Unchanged } else { Delivered::Written })
     }
 
     /// Creates a service account in the team's namespace, and returns a client for it.

@@ -13,7 +13,7 @@ use super::{Team, tenant};
 
 /// Makes the next read of this resource fail.
 fn fail_next_read(team: &Team, resource: &'static str) {
-    team.rig.on_reads(1, Fault::Answer(503), move |read| read.resource().first() == Some(&resource));
+    team.proxy.on_reads(1, Fault::Answer(503), move |read| read.resource().first() == Some(&resource));
 }
 
 #[test]

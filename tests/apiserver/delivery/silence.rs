@@ -46,7 +46,7 @@ fn password_appears_in_no_error_or_log() {
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let guard = subscriber.set_default();
     runtime.block_on(async {
-        let client = covenant::cluster::client::connect(Some(&team.rig.kubeconfig), "covenant-controller");
+        let client = covenant::cluster::client::connect(Some(&team.proxy.kubeconfig), "covenant-controller");
         let client = client.await.unwrap();
         let store = covenant::controller::database::credentials::CredentialStore::new(client.clone());
         let login = Credential { next: Some(Password::new(CANARY.into())), ..credential(CANARY) };
@@ -55,9 +55,9 @@ fn password_appears_in_no_error_or_log() {
         let encoded = STANDARD.encode(format!("postgresql://orders:{CANARY}@"));
         for quoted in [CANARY, &encoded] {
             let quote = Fault::Say(403, format!("denied the request: found {quoted}"));
-            team.rig.on(1, quote.clone(), |write: &Request| write.method == "POST");
+            team.proxy.on(1, quote.clone(), |write: &Request| write.method == "POST");
             outputs.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
-            team.rig.on(1, quote, |write: &Request| write.method == "POST");
+            team.proxy.on(1, quote, |write: &Request| write.method == "POST");
             let error = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
                 .await
                 .unwrap_err();

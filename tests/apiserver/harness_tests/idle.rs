@@ -13,13 +13,13 @@ fn a_late_write_and_a_retry_are_waited_for() {
     let is_status =
         |write: &harness::fault::Request| write.resource() == ["postgresqltenants", "shop", "status"];
     // Each of these leaves more than a second without a request.
-    lab.rig.on(1, Fault::Delay(Duration::from_secs(2)), is_status);
-    let failure = lab.rig.on(1, Fault::Answer(500), is_status);
+    lab.proxy.on(1, Fault::Delay(Duration::from_secs(2)), is_status);
+    let failure = lab.proxy.on(1, Fault::Answer(500), is_status);
     lab.tenant("shop");
 
     lab.quiet();
 
-    assert_eq!(lab.rig.hits(failure), 1);
+    assert_eq!(lab.proxy.hits(failure), 1);
     assert_eq!(lab.get(TENANT, "shop")["status"]["phase"], "Bound");
 }
 
@@ -28,14 +28,14 @@ fn a_late_write_and_a_retry_are_waited_for() {
 fn unfinished_work_is_named() {
     let lab = Lab::running("busy");
     let gate = Gate::default();
-    lab.rig.on(usize::MAX, gate.fault(), |write| write.resource() == ["postgresqltenants", "shop"]);
+    lab.proxy.on(usize::MAX, gate.fault(), |write| write.resource() == ["postgresqltenants", "shop"]);
     lab.tenant("shop");
     gate.until_holding();
     assert!(lab.unfinished().contains(&format!("running: Tenant {}/shop", lab.namespace)));
     gate.open();
     lab.until_idle();
 
-    lab.rig.hold("postgresqltenants");
+    lab.proxy.hold("postgresqltenants");
     lab.tenant("late");
     wait_until("the change is missed", || {
         lab.unfinished() == ["not seen: the last change of late in a PostgreSQLTenantList"]

@@ -1,4 +1,4 @@
-//! Tests `Rig`, the proxy that injects faults between a client and the API server. The tests check what the client sees and
+//! Tests `Proxy`, the proxy that injects faults between a client and the API server. The tests check what the client sees and
 //! what the API server stores.
 
 use std::path::Path;
@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use covenant::cluster::client;
 use harness::environment::Command;
-use harness::fault::{Fault, Request, Rig, point};
+use harness::fault::{Fault, Proxy, Request, point};
 use harness::user::User;
 use harness::{Finished as _, cluster, wait_until};
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -17,11 +17,11 @@ use serde_json::json;
 use tokio::task::block_in_place;
 
 /// Starts a fault-injecting proxy for the test's cluster, with a service account that is cluster-admin.
-fn rig(name: &str) -> Rig {
-    let account = json!({"name": "rig", "namespace": "covenant-system"});
+fn proxy(name: &str) -> Proxy {
+    let account = json!({"name": "proxy", "namespace": "covenant-system"});
     cluster().create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}));
-    let _ = User::new("system:serviceaccount:covenant-system:rig").with_cluster_role("cluster-admin");
-    Rig::start(cluster(), "rig", name)
+    let _ = User::new("system:serviceaccount:covenant-system:proxy").with_cluster_role("cluster-admin");
+    Proxy::start(cluster(), "proxy", name)
 }
 
 fn map(name: &str) -> ConfigMap {
@@ -30,9 +30,9 @@ fn map(name: &str) -> ConfigMap {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_write_fault_behaves_as_documented() {
-    let (rig, space) = (block_in_place(|| rig("faults")), harness::namespace("rig"));
+    let (proxy, space) = (block_in_place(|| proxy("faults")), harness::namespace("proxy"));
     let maps: Api<ConfigMap> =
-        Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
+        Api::namespaced(client::connect(Some(&proxy.kubeconfig), "proxy").await.unwrap(), &space);
     let create = async |name: &str| maps.create(&PostParams::default(), &map(name)).await;
     let stored = async |name: &str| maps.get_opt(name).await.unwrap().is_some();
     let posts = |write: &Request| write.method == "POST" && write.resource() == ["configmaps"];
@@ -48,56 +48,56 @@ async fn each_write_fault_behaves_as_documented() {
         ("killed-before", Fault::KillBefore(call.clone()), false),
         ("killed-after", Fault::KillAfter(call.clone()), true),
     ] {
-        let rule = rig.on(1, fault, posts);
+        let rule = proxy.on(1, fault, posts);
         assert!(create(name).await.is_err(), "{name}");
-        assert_eq!((rig.hits(rule), stored(name).await), (1, arrives), "{name}");
+        assert_eq!((proxy.hits(rule), stored(name).await), (1, arrives), "{name}");
         let again = create(name).await;
         assert_eq!(again.is_err(), arrives, "{name}: only once: {again:?}");
     }
     assert_eq!(calls.load(Ordering::Relaxed), 2);
-    rig.on(1, Fault::Answer(429), posts);
+    proxy.on(1, Fault::Answer(429), posts);
     let Err(kube::Error::Api(status)) = create("refused").await else { panic!("not refused") };
     assert_eq!((status.code, status.reason.as_str()), (429, "TooManyRequests"));
-    rig.on(1, Fault::Delay(std::time::Duration::from_millis(1)), posts);
+    proxy.on(1, Fault::Delay(std::time::Duration::from_millis(1)), posts);
     create("delayed").await.unwrap();
-    rig.on(1, Fault::First(call), posts);
+    proxy.on(1, Fault::First(call), posts);
     create("first").await.unwrap();
     assert_eq!(calls.load(Ordering::Relaxed), 3);
-    assert!(rig.writes().iter().all(|write| write.starts_with("other POST /api/v1/namespaces/")));
+    assert!(proxy.writes().iter().all(|write| write.starts_with("other POST /api/v1/namespaces/")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn read_faults_fire_the_given_number_of_times() {
-    let (rig, space) = (block_in_place(|| rig("reads")), harness::namespace("rig"));
+    let (proxy, space) = (block_in_place(|| proxy("reads")), harness::namespace("proxy"));
     let maps: Api<ConfigMap> =
-        Api::namespaced(client::connect(Some(&rig.kubeconfig), "rig").await.unwrap(), &space);
+        Api::namespaced(client::connect(Some(&proxy.kubeconfig), "proxy").await.unwrap(), &space);
     maps.create(&PostParams::default(), &map("one")).await.unwrap();
-    let writes = rig.writes().len();
+    let writes = proxy.writes().len();
     let one = |read: &Request| read.resource() == ["configmaps", "one"];
-    let rules = [rig.on_reads(1, Fault::Answer(403), one), rig.on_reads(1, Fault::FailBefore, one)];
+    let rules = [proxy.on_reads(1, Fault::Answer(403), one), proxy.on_reads(1, Fault::FailBefore, one)];
     let Err(kube::Error::Api(status)) = maps.get("one").await else { panic!("it is read") };
     assert_eq!(status.code, 403);
     assert!(maps.get("one").await.is_err());
     maps.get("one").await.unwrap();
     maps.list(&ListParams::default()).await.unwrap();
-    let lists = rig.on_reads(1, Fault::Answer(500), |read| read.resource() == ["configmaps"]);
+    let lists = proxy.on_reads(1, Fault::Answer(500), |read| read.resource() == ["configmaps"]);
     assert!(maps.list(&ListParams::default()).await.is_err());
-    assert_eq!([rig.hits(rules[0]), rig.hits(rules[1]), rig.hits(lists)], [1, 1, 1]);
-    assert_eq!(rig.writes().len(), writes, "a read is no write");
-    assert_eq!(rig.requests()[0].body["data"]["a"], "b");
+    assert_eq!([proxy.hits(rules[0]), proxy.hits(rules[1]), proxy.hits(lists)], [1, 1, 1]);
+    assert_eq!(proxy.writes().len(), writes, "a read is no write");
+    assert_eq!(proxy.requests()[0].body["data"]["a"], "b");
 }
 
 #[test]
 #[ignore = "slow"]
 fn watch_events_are_held_back_while_reads_stay_current() {
-    let rig = rig("held");
-    let space = harness::namespace("rig");
+    let proxy = proxy("held");
+    let space = harness::namespace("proxy");
     let kubectl_through = |arguments: &[&str]| {
         let mut command = Command::new(cluster().kubectl_binary());
-        command.arg("--kubeconfig").arg(&rig.kubeconfig).args(["-n", &space]).args(arguments);
+        command.arg("--kubeconfig").arg(&proxy.kubeconfig).args(["-n", &space]).args(arguments);
         command
     };
-    let seen = cluster().folder().join("rig-watch.txt");
+    let seen = cluster().folder().join("proxy-watch.txt");
     let out = std::fs::File::create(&seen).unwrap();
     let mut watching = kubectl_through(&["get", "configmaps", "--watch", "-o", "name"])
         .stdout(out)
@@ -107,12 +107,12 @@ fn watch_events_are_held_back_while_reads_stay_current() {
     let has = |name: &str| std::fs::read_to_string(Path::new(&seen)).unwrap().contains(name);
     cluster().kubectl(&["create", "configmap", "one", "-n", &space]).success();
     wait_until("an event comes", || has("configmap/one"));
-    rig.hold("configmaps");
+    proxy.hold("configmaps");
     cluster().kubectl(&["create", "configmap", "two", "-n", &space]).success();
     let read = kubectl_through(&["get", "configmap", "two", "-o", "name"]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&read.stdout), "configmap/two\n");
     assert!(!has("configmap/two"));
-    rig.release("configmaps");
+    proxy.release("configmaps");
     wait_until("the event comes after all", || has("configmap/two"));
     watching.kill().unwrap();
     watching.wait().unwrap();

@@ -2,7 +2,7 @@
 
 use harness::contracts::get;
 use harness::controller::Controller;
-use harness::fault::{Cut, Fault, Rig};
+use harness::fault::{Cut, Fault, Proxy};
 use harness::{Finished as _, PATIENCE, cluster, wait_until};
 use serde_json::Value;
 
@@ -68,14 +68,14 @@ fn standby_replica_takes_over() {
 #[test]
 #[ignore = "slow"]
 fn a_leader_that_cannot_renew_its_lease_exits() {
-    let rig = Rig::start(cluster(), "covenant-controller", "renewals");
-    rig.exempt_from_lag();
-    let leader = Controller::start_with(cluster(), &rig.kubeconfig, "renewals", &[]);
+    let proxy = Proxy::start(cluster(), "covenant-controller", "renewals");
+    proxy.exempt_from_lag();
+    let leader = Controller::start_with(cluster(), &proxy.kubeconfig, "renewals", &[]);
     wait_until("it leads", || leads(&leader));
 
     // One renewal fails, and the next hangs. No other replica runs, so only the leader's own deadline can stop it.
-    for fault in [Fault::Answer(500), rig.cut_at(Cut::Election)] {
-        rig.on(1, fault, |write| write.resource() == ["leases", "covenant-controller"]);
+    for fault in [Fault::Answer(500), proxy.cut_at(Cut::Election)] {
+        proxy.on(1, fault, |write| write.resource() == ["leases", "covenant-controller"]);
     }
 
     assert_eq!(cluster().processes().wait(&leader.name, PATIENCE).expect("it ends").code(), Some(1));

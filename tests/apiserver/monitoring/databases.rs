@@ -26,7 +26,7 @@ impl Measured {
     fn new(id: &str) -> Self {
         let (world, mut registry) = (World::new(id, *majors().last().unwrap()), Registry::default());
         world.kill();
-        let running = controllers::start_with(&world.lab.rig.kubeconfig, |client| {
+        let running = controllers::start_with(&world.lab.proxy.kubeconfig, |client| {
             let backend =
                 PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
             DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
@@ -138,7 +138,7 @@ fn ca_expiry_and_pending_revocation_have_gauges() {
 fn a_failed_reconcile_is_counted_and_retried() {
     let measured = Measured::new("failures");
     let lab = &measured.world.lab;
-    lab.rig.on(1, Fault::Say(503, "busy".to_owned()), |write| point(write) == "AddTenantFinalizer");
+    lab.proxy.on(1, Fault::Say(503, "busy".to_owned()), |write| point(write) == "AddTenantFinalizer");
     measured.world.tenant("shop", &new_database());
     assert_eq!(
         measured.value(r#"covenant_reconcile_errors_total{kind="PostgreSQLTenant",class="server"}"#),

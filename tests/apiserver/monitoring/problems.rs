@@ -36,7 +36,7 @@ fn events(world: &World) -> u64 {
 /// Replaces the controllers with ones that test each login as often as their pace allows.
 fn test_logins_often(world: &World) -> Running {
     world.kill();
-    controllers::start_with(&world.lab.rig.kubeconfig, |client| {
+    controllers::start_with(&world.lab.proxy.kubeconfig, |client| {
         let backend =
             PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
@@ -105,7 +105,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
 fn routine_logins_are_paced_and_find_damage_while_events_hang() {
     let world = &World::new("routine", *majors().last().unwrap());
     let _running = test_logins_often(world);
-    world.lab.rig.on(usize::MAX, Fault::Delay(PATIENCE), |write| write.target.contains("/events"));
+    world.lab.proxy.on(usize::MAX, Fault::Delay(PATIENCE), |write| write.target.contains("/events"));
     let mut spec = new_database();
     spec["extensions"] = json!(["citext"]);
     let [shop, _] = ["shop", "orders"].map(|name| world.tenant(name, &spec));
@@ -147,13 +147,13 @@ mod nightly {
         flap();
         wait_until("three failures and two recoveries", || events(world) == 5);
         world.lab.quiet();
-        let before = world.lab.rig.writes();
+        let before = world.lab.proxy.writes();
         let begun = Instant::now();
         while begun.elapsed() < Duration::from_secs(20) {
             flap();
             std::thread::sleep(Duration::from_secs(3));
         }
-        assert_eq!(world.lab.rig.writes(), before);
+        assert_eq!(world.lab.proxy.writes(), before);
         world.lab.until_reason(INSTANCE, "main", "Ready");
         wait_until("the recovery is reported once it has lasted", || events(world) == 6);
     }

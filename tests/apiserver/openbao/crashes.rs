@@ -13,11 +13,11 @@ use harness::world::wired::killer;
 use serde_json::{Value, json};
 
 use super::Platform;
-use super::proxy::Proxy;
+use super::proxy::VaultProxy;
 
 /// Provisions a database, rotates its password, and drops the database. `places` lists the credential stores to use: the
 /// first for provisioning, then one per rotation.
-fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&str]) {
+fn run_lifecycle(platform: &Platform, proxy: &VaultProxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
     let until = |holds: &dyn Fn() -> bool| {
         let check = || {
@@ -55,8 +55,8 @@ fn run_lifecycle(platform: &Platform, proxy: &Proxy, tenant: &str, places: &[&st
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_vault_write() {
     let platform = Platform::new("bao-crashes");
-    platform.world.lab.rig.exempt_from_lag();
-    let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
+    platform.world.lab.proxy.exempt_from_lag();
+    let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
     let kill = killer(&Arc::downgrade(&platform.world));
     let neighbour = "secret/data/covenant/neighbour";
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
@@ -94,9 +94,9 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_api_write() {
     let platform = Platform::new("bao-api-crashes");
-    platform.world.lab.rig.exempt_from_lag();
-    let (_operator, proxy) = (platform.operator(), Proxy::start(&platform.vault));
-    let (kill, rig) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.rig);
+    platform.world.lab.proxy.exempt_from_lag();
+    let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
+    let (kill, proxy) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
     for (word, fault) in [
         ("before", fault::Fault::KillBefore(kill.clone())),
         ("after", fault::Fault::KillAfter(kill)),
@@ -109,9 +109,9 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
             let is_it = move |write: &Request| {
                 write.method == method && write.target.contains(path) && !write.target.contains("dryRun")
             };
-            rig.on(1, fault.clone(), is_it)
+            proxy.on(1, fault.clone(), is_it)
         });
         run_lifecycle(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
-        assert_eq!(rules.map(|rule| rig.hits(rule)), [1; 5], "{word}");
+        assert_eq!(rules.map(|rule| proxy.hits(rule)), [1; 5], "{word}");
     }
 }

@@ -18,13 +18,13 @@ struct Plan {
 }
 
 /// A proxy in front of a Vault server. Its threads run until the test process exits.
-pub struct Proxy {
+pub struct VaultProxy {
     /// The `--openbao-address` flag that points the controller at this proxy.
     pub flag: String,
     plan: Arc<Mutex<Plan>>,
 }
 
-impl Proxy {
+impl VaultProxy {
     pub fn start(vault: &Vault) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let flag = format!("--openbao-address=http://{}", listener.local_addr().unwrap());

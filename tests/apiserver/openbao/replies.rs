@@ -14,7 +14,7 @@ use harness::{Finished as _, admin_client, cluster, eventually};
 use serde_json::json;
 use tokio::runtime::Runtime;
 
-use super::proxy::Proxy;
+use super::proxy::VaultProxy;
 
 const OWNER: Owner<'static> = Owner { name: "orders", uid: "in-vault" };
 const DATA: &str = "secret/data/covenant/in-vault";
@@ -109,7 +109,7 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
 #[ignore = "slow"]
 fn an_error_that_quotes_the_request_shows_no_token_or_password() {
     let bench = Bench::new(IN_MEMORY);
-    let proxy = Proxy::start(&bench.vault);
+    let proxy = VaultProxy::start(&bench.vault);
     proxy.quote_writes();
     let store = bench.store(&[&proxy.flag]);
     let result = bench.runtime.block_on(store.create(&OWNER, &credential("canary-0123456789")));
@@ -162,7 +162,7 @@ fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
 #[ignore = "slow"]
 fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
     let bench = Bench::new(IN_MEMORY);
-    let (vault, proxy) = (&bench.vault, Proxy::start(&bench.vault));
+    let (vault, proxy) = (&bench.vault, VaultProxy::start(&bench.vault));
     let revoked = bench.store(&[&proxy.flag]);
     bench.create(&revoked).unwrap();
     assert_eq!(proxy.count("/login"), 1);
@@ -191,7 +191,7 @@ fn a_token_is_renewed_and_replaced_when_it_has_expired_or_was_revoked() {
 fn standby_forwards_requests_or_the_error_says_it_does_not() {
     let raft = r#"storage "raft" { path = "FOLDER" }"#;
     let (bench, standby) = (Bench::new(raft), Vault::launch(raft));
-    let proxy = Proxy::start(&standby);
+    let proxy = VaultProxy::start(&standby);
     let store = bench.store(&[&proxy.flag]);
     unavailable(bench.read(&store), "(503");
     let leader = format!("http://127.0.0.1:{}", bench.vault.plain_port);

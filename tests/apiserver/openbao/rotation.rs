@@ -9,7 +9,7 @@ use harness::world::wire::Fault;
 use harness::{operator, wait_until};
 
 use super::Platform;
-use super::proxy::Proxy;
+use super::proxy::VaultProxy;
 
 #[test]
 #[ignore = "slow"]
@@ -37,7 +37,8 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
 #[ignore = "slow"]
 fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
     let platform = Platform::new("bao-midway");
-    let (world, _operator, proxy) = (&platform.world, platform.operator(), Proxy::start(&platform.vault));
+    let (world, _operator, proxy) =
+        (&platform.world, platform.operator(), VaultProxy::start(&platform.vault));
     world.restart_with(platform.vault.flags(&[&proxy.flag]));
     let first = world.tenant("shop", &new_database());
     let (vault, crashed) = (platform.vault.clone(), Arc::downgrade(world));

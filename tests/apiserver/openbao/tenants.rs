@@ -54,7 +54,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     world.rotate("shop", "1");
     works_from("openbao");
     assert!(!world.logs_in(&first));
-    for write in lab.rig.requests() {
+    for write in lab.proxy.requests() {
         assert!(!write.target.contains("/secrets"), "{}", write.target);
         assert!(!write.body.to_string().contains(first["password"].as_str().unwrap()), "{}", write.target);
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Proxy};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -66,11 +66,11 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     app.kubectl("scale deployment/web --replicas=0").success();
     wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
     app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
-    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let reads = rig
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let reads = proxy
         .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
-    let controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     // The first list of each watch enqueues the contract, which must not be counted below.
     controller.ready();
     let contract = app.until("True", "AllPodsCurrent");
@@ -80,8 +80,8 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     );
     app.touch("1");
 
-    let writes = || rig.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
-    let requests = || [rig.hits(reads), rig.hits(lists), writes()];
+    let writes = || proxy.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
+    let requests = || [proxy.hits(reads), proxy.hits(lists), writes()];
     for (key, expected) in [("password", [3, 1, 1]), ("HASH", [3, 0, 1])] {
         let before = requests();
         app.write(&json!({"stringData": {key: "second"}}));
@@ -110,14 +110,14 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
     controller.kill();
 
     // Take the Pod from its new owner just before each list, so that the count always comes before the adoption.
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let (cluster, namespace) = (app.cluster, app.namespace.clone());
     let orphan = move || {
         cluster.patch("pod", &namespace, "ledger-0", &json!({"metadata": {"ownerReferences": null}}));
     };
-    rig.on_reads(usize::MAX, Fault::First(Arc::new(orphan)), |read| read.resource() == ["pods"]);
+    proxy.on_reads(usize::MAX, Fault::First(Arc::new(orphan)), |read| read.resource() == ["pods"]);
     app.cluster.create(&set);
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     let is_counted = |contract: &Value| contract["status"]["workloads"][0]["outdatedPods"].is_number();
     let contract = app.cluster.wait_for("sctr", &app.namespace, "web", is_counted);
     assert_eq!(contract["status"]["workloads"][0]["outdatedPods"], 1);

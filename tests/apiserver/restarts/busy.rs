@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use harness::controller::Controller;
-use harness::fault::{Fault, Request, Rig};
+use harness::fault::{Fault, Proxy, Request};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -20,12 +20,12 @@ fn lists_web(read: &Request) -> bool {
 
 impl Application {
     /// Starts a controller behind a proxy, and waits until it has evaluated the contract `web`.
-    fn control_behind_proxy(&self) -> (Rig, Controller) {
-        let rig = Rig::start(self.cluster, "covenant-controller", &self.namespace);
+    fn control_behind_proxy(&self) -> (Proxy, Controller) {
+        let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
         let controller =
-            Controller::start_with(self.cluster, &rig.kubeconfig, &self.namespace, &self.flags());
+            Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
         self.touch("started");
-        (rig, controller)
+        (proxy, controller)
     }
 
     /// Causes a reconcile after each refused read, until `is_done` or until a restart would have begun. The controller plans
@@ -50,10 +50,10 @@ impl Application {
 #[ignore = "slow"]
 fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     let app = Application::with_ledger();
-    let (rig, _controller) = app.control_behind_proxy();
-    let rule = rig.on_reads(usize::MAX, BUSY, |read| read.resource() == ["deployments", "web"]);
+    let (proxy, _controller) = app.control_behind_proxy();
+    let rule = proxy.on_reads(usize::MAX, BUSY, |read| read.resource() == ["deployments", "web"]);
     app.set("password", "second");
-    app.hurry(|| rig.hits(rule), || false);
+    app.hurry(|| proxy.hits(rule), || false);
     assert_eq!(app.ledger_generation(), 1);
     assert_eq!(app.until_message(ANSWER)["reason"], "NotEvaluated");
     let condition = app.pods_current();
@@ -63,20 +63,20 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
         "{condition}"
     );
 
-    rig.clear();
+    proxy.clear();
     app.fake_kubelet(LONG_AGO);
     app.until_ledger_restarts();
     app.fake_kubelet(LONG_AGO);
     app.until("True", "AllPodsCurrent");
 
     // Each reconcile begins with this read.
-    let reads = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
+    let reads = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
         read.resource() == ["secretcontracts", "web"]
     });
     let mut last = (0, Instant::now());
     wait_until("the contract sends no request for longer than the delay of a retry", || {
-        if rig.hits(reads) != last.0 {
-            last = (rig.hits(reads), Instant::now());
+        if proxy.hits(reads) != last.0 {
+            last = (proxy.hits(reads), Instant::now());
         }
         last.1.elapsed() > Duration::from_secs(12)
     });
@@ -94,18 +94,18 @@ fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_
     app.kubectl("set image deployment/web web=next").success();
     app.report(&app.until_pending_pod(), &json!({"waiting": {"reason": "CrashLoopBackOff"}}));
     first.kill();
-    let (rig, _second) = app.control_behind_proxy();
+    let (proxy, _second) = app.control_behind_proxy();
     let held = app.until_message_of("web", 1, "for the rollout of Deployment");
 
-    rig.on_reads(usize::MAX, BUSY, lists_web);
+    proxy.on_reads(usize::MAX, BUSY, lists_web);
     app.touch("1");
     assert_eq!(app.until_message(ANSWER)["reason"], "PodsUnreadable");
-    rig.clear();
+    proxy.clear();
     app.touch("2");
     assert_eq!(app.ledger_generation(), 1);
     assert_eq!(app.until_message_of("web", 1, "for the rollout of Deployment"), held);
 
-    rig.on_reads(usize::MAX, BUSY, lists_web);
+    proxy.on_reads(usize::MAX, BUSY, lists_web);
     app.revoke();
     app.until_ledger_restarts();
 }
@@ -115,13 +115,13 @@ fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_
 fn the_block_of_an_unread_secret_stays_and_holds_a_revocation_only_if_pods_could_not_start() {
     for prevents_start in [false, true] {
         let app = Application::with_mail();
-        let (rig, controller) = app.control_behind_proxy();
+        let (proxy, controller) = app.control_behind_proxy();
         let patch_mail = |patch: Value| app.cluster.patch("secret", &app.namespace, "mail", &patch);
         app.until_message_of("mail", 0, "before the Secret was written");
         patch_mail(json!({"data": {"token": if prevents_start { None } else { Some("") }}}));
         let block = app.until_message_of("mail", 0, "faulty Secret")["block"].take();
 
-        rig.on_reads(usize::MAX, BUSY, |read| read.resource() == ["secrets", "mail"]);
+        proxy.on_reads(usize::MAX, BUSY, |read| read.resource() == ["secrets", "mail"]);
         patch_mail(json!({"metadata": {"labels": {"touched": "yes"}}}));
         let unread = app.until_message_of("mail", 0, ANSWER);
         assert_eq!((&unread["reason"], &unread["block"]), (&json!("NotEvaluated"), &block));

@@ -4,7 +4,7 @@
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::contracts::condition;
 use harness::controller::Controller;
-use harness::fault::{Gate, Rig};
+use harness::fault::{Gate, Proxy};
 use harness::{Cluster, Finished as _, cluster, namespace};
 use serde_json::{Value, json};
 
@@ -53,14 +53,14 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
     let secrets = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
     roll_out(&app, &json!({"containers": [{"name": "web", "image": "web", "envFrom": secrets}]}));
     create_contract(app.cluster, &app.namespace, "mail", "web");
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     for name in ["web", "mail"] {
         write(app.cluster, &app.namespace, name, &label("1"));
     }
 
     let gate = Gate::default();
-    rig.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secrets", "mail"]);
+    proxy.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secrets", "mail"]);
     app.kubectl("delete secret mail").success();
     gate.until_holding();
     let workload = app.write(&revocation())["workloads"][0].take();
@@ -96,10 +96,10 @@ fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
     assert_waits(&revocation(), "with the first leader");
 
     first.kill();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let gate = Gate::default();
-    rig.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secretcontracts", "web"]);
-    let _second = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &flags);
+    proxy.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secretcontracts", "web"]);
+    let _second = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
     gate.until_holding();
     assert_waits(&label("2"), "before the new leader has read the running restart");
     gate.open();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Proxy};
 use harness::program::covenant;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -53,9 +53,9 @@ impl Application {
 fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is_never_patched() {
     let app = Application::with_fake_rollout("web");
     let command = format!("kubectl argo rollouts restart web --namespace {}", app.namespace);
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
-    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.assert_advice(&command);
 
@@ -68,10 +68,10 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     app.kubectl("delete pods --all").success();
     app.fake_kubelet(FUTURE);
     app.until("True", "AllPodsCurrent");
-    let before = rig.hits(lists);
+    let before = proxy.hits(lists);
     app.touch("1");
-    assert_eq!(rig.hits(lists), before, "current Pods are not counted again");
-    assert!(rig.requests().iter().all(|write| !write.target.contains("/deployments/")));
+    assert_eq!(proxy.hits(lists), before, "current Pods are not counted again");
+    assert!(proxy.requests().iter().all(|write| !write.target.contains("/deployments/")));
 }
 
 #[test]

@@ -21,7 +21,7 @@ use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::controlplane::{Output, Signal};
 use harness::contracts::{MANIFESTS, apply, get, until};
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Proxy};
 use harness::program::{Run, covenant};
 use harness::{Cluster, Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
@@ -150,12 +150,12 @@ impl Application {
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::new(false);
     app.kubectl("rollout status deployment/web").success();
-    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
-    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let controller = Controller::start_with(cluster(), &rig.kubeconfig, &app.namespace, &app.flags());
+    let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
+    let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let controller = Controller::start_with(cluster(), &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.touch("1");
-    assert_eq!(rig.hits(lists), 1, "Pods are not listed again while nothing changes for them");
+    assert_eq!(proxy.hits(lists), 1, "Pods are not listed again while nothing changes for them");
 
     app.set("password", "second");
     app.until("False", "PodsOutdated");
@@ -170,9 +170,9 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     assert_eq!(app.kubectl(command).success(), "deployment.apps/web restarted\n");
     app.fake_kubelet("2100-01-01T00:00:00Z");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
-    let before = rig.hits(lists);
+    let before = proxy.hits(lists);
     app.touch("2");
-    assert_eq!(rig.hits(lists), before);
+    assert_eq!(proxy.hits(lists), before);
 
     controller.kill();
     app.set("password", "third");
@@ -336,30 +336,30 @@ fn controller_may_patch_only_the_restart_annotation() {
 fn one_change_causes_one_restart_despite_crashes() {
     let app = Application::new(true);
     app.allow_restarts();
-    let rig = Rig::start(cluster(), "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
     // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
     // order, the writes record the Secret change, mark the restart as running, patch the Deployment, and report completion.
     let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
     let points = writes.into_iter().flat_map(|write| [(write, false), (write, true)]);
     for (round, (marker, is_after)) in points.enumerate() {
         let name = format!("{}-{round}", app.namespace);
-        let first = Controller::start_with(cluster(), &rig.kubeconfig, &name, &app.flags());
+        let first = Controller::start_with(cluster(), &proxy.kubeconfig, &name, &app.flags());
         app.touch(&name);
         let (cluster, process) = (cluster(), first.name.clone());
         let kill = Arc::new(move || {
             cluster.processes().signal(&process, Signal::KILL);
         });
         let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
-        rig.clear();
-        let death = rig.on(1, fault, move |write| {
+        proxy.clear();
+        let death = proxy.on(1, fault, move |write| {
             !write.target.contains("dryRun") && write.body.to_string().contains(marker)
         });
         app.set("password", &name);
         let second = std::thread::scope(|scope| {
             scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
-            wait_until(marker, || rig.hits(death) == 1 && rig.is_answered());
+            wait_until(marker, || proxy.hits(death) == 1 && proxy.is_answered());
             first.kill();
-            Controller::start_with(cluster(), &rig.kubeconfig, &format!("{name}-again"), &app.flags())
+            Controller::start_with(cluster(), &proxy.kubeconfig, &format!("{name}-again"), &app.flags())
         });
         assert_eq!(app.status(&["--wait=2m"]).code, 0);
         assert_eq!(app.generation(), round + 2, "{marker}, after: {is_after}");

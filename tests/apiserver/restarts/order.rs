@@ -3,7 +3,7 @@
 use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
 use harness::controller::Controller;
-use harness::fault::{Fault, Gate, Rig};
+use harness::fault::{Fault, Gate, Proxy};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -123,13 +123,17 @@ fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
     let app = with_unfinished_restart_by_zone();
     // Only the other contract's record can hold the StatefulSet now.
     app.change_deployment(&json!({"paused": true}));
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let zone = Gate::default();
     let dry_run = Gate::default();
-    rig.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
-    rig.on(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
-    let _second =
-        Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags_with_long_interval());
+    proxy.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
+    proxy.on(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
+    let _second = Controller::start_with(
+        app.cluster,
+        &proxy.kubeconfig,
+        &app.namespace,
+        &app.flags_with_long_interval(),
+    );
     dry_run.until_holding();
 
     zone.open();
@@ -167,13 +171,13 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
     app.allow_restarts();
     // A late update of the Deployment's status would make a patch conflict, and so be sent again.
     app.kubectl("rollout status deployment/web").success();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let flags = app.flags_with_long_interval();
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &flags);
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
     app.until("Unknown", "NoRecord");
     app.set("password", "drawn-by-a-chart");
     app.finish_restart(2);
-    let patches = rig.requests().iter().filter(|write| write.target.contains("/deployments/")).count();
+    let patches = proxy.requests().iter().filter(|write| write.target.contains("/deployments/")).count();
     assert_eq!(patches, 2, "a dry run and the restart");
 
     app.set("password", "first");
@@ -239,10 +243,10 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
 #[ignore = "slow"]
 fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     let app = Application::with_ledger();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
-    rig.on(usize::MAX, denial, |write| write.target.contains("/deployments/"));
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    proxy.on(usize::MAX, denial, |write| write.target.contains("/deployments/"));
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.set("password", "second");
     app.until("False", "RestartBlocked");

@@ -2,7 +2,7 @@
 
 use harness::contracts::condition;
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig, refuse_each_read, refuse_each_read_with};
+use harness::fault::{Fault, Proxy, refuse_each_read, refuse_each_read_with};
 use harness::lab::uid;
 use harness::{Finished as _, wait_until, wait_until_or};
 use serde_json::{Value, json};
@@ -15,11 +15,11 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
     let app = Application::new(true);
     app.allow_restarts();
     app.control(&app.flags()).kill();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let contract = || app.cluster.get("sctr", &app.namespace, "web");
     let status = || contract()["status"].to_string();
     let patch_secret = |patch: Value| app.cluster.patch("secret", &app.namespace, "web", &patch);
-    refuse_each_read(&rig, |round| {
+    refuse_each_read(&proxy, |round| {
         let before = contract();
         let old_pods: Vec<Value> = app.cluster.list("pods", &app.namespace);
         patch_secret(json!({"stringData": {"password": format!("round-{}", round.number)}}));
@@ -55,10 +55,10 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
     let app = Application::with_ledger();
     app.change_deployment(&json!({"progressDeadlineSeconds": 600}));
     app.control(&app.flags()).kill();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let status = || app.cluster.get("sctr", &app.namespace, "web")["status"].take();
     let before = status();
-    refuse_each_read_with(&rig, 429, |round| {
+    refuse_each_read_with(&proxy, 429, |round| {
         app.set("password", &format!("wrong-{}", round.number));
         let controller = round.start_controller(app.cluster, &app.flags());
         let is_done = || {
@@ -93,18 +93,18 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
 fn a_restart_waits_until_its_record_is_stored() {
     let app = Application::new(true);
     app.allow_restarts();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.touch("1");
-    let conflicts = rig.on(usize::MAX, Fault::Answer(409), |write| {
+    let conflicts = proxy.on(usize::MAX, Fault::Answer(409), |write| {
         write.body["status"]["workloads"][0]["restart"]["state"] == "Running"
     });
     app.set("password", "second");
     // The second attempt shows that the reconcile of the first is over.
-    wait_until("the record is tried again", || rig.hits(conflicts) >= 2 || app.generation() != 1);
+    wait_until("the record is tried again", || proxy.hits(conflicts) >= 2 || app.generation() != 1);
     assert_eq!(app.generation(), 1, "the restart has no record");
 
-    rig.clear();
+    proxy.clear();
     app.until_generation(2);
     let contract = app.cluster.get("sctr", &app.namespace, "web");
     assert_eq!(contract["status"]["workloads"][0]["restart"]["state"], "Running");

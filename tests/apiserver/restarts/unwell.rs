@@ -5,7 +5,7 @@ use std::sync::Arc;
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::process::clock;
 use harness::controller::Controller;
-use harness::fault::{Fault, Rig};
+use harness::fault::{Fault, Proxy};
 use harness::{Finished as _, eventually, wait_until};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -99,14 +99,15 @@ impl Application {
     }
 
     /// Starts a controller behind a proxy that answers its patches of one resource as Gatekeeper's refusal does.
-    fn control_with_policy_against(&self, resource: &'static str) -> (Rig, Controller) {
-        let rig = Rig::start(self.cluster, "covenant-controller", &self.namespace);
+    fn control_with_policy_against(&self, resource: &'static str) -> (Proxy, Controller) {
+        let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
         let denial = "admission webhook \"validation.gatekeeper.sh\" denied the request: frozen";
-        rig.on(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| write.target.contains(resource));
+        proxy
+            .on(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| write.target.contains(resource));
         let controller =
-            Controller::start_with(self.cluster, &rig.kubeconfig, &self.namespace, &self.flags());
+            Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
         self.until("Unknown", "NoRecord");
-        (rig, controller)
+        (proxy, controller)
     }
 }
 
@@ -263,9 +264,9 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
 #[ignore = "slow"]
 fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits() {
     let app = Application::with_ledger();
-    let rig = Rig::start(app.cluster, "covenant-controller", &app.namespace);
-    let lists = rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let _controller = Controller::start_with(app.cluster, &rig.kubeconfig, &app.namespace, &app.flags());
+    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
+    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.set("password", "second");
     app.fake_kubelet(LONG_AGO);
@@ -275,7 +276,7 @@ fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits
 
     app.change_deployment(&json!({"replicas": 2}));
     app.until_pending_pod();
-    let before = rig.hits(lists);
+    let before = proxy.hits(lists);
     app.touch("1");
-    assert_eq!(rig.hits(lists), before);
+    assert_eq!(proxy.hits(lists), before);
 }

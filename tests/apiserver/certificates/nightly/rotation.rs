@@ -86,22 +86,22 @@ fn late_renewal_fails_readiness_and_recovers() {
     let setup = CertificateSetup::new();
     setup.apply_configuration();
     setup.start_webhook(&[]);
-    let rig = setup.rig("certificates-late");
+    let proxy = setup.proxy("certificates-late");
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(36_000), leaf: seconds(15), seen_after: seconds(3) };
-    let _running = authority(&rig.kubeconfig, lifetimes);
+    let _running = authority(&proxy.kubeconfig, lifetimes);
     setup.until_ready();
     setup.until_strict();
     let bundle = setup.value(AUTHORITY, "ca.crt");
-    let blocked = rig.on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
+    let blocked = proxy.on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
     eventually("the webhook says that it has expired", || {
         let (code, text) = setup.health("/readyz")?;
         (code == 503 && text.contains("which is not now")).then_some(())
     });
-    assert!(rig.hits(blocked) > 0);
+    assert!(proxy.hits(blocked) > 0);
     assert_eq!(setup.health("/livez").unwrap().0, 200);
     setup.shown(&bundle).unwrap_err();
-    rig.clear();
+    proxy.clear();
     eventually("a valid one is shown", || setup.shown(&bundle).ok());
     setup.until_ready();
     let starts = setup.log("webhook").matches("serving admission reviews").count();

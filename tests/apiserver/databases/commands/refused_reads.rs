@@ -1,6 +1,6 @@
 //! Refuses each read of `covenant reopen --for` in turn.
 
-use harness::fault::{Rig, names_a_refusal, refuse_each_read};
+use harness::fault::{Proxy, names_a_refusal, refuse_each_read};
 use harness::lab::{DATABASE, TENANT};
 use harness::program::covenant;
 use harness::world::fixtures::world;
@@ -11,16 +11,16 @@ use harness::world::new_database;
 fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
     let world = world("refused-reopen");
     let lab = &world.lab;
-    let rig = Rig::for_user(lab.cluster(), "covenant-resource-admin");
+    let proxy = Proxy::for_user(lab.cluster(), "covenant-resource-admin");
     let mut owner = "shop".to_owned();
     world.tenant(&owner, &new_database());
     let database = world.database_of(&owner);
     let holder = || lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"].clone();
-    refuse_each_read(&rig, |round| {
+    refuse_each_read(&proxy, |round| {
         world.release(&owner);
         let wanted = format!("wanted-{}", round.number);
         let (target, recipient) = (format!("pgdb/{database}"), format!("{}/{wanted}", lab.namespace));
-        let reopen = || covenant(&rig.kubeconfig, &["reopen", &target, "--for", &recipient, "--yes"], "");
+        let reopen = || covenant(&proxy.kubeconfig, &["reopen", &target, "--for", &recipient, "--yes"], "");
         for tenant in [&wanted, "rival"] {
             lab.claimant(tenant, &database);
         }

@@ -52,7 +52,7 @@ fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
     let database = world.drop_tenant("shop");
     wait_until("the drop has started", || !world.is_running());
     let gate = Gate::default();
-    world.lab.rig.on_reads(usize::MAX, gate.fault(), is_credential);
+    world.lab.proxy.on_reads(usize::MAX, gate.fault(), is_credential);
     world.start();
     gate.until_holding();
     // A drop goes on without the credential if that read times out.
@@ -80,7 +80,7 @@ fn the_start_of_a_drop_is_not_recorded_after_abandon() {
     // After the credential, the backend reads the Database once to decide, and once more to write the start. Hold the latter.
     let gate = Gate::default();
     let reads_left = AtomicU32::new(0);
-    lab.rig.on_reads(usize::MAX, gate.fault(), move |read| {
+    lab.proxy.on_reads(usize::MAX, gate.fault(), move |read| {
         if is_credential(read) {
             reads_left.store(2, Ordering::Relaxed);
         }
@@ -99,7 +99,7 @@ fn the_start_of_a_drop_is_not_recorded_after_abandon() {
 
     lab.until_gone(DATABASE, "spare");
     assert_eq!(world.count("spare"), (1, 1));
-    for write in lab.rig.requests() {
+    for write in lab.proxy.requests() {
         let conditions = write.body["status"]["conditions"].as_array().cloned().unwrap_or_default();
         assert!(conditions.iter().all(|condition| condition["type"] != "DropStarted"), "{write}");
     }

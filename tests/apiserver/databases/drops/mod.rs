@@ -98,10 +98,10 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
         move || drop(cluster.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
     let records_identity =
         |write: &Request| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
-    let rule = lab.rig.on(1, Fault::First(Arc::new(delete)), records_identity);
+    let rule = lab.proxy.on(1, Fault::First(Arc::new(delete)), records_identity);
     world.ask(TENANT, "shop", "revoke", "1");
     world.start();
-    wait_until("the credential is deleted", || lab.rig.hits(rule) == 1);
+    wait_until("the credential is deleted", || lab.proxy.hits(rule) == 1);
     lab.quiet();
     assert_eq!(world.sql("shop", "TABLE precious"), "7");
 }

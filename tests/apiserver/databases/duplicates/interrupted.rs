@@ -24,10 +24,10 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Delete");
     let (alone, leaked) = original(world, "alone", "Delete");
-    let unselected = lab.rig.on_reads(usize::MAX, Fault::Answer(500), |read| {
+    let unselected = lab.proxy.on_reads(usize::MAX, Fault::Answer(500), |read| {
         lists_databases(read) && !read.target.contains("fieldSelector")
     });
-    lab.rig.on_reads(usize::MAX, Fault::Answer(429), |read| {
+    lab.proxy.on_reads(usize::MAX, Fault::Answer(429), |read| {
         lists_databases(read) && read.target.contains("spec.loginRole")
     });
     import(world, "moved", "alias", &login);
@@ -41,10 +41,10 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     assert!(!world.logs_in(&leaked));
     assert_eq!(world.count("alone"), (1, 1));
     lab.until_namespace_gone(&lab.namespace);
-    assert_eq!(lab.rig.hits(unselected), 0);
+    assert_eq!(lab.proxy.hits(unselected), 0);
 
     without_instance(world, "alias", || {
-        lab.rig.clear();
+        lab.proxy.clear();
         lab.until_gone(DATABASE, &alone);
         let waiting = world.until_says(DATABASE, &database, "\"alias\"");
         for part in [WARNING, "Repair that Instance", "even with reclaimPolicy Retain", "abandon=true"] {
@@ -74,7 +74,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
     import(world, "moved", "alias", &leaked);
     // The new password cannot be stored, so the revocation stays owed after the drop is spared.
     let credential = uid(&lab.get(DATABASE, &database));
-    lab.rig.on(usize::MAX, Fault::Answer(500), move |write| {
+    lab.proxy.on(usize::MAX, Fault::Answer(500), move |write| {
         is_credential(write) && write.target.contains(&credential)
     });
     without_instance(world, "main", || {
@@ -86,7 +86,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
 
     let waiting = world.until_says(DATABASE, &database, "The deletion waits for the revocation");
     assert!(waiting.starts_with("The data is kept"), "{waiting}");
-    lab.rig.clear();
+    lab.proxy.clear();
 
     lab.until_gone(DATABASE, &database);
     until_event(world, &database, "The import needs the new password");
@@ -103,7 +103,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
 fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     let world = Arc::new(world("duplicate-crash"));
     let lab = &world.lab;
-    lab.rig.exempt_from_lag();
+    lab.proxy.exempt_from_lag();
     let (database, login) = original(&world, "shop", "Delete");
     import(&world, "moved", "alias", &login);
     // A foreign finalizer keeps the last status in view.
@@ -120,12 +120,12 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     for passing in [0, 1, 1, 1, 1, 1, 1, 2, usize::MAX] {
         let seen = AtomicUsize::new(0);
         let name = database.clone();
-        let rule = lab.rig.on(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
+        let rule = lab.proxy.on(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
             write.target.contains(&name) && seen.fetch_add(1, Ordering::Relaxed) == passing
         });
         world.start();
         wait_until("a crash, or the end", || !world.is_running() || is_released());
-        crashes += lab.rig.hits(rule);
+        crashes += lab.proxy.hits(rule);
         assert_has_row(&world, &login);
         if is_released() {
             break;
@@ -134,5 +134,5 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     assert!(crashes >= 4, "{crashes}");
     let last = message(&lab.get(DATABASE, &database));
     assert!(last.starts_with("The data was kept"), "{last}");
-    assert!(lab.rig.requests().iter().all(|write| !write.body.to_string().contains("DropStarted")));
+    assert!(lab.proxy.requests().iter().all(|write| !write.body.to_string().contains("DropStarted")));
 }

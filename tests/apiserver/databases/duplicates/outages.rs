@@ -37,10 +37,10 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     // An Instance is not inspected while it lacks its finalizer, so only `alias` learns that the server is back.
     let refusal = lab
-        .rig
+        .proxy
         .on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["postgresqlinstances", "main"]);
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
-    wait_until("the finalizer is refused", || lab.rig.hits(refusal) > 0);
+    wait_until("the finalizer is refused", || lab.proxy.hits(refusal) > 0);
     import(world, "second", "alias", &login);
 
     world.server.restart().unwrap();
@@ -49,6 +49,6 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     assert_eq!(ready(&lab.get(INSTANCE, "main")).unwrap().1, "ServerUnreachable");
 
     // The credential that the controller has read before would still work, and reveal this duplicate.
-    lab.rig.clear();
+    lab.proxy.clear();
     duplicate(world, "third", &login);
 }

@@ -69,9 +69,9 @@ fn hanging_drops_hold_up_no_revocation() {
         lab.silent();
         world.revoke("shop", "behind-its-own-check");
 
-        lab.rig.on(usize::MAX, Fault::Delay(Duration::from_millis(1200)), is_credential);
+        lab.proxy.on(usize::MAX, Fault::Delay(Duration::from_millis(1200)), is_credential);
         world.revoke("shop", "slow-store");
-        lab.rig.clear();
+        lab.proxy.clear();
 
         // A revocation is no way past the queue for other work.
         lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["citext"]}})).unwrap();

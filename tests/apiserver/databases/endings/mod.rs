@@ -58,7 +58,7 @@ fn hold_before_connecting(world: &World, database: &str) -> Gate {
     let uid = uid(&world.lab.get(DATABASE, database));
     world
         .lab
-        .rig
+        .proxy
         .on_reads(usize::MAX, gate.fault(), move |read| read.resource() == ["secrets", uid.as_str()]);
     gate
 }

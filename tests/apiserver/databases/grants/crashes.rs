@@ -28,7 +28,7 @@ const LIVES: [&[&str]; 8] = [
 fn a_grant_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = wired_world_on(&format!("grant-crash-{major}"), major);
-        world.lab.rig.exempt_from_lag();
+        world.lab.proxy.exempt_from_lag();
         let kill = || killer(&Arc::downgrade(&world));
         owner(&world);
         guest(&world, "reports");

@@ -54,7 +54,7 @@ fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted(
     let gate = Gate::default();
     world
         .lab
-        .rig
+        .proxy
         .on(usize::MAX, gate.fault(), |write| write.body["status"]["guestRoles"] == json!(["reports"]));
     grant(&world, &[READER]);
     gate.until_holding();

@@ -74,7 +74,7 @@ pub struct Faults {
 
 impl Faults {
     pub fn install(world: &Arc<World>) -> Self {
-        let (plan, rig) = (Arc::<Mutex<Plan>>::default(), &world.lab.rig);
+        let (plan, proxy) = (Arc::<Mutex<Plan>>::default(), &world.lab.proxy);
         let rule = |matches: fn(&mut Plan, &Request) -> bool| {
             let plan = plan.clone();
             move |request: &Request| matches(&mut plan.lock().unwrap(), request)
@@ -84,13 +84,13 @@ impl Faults {
             plan.record(write);
             plan.refuses(write)
         });
-        rig.on(usize::MAX, Fault::Say(403, "an admission policy denied the request".to_owned()), refusal);
-        rig.on(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
-        rig.on_reads(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
+        proxy.on(usize::MAX, Fault::Say(403, "an admission policy denied the request".to_owned()), refusal);
+        proxy.on(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
+        proxy.on_reads(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
         let world = Arc::downgrade(world);
         let kill = Arc::new(move || drop(world.upgrade().inspect(|world| world.kill())));
-        rig.on(usize::MAX, Fault::KillBefore(kill.clone()), rule(|plan, write| plan.crashes(write, false)));
-        rig.on(usize::MAX, Fault::KillAfter(kill.clone()), rule(|plan, write| plan.crashes(write, true)));
+        proxy.on(usize::MAX, Fault::KillBefore(kill.clone()), rule(|plan, write| plan.crashes(write, false)));
+        proxy.on(usize::MAX, Fault::KillAfter(kill.clone()), rule(|plan, write| plan.crashes(write, true)));
         Self { plan, kill }
     }
 

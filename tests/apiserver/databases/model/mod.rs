@@ -72,7 +72,7 @@ fn step_count() -> usize {
 /// annotations and status of every Tenant and Database.
 fn run(steps: &[Step], major: u32) -> Result<(), String> {
     let world = run::world(major);
-    world.lab.rig.exempt_from_lag();
+    world.lab.proxy.exempt_from_lag();
     let mut run = Run::start(&world);
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| steps.iter().for_each(|step| run.take(*step)))) else {
         return Ok(());

@@ -33,7 +33,7 @@ impl Run<'_> {
     pub fn lose(&self, scope: Scope) -> Vec<Value> {
         let lab = &self.world.lab;
         self.world.kill();
-        wait_until("no write is on its way", || lab.rig.is_answered());
+        wait_until("no write is on its way", || lab.proxy.is_answered());
         let mut objects = back_up(self.world);
         objects
             .retain(|object| scope != Scope::Namespace || object["metadata"]["namespace"] == lab.namespace);

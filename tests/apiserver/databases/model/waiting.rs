@@ -111,7 +111,7 @@ impl Run<'_> {
         let mut last = (self.faults.plan().writes, begun);
         self.until(|run, _| {
             let writes = run.faults.plan().writes;
-            if writes != last.0 || !run.world.lab.rig.is_answered() || !run.world.is_running() {
+            if writes != last.0 || !run.world.lab.proxy.is_answered() || !run.world.is_running() {
                 last = (writes, Instant::now());
             }
             require(last.1.elapsed() >= time || begun.elapsed() > GRACE, "the controller is idle")

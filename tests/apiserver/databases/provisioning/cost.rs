@@ -25,24 +25,24 @@ fn the_echo_of_a_delivery_causes_no_read() {
     let world = world("echo");
     let lab = &world.lab;
     let reads_of_secret = |name: &'static str| {
-        lab.rig.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), move |read| {
+        lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), move |read| {
             read.resource() == ["secrets", name]
         })
     };
     // Without its watch, the controller gets the echo only after the delivery.
-    lab.rig.hold("secrets");
+    lab.proxy.hold("secrets");
     let reads = reads_of_secret(SECRET);
     world.tenant("shop", &new_database());
     lab.quiet();
-    let without_echo = lab.rig.hits(reads);
-    lab.rig.release("secrets");
+    let without_echo = lab.proxy.hits(reads);
+    lab.proxy.release("secrets");
     lab.quiet();
-    assert_eq!(lab.rig.hits(reads), without_echo);
+    assert_eq!(lab.proxy.hits(reads), without_echo);
 
     let reads = reads_of_secret("main-next-postgresql");
     world.tenant("next", &new_database());
     lab.quiet();
-    assert_eq!(lab.rig.hits(reads), without_echo);
+    assert_eq!(lab.proxy.hits(reads), without_echo);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
     // This delivery has read the Secret and found it in order by the time that the gate is opened.
     let gate = Gate::default();
     let is_read = |read: &Request| read.resource() == ["secrets", SECRET];
-    lab.rig.on_reads(1, gate.fault_after_the_answer(), is_read);
+    lab.proxy.on_reads(1, gate.fault_after_the_answer(), is_read);
     cluster.patch(
         "secret",
         &lab.namespace,
@@ -84,7 +84,7 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
     };
     // The repair of the first edit is stored, but its delivery has not ended when the second edit arrives.
     let gate = Gate::default();
-    lab.rig.on(1, gate.fault_after_the_answer(), |write| write.resource() == ["secrets", SECRET]);
+    lab.proxy.on(1, gate.fault_after_the_answer(), |write| write.resource() == ["secrets", SECRET]);
     edit();
     gate.until_holding();
 

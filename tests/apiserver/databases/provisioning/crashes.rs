@@ -95,7 +95,7 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
 fn lifecycle_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = wired_world_on(&format!("crash-sql-{major}"), major);
-        world.lab.rig.exempt_from_lag();
+        world.lab.proxy.exempt_from_lag();
         for statement in STATEMENTS {
             for (word, fault) in [
                 ("killed before", Fault::KillBefore(killer(&Arc::downgrade(&world)))),
@@ -114,7 +114,7 @@ fn lifecycle_survives_a_crash_at_any_statement() {
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_secret_write() {
     let (world, _wire) = wired_world_on("crash-api", *majors().last().unwrap());
-    world.lab.rig.exempt_from_lag();
+    world.lab.proxy.exempt_from_lag();
     for (method, path) in SECRETS {
         for (word, fault) in [
             ("killed before", fault::Fault::KillBefore(killer(&Arc::downgrade(&world)))),
@@ -122,9 +122,9 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
             ("reply lost", fault::Fault::LoseReply),
         ] {
             let is_it = move |write: &Request| write.method == method && names(write, path);
-            let rule = world.lab.rig.on(1, fault, is_it);
+            let rule = world.lab.proxy.on(1, fault, is_it);
             run_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
-            assert_eq!(world.lab.rig.hits(rule), 1, "{method} {path} was never sent");
+            assert_eq!(world.lab.proxy.hits(rule), 1, "{method} {path} was never sent");
         }
     }
 }

@@ -20,7 +20,7 @@ fn kind(write: &Request) -> String {
 /// Replaces the controller, and returns all writes so far.
 fn change_leader(world: &World) -> Vec<Request> {
     world.lab.quiet();
-    let mut writes = world.lab.rig.requests();
+    let mut writes = world.lab.proxy.requests();
     writes.retain(|write| !write.target.contains("dryRun") && write.resource()[0] != "events");
     world.restart_with(Vec::new());
     writes
@@ -30,7 +30,7 @@ fn change_leader(world: &World) -> Vec<Request> {
 fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
     std::thread::sleep(Duration::from_secs(30));
     let lab = &world.lab;
-    let client = lab.wait(covenant::cluster::client::connect(Some(&lab.rig.kubeconfig), "former")).unwrap();
+    let client = lab.wait(covenant::cluster::client::connect(Some(&lab.proxy.kubeconfig), "former")).unwrap();
     let mut stored = BTreeSet::new();
     for write in writes {
         let media_type = if write.method == "PATCH" { MERGE } else { "application/json" };
@@ -50,7 +50,7 @@ fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
 #[ignore = "slow"]
 fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let world = World::new("late", *majors().last().unwrap());
-    world.lab.rig.exempt_from_lag();
+    world.lab.proxy.exempt_from_lag();
     let lab = &world.lab;
     lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": "Delete"}}})).unwrap();
     let first = world.tenant("shop", &new_database());

@@ -32,20 +32,20 @@ fn connections(world: &World) -> u32 {
 #[ignore = "slow"]
 fn a_slow_api_server_causes_no_further_checks() {
     let world = World::new("slow-api", *majors().last().unwrap());
-    let (rig, reads_of) = (&world.lab.rig, |path| move |read: &Request| read.target.contains(path));
+    let (proxy, reads_of) = (&world.lab.proxy, |path| move |read: &Request| read.target.contains(path));
     // This is longer than the pause before the second check of a database that is not verified.
-    rig.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
+    proxy.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
     // Each check begins by reading the stored credential.
     let checks =
-        rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
+        proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
     // Stop after the first check has been reported.
     let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
-    let report = rig.on(1, rig.cut_at(Cut::Everything), is_report);
+    let report = proxy.on(1, proxy.cut_at(Cut::Everything), is_report);
     world.lab.create(TENANT, "shop", &new_database());
-    wait_until("the first check is reported", || rig.hits(report) > 0);
-    assert_eq!(rig.hits(checks), 1);
-    rig.clear();
-    rig.heal();
+    wait_until("the first check is reported", || proxy.hits(report) > 0);
+    assert_eq!(proxy.hits(checks), 1);
+    proxy.clear();
+    proxy.heal();
 }
 
 #[test]

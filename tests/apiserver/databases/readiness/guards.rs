@@ -15,7 +15,7 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
     let world = world("two-writes");
     let lab = &world.lab;
     let old = world.tenant("shop", &new_database());
-    lab.rig.on(usize::MAX, Fault::Answer(503), |write| {
+    lab.proxy.on(usize::MAX, Fault::Answer(503), |write| {
         let is_delivery = write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun");
         is_delivery || (write.body["kind"] == DATABASE && write.body["status"]["rotation"] == "1")
     });
@@ -25,7 +25,7 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
     let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
     assert!(world.secret("shop") == old && !world.logs_in(&old));
     world.assert_never_ready(&reported);
-    lab.rig.clear();
+    lab.proxy.clear();
     world.until_usable("shop");
 }
 

@@ -37,11 +37,11 @@ fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
     let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
     let delivers = |write: &Request, value: &str| write.body["metadata"]["labels"]["edit"] == value;
     let edit_again = move || drop(cluster.patch(TENANT, &namespace, "shop", &edit("second")));
-    lab.rig.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
+    lab.proxy.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
     lab.patch(TENANT, "shop", &edit("first")).unwrap();
     lab.until(TENANT, "shop", "both edits are observed", |found| found["status"]["observedGeneration"] == 3);
 
-    let requests = lab.rig.requests();
+    let requests = lab.proxy.requests();
     let reported = requests.iter().position(|write| write.body["status"]["observedGeneration"] == 3).unwrap();
     assert!(requests[..reported].iter().any(|write| delivers(write, "second")));
 }
@@ -69,10 +69,10 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     let is_second = |write: &Request| {
         write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
     };
-    world.lab.rig.on(usize::MAX, Fault::Answer(503), is_second);
+    world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_second);
     world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
     world.until_says(TENANT, "shop", "refuses the login in the delivered Secret");
-    world.lab.rig.clear();
+    world.lab.proxy.clear();
     until_usable(&world);
 }
 
@@ -83,12 +83,12 @@ fn no_password_is_replaced_while_delivery_is_refused() {
     let (first, database) = (world.secret("shop"), world.database_of("shop"));
     world.kill();
     let is_guard = |write: &Request| write.target.starts_with("/api/v1/namespaces?");
-    world.lab.rig.on(usize::MAX, Fault::Answer(403), is_guard);
+    world.lab.proxy.on(usize::MAX, Fault::Answer(403), is_guard);
     world.ask(DATABASE, &database, "rotate", "1");
     world.start();
     world.until_says(DATABASE, &database, "the old password stays valid");
     assert!(world.logs_in(&first));
-    world.lab.rig.clear();
+    world.lab.proxy.clear();
     world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     until_usable(&world);
 }

@@ -53,11 +53,11 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.lab.quiet();
     let is_record = |write: &Request| write.target.contains("/postgresqldatabases/");
-    let rule = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_record);
+    let rule = world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_record);
     world.ask(DATABASE, &database, "revoke", "leak");
-    wait_until("the record fails", || world.lab.rig.hits(rule) > 0);
+    wait_until("the record fails", || world.lab.proxy.hits(rule) > 0);
     world.take_back(DATABASE, &database, "revoke");
-    world.lab.rig.clear();
+    world.lab.proxy.clear();
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }
@@ -72,10 +72,10 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
     // reads the Database: by then it has already read the Tenant.
     let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
-    let rule = world.lab.rig.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
+    let rule = world.lab.proxy.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let output = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| world.wait_for_shop("2m"));
-        wait_until("the command has seen the request", || world.lab.rig.hits(rule) == 1);
+        wait_until("the command has seen the request", || world.lab.proxy.hits(rule) == 1);
         world.take_back(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });

@@ -297,7 +297,7 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
     lab.cluster().kubectl(&["delete", "--wait=false", &databases, &tenants]).success();
     // Start the controller directly. `World::start` waits for readiness, which the controller never reaches without the
     // CRDs.
-    let _controller = Running::start(&lab.rig.kubeconfig, async |client, tasks, stop| {
+    let _controller = Running::start(&lab.proxy.kubeconfig, async |client, tasks, stop| {
         let backend =
             PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend)).start(tasks, stop);

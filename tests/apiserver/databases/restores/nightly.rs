@@ -43,7 +43,7 @@ fn a_restore_needs_no_list_for_each_database() {
         world.start();
         let is_list =
             |read: &Request| matches!(read.resource()[..], ["postgresqldatabases" | "postgresqltenants"]);
-        let lists = lab.rig.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), is_list);
+        let lists = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), is_list);
         restore(&world, &backup);
         for database in lab.all(DATABASE) {
             let name = database["metadata"]["name"].as_str().unwrap();
@@ -52,8 +52,8 @@ fn a_restore_needs_no_list_for_each_database() {
         for tenant in &tenants {
             lab.until_reason(TENANT, tenant, "Ready");
         }
-        assert!(lab.rig.hits(lists) <= allowed, "{} lists", lab.rig.hits(lists));
-        lab.rig.clear();
+        assert!(lab.proxy.hits(lists) <= allowed, "{} lists", lab.proxy.hits(lists));
+        lab.proxy.clear();
     }
 }
 
@@ -72,10 +72,10 @@ fn a_restart_reads_a_limited_number_of_credentials_at_once() {
         std::thread::sleep(Duration::from_millis(700));
         waiting.fetch_sub(1, Ordering::SeqCst);
     }));
-    let reads = lab.rig.on_reads(2 * tenants.len(), slow, |read| read.target.contains(CREDENTIALS));
+    let reads = lab.proxy.on_reads(2 * tenants.len(), slow, |read| read.target.contains(CREDENTIALS));
     world.start();
     wait_until("each Database and Tenant has read its credential", || {
-        lab.rig.hits(reads) == 2 * tenants.len()
+        lab.proxy.hits(reads) == 2 * tenants.len()
     });
     world.rotate(&tenants[0], "1");
     let most = most.load(Ordering::SeqCst);

@@ -198,10 +198,10 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
             world.sql("postgres", &format!("COMMENT ON ROLE _shop IS 'covenant:{own}'"));
         }
     };
-    lab.rig.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
+    lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
     world.ask(TENANT, "shop", "revoke", "1");
     lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-    lab.rig.clear();
+    lab.proxy.clear();
     lab.quiet();
     assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
 }

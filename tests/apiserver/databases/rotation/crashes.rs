@@ -69,7 +69,7 @@ fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
 fn rotation_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = wired_world_on(&format!("twin-sql-{major}"), major);
-        world.lab.rig.exempt_from_lag();
+        world.lab.proxy.exempt_from_lag();
         for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
             world.tenant("shop", &rotating_database());
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
@@ -93,7 +93,7 @@ fn rotation_survives_a_crash_at_any_statement() {
 #[ignore = "slow"]
 fn rotation_survives_a_crash_at_any_write() {
     let (world, _wire) = wired_world_on("twin-writes", *majors().last().unwrap());
-    world.lab.rig.exempt_from_lag();
+    world.lab.proxy.exempt_from_lag();
     world.tenant("shop", &rotating_database());
     let kill = killer(&Arc::downgrade(&world));
     let writes =
@@ -108,9 +108,9 @@ fn rotation_survives_a_crash_at_any_write() {
             let is_it = move |write: &Request| {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
             };
-            let rule = world.lab.rig.on(1, fault, is_it);
+            let rule = world.lab.proxy.on(1, fault, is_it);
             rotate(&world, &format!("{path} {skipped}, {word}"));
-            assert_eq!(world.lab.rig.hits(rule), 1, "{path} {skipped} was never sent");
+            assert_eq!(world.lab.proxy.hits(rule), 1, "{path} {skipped} was never sent");
         }
     }
 }

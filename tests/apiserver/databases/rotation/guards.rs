@@ -69,7 +69,7 @@ fn pods_that_cannot_be_listed_keep_the_old_login_open() {
     world.ask(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "PodsOutdated", "");
 
-    world.lab.rig.on_reads(usize::MAX, Fault::Answer(503), |read| read.resource() == ["pods"]);
+    world.lab.proxy.on_reads(usize::MAX, Fault::Answer(503), |read| read.resource() == ["pods"]);
 
     assert_rotation_waits(&world, "RotationBlocked");
     assert!(world.logs_in(&old));
@@ -82,13 +82,13 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
     let old = begin_overlap(&world);
     // A failover to a standby that has missed the switch leaves the twin like this.
     world.sql("postgres", "ALTER ROLE _shop NOLOGIN PASSWORD NULL");
-    let refusals = world.lab.rig.on(usize::MAX, Fault::Answer(503), is_credential);
+    let refusals = world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_credential);
 
     set_overlap(&world, "1s");
 
     wait_until("the old login is closed", || world.open_logins().is_empty());
     assert!(!world.logs_in(&old));
-    assert!(world.lab.rig.hits(refusals) > 0);
+    assert!(world.lab.proxy.hits(refusals) > 0);
 }
 
 #[test]
@@ -146,15 +146,16 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
     let old = world.tenant("shop", &new_database());
     let _session = world.session(&old, "shop", "SELECT 1");
     let gate = Gate::default();
-    lab.rig.on(1, gate.fault(), |write| write.resource()[0] == "secrets" && write.target.contains("dryRun"));
+    lab.proxy
+        .on(1, gate.fault(), |write| write.resource()[0] == "secrets" && write.target.contains("dryRun"));
     world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
     gate.until_holding();
 
     let failures =
-        lab.rig.on_reads(3, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
+        lab.proxy.on_reads(3, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
     gate.open();
 
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
-    assert_eq!(lab.rig.hits(failures), 3);
+    assert_eq!(lab.proxy.hits(failures), 3);
     assert_eq!(world.sessions(), "1");
 }

@@ -132,12 +132,12 @@ fn waiting_ends_when_the_object_is_deleted() {
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
     lab.quiet();
     let is_poll = |read: &Request| read.target.contains("/postgresqltenants/shop");
-    let rule = lab.rig.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
+    let rule = lab.proxy.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
     let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
     let mut status = Command::new(binary("covenant"));
-    status.args(arguments).env("KUBECONFIG", &lab.rig.kubeconfig);
+    status.args(arguments).env("KUBECONFIG", &lab.proxy.kubeconfig);
     let waiting = std::thread::spawn(move || run(&mut status, ""));
-    wait_until("the command has seen the Tenant", || lab.rig.hits(rule) == 2);
+    wait_until("the command has seen the Tenant", || lab.proxy.hits(rule) == 2);
     lab.delete(TENANT, "shop");
     let output = waiting.join().unwrap();
     assert!(output.code == 1 && output.err.contains("shop was deleted during the wait"), "{}", output.err);
@@ -154,11 +154,11 @@ fn rotation_during_a_delivery_is_delivered_too() {
     // running, hold its read of the Secret.
     let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
     let gate = Gate::default();
-    let rule = lab.rig.on_reads(1, gate.fault(), is_compared);
+    let rule = lab.proxy.on_reads(1, gate.fault(), is_compared);
     lab.cluster()
         .kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace])
         .success();
-    wait_until("a delivery is under way", || lab.rig.hits(rule) == 1);
+    wait_until("a delivery is under way", || lab.proxy.hits(rule) == 1);
     let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
     lab.patch(DATABASE, &database, &edit).unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
@@ -209,7 +209,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let is_delivery = |write: &Request| {
         write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
     };
-    lab.rig.on(usize::MAX, Fault::Answer(503), is_delivery);
+    lab.proxy.on(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
@@ -224,7 +224,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     };
     let output = wait_for_tenant("0s");
     assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
-    lab.rig.clear();
+    lab.proxy.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
     let output = wait(lab.cluster().kubeconfig());

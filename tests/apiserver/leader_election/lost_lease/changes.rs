@@ -80,7 +80,7 @@ impl Succession {
     }
 
     fn start_leader(&self, fence: Fence) -> Running {
-        controllers::start_with(&self.world.lab.rig.kubeconfig, |client| {
+        controllers::start_with(&self.world.lab.proxy.kubeconfig, |client| {
             let backend = PostgresBackend::new(client.clone(), "covenant-system", fence, store(&client, &[]));
             DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
         })

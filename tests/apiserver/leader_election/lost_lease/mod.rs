@@ -46,7 +46,7 @@ impl Race {
     /// Starts the binary with leader election, and returns once it has sent the statement.
     fn start_leader(&self) -> Controller {
         let lab = &self.world.lab;
-        let leader = Controller::start_with(lab.cluster(), &lab.rig.kubeconfig, &lab.namespace, &[]);
+        let leader = Controller::start_with(lab.cluster(), &lab.proxy.kubeconfig, &lab.namespace, &[]);
         eventually("the statement is held", || {
             if self.wire.is_over() {
                 return Some(());
@@ -137,7 +137,7 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     let race = Race::new("lease-given-up");
     let lab = &race.world.lab;
     let withhold_answer = Fault::KillAfter(Arc::new(|| std::thread::sleep(request::TIME_LIMIT)));
-    lab.rig.on(1, withhold_answer, |write| {
+    lab.proxy.on(1, withhold_answer, |write| {
         write.resource() == ["leases", ELECTION_LEASE] && write.body["spec"]["holderIdentity"] == ""
     });
     let leader = race.start_leader();
@@ -162,7 +162,7 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
     let race = Race::new("fence-closed");
     let lab = &race.world.lab;
     let fence = Fence::open();
-    let running = controllers::start_with(&lab.rig.kubeconfig, |client| {
+    let running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         let store = store(&client, &[]);
         let backend = PostgresBackend::new(client.clone(), "covenant-system", fence.clone(), store);
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))

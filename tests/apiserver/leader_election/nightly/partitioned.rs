@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use harness::audit::{AuditEvent, audit};
 use harness::controller::Controller;
-use harness::fault::{Cut, Fault, Rig, point};
+use harness::fault::{Cut, Fault, Proxy, point};
 use harness::lab::history::History;
 use harness::{Cluster, Finished as _, PATIENCE, admin_client, eventually, eventually_or, wait_until};
 use jiff::Timestamp;
@@ -37,16 +37,16 @@ const WAYS: [Way; 4] = [Way::BlackHole, Way::RenewalsHang, Way::AnswersAreLost, 
 /// A controller process with its own proxy to the API server.
 struct Replica {
     controller: Controller,
-    rig: Rig,
+    proxy: Proxy,
     user: String,
 }
 
 impl Replica {
     fn start(cluster: &'static Cluster, account: &str, name: &str) -> Self {
-        let rig = Rig::start(cluster, account, name);
-        rig.exempt_from_lag();
-        let controller = Controller::start_with(cluster, &rig.kubeconfig, name, &[]);
-        Self { controller, rig, user: format!("system:serviceaccount:covenant-system:{account}") }
+        let proxy = Proxy::start(cluster, account, name);
+        proxy.exempt_from_lag();
+        let controller = Controller::start_with(cluster, &proxy.kubeconfig, name, &[]);
+        Self { controller, proxy, user: format!("system:serviceaccount:covenant-system:{account}") }
     }
 
     fn leads(&self) -> bool {
@@ -60,20 +60,20 @@ impl Replica {
 
     fn cut(&self, way: Way) {
         match way {
-            Way::BlackHole => self.rig.cut(Cut::Everything),
-            Way::RenewalsHang => self.rig.cut(Cut::Election),
-            Way::AnswersAreLost => self.rig.cut(Cut::Answers),
+            Way::BlackHole => self.proxy.cut(Cut::Everything),
+            Way::RenewalsHang => self.proxy.cut(Cut::Election),
+            Way::AnswersAreLost => self.proxy.cut(Cut::Answers),
             Way::RenewalsFail => {
                 let renewal =
                     |write: &harness::fault::Request| write.target.contains("/leases/covenant-controller");
-                self.rig.on(usize::MAX, Fault::Answer(500), renewal);
+                self.proxy.on(usize::MAX, Fault::Answer(500), renewal);
             }
         }
     }
 
     fn heal(&self) {
-        self.rig.clear();
-        self.rig.heal();
+        self.proxy.clear();
+        self.proxy.heal();
     }
 
     /// Waits until the process exits by itself with code 1, as it does after losing the Lease.
@@ -234,7 +234,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         tenants += 12 + 8 - to_go.len();
         released += kept.len();
         until_settled(cluster, tenants, released);
-        let sent = leader.rig.writes_after(taken);
+        let sent = leader.proxy.writes_after(taken);
         assert!(sent.is_empty(), "round {round}, {way:?}: sent after {taken}: {sent:#?}");
         let late = leader.audited_after(taken);
         assert!(late.is_empty(), "round {round}, {way:?}: in the audit log after {taken}: {late:#?}");
@@ -267,13 +267,13 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     wait_until("the first leads", || leader.leads());
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
-    leader.rig.on(1, leader.rig.cut_at(Cut::Kept), move |write| {
+    leader.proxy.on(1, leader.proxy.cut_at(Cut::Kept), move |write| {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
     });
     let names = named("kept", 20);
     create_tenants(cluster, &names);
-    wait_until("the way is cut", || leader.rig.is_cut());
-    wait_until("what was let through is done", || leader.rig.is_answered());
+    wait_until("the way is cut", || leader.proxy.is_cut());
+    wait_until("what was let through is done", || leader.proxy.is_answered());
     // Delete the Tenants that are still waiting for their Database to be created. For at least one of them, the old leader
     // has sent the create request, and the proxy is holding it back.
     let made = items(cluster, &["postgresqldatabases"]);
@@ -295,15 +295,15 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let tenants = names.len() - begun.len();
     until_settled(cluster, tenants, 0);
     leader.heal();
-    let kept = eventually("all that was kept arrives", || leader.rig.kept());
+    let kept = eventually("all that was kept arrives", || leader.proxy.kept());
     let created = |kept: &&String| kept.starts_with("201 POST") && kept.contains("/postgresqldatabases");
     let orphans = kept.iter().filter(created).count();
     assert!(orphans > 0, "a creation was kept: {kept:#?}");
     until_settled(cluster, tenants, orphans);
     assert!(
-        leader.rig.writes_after(taken).is_empty(),
+        leader.proxy.writes_after(taken).is_empty(),
         "sent after {taken}: {:#?}",
-        leader.rig.writes_after(taken)
+        leader.proxy.writes_after(taken)
     );
     let late = leader.audited_after(taken);
     assert!(late.len() <= kept.len(), "more than was kept: {late:#?}\n{kept:#?}");

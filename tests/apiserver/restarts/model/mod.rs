@@ -32,7 +32,7 @@ use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 
 use covenant::process::clock;
-use harness::fault::Rig;
+use harness::fault::Proxy;
 use harness::rest::Rest;
 use harness::{Cluster, ClusterGuard, admin_client};
 use serde_json::json;
@@ -85,7 +85,7 @@ struct Stage {
     /// For the controller's service account.
     kubeconfig: PathBuf,
     /// The proxy for the controllers of the untidy runs.
-    rig: Rig,
+    proxy: Proxy,
     client: kube::Client,
     rest: Rest,
     runtime: Runtime,
@@ -101,12 +101,12 @@ impl Stage {
         // A DaemonSet makes a Pod for each node.
         cluster.create(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}));
         let runtime = Runtime::new().unwrap();
-        let rig = Rig::start(cluster, "covenant-controller", "untidy");
-        rig.exempt_from_lag();
+        let proxy = Proxy::start(cluster, "covenant-controller", "untidy");
+        proxy.exempt_from_lag();
         Self {
             cluster,
             kubeconfig: cluster.kubeconfig_of("covenant-system", "covenant-controller"),
-            rig,
+            proxy,
             client: runtime.block_on(admin_client(cluster)),
             rest: runtime.block_on(Rest::to(cluster)),
             runtime,

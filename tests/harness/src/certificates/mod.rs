@@ -23,7 +23,7 @@ use tokio::runtime::Runtime;
 
 use crate::audit::audit;
 use crate::environment::Command;
-use crate::fault::Rig;
+use crate::fault::Proxy;
 use crate::health::{ask, free_port, metric};
 use crate::installation::{serve_locally, shipped};
 use crate::running::Running;
@@ -222,8 +222,8 @@ impl CertificateSetup {
         authority(&kubeconfig, lifetimes)
     }
 
-    pub fn rig(&self, name: &str) -> Rig {
-        Rig::start(self.cluster, "covenant-controller", name)
+    pub fn proxy(&self, name: &str) -> Proxy {
+        Proxy::start(self.cluster, "covenant-controller", name)
     }
 
     /// Counts the controller's writes in the audit log, keyed by `RESOURCE/NAME`.

@@ -1,13 +1,13 @@
 //! Fault injection: a proxy between the controller and the API server that fails requests on demand.
 //!
 //! The proxy terminates TLS with its own CA and forwards each request with the caller's token, so RBAC and the audit log
-//! still see the controller. Tests control it through a [`Rig`]. They can fail any write, get or list, and pause watches.
+//! still see the controller. Tests control it through a [`Proxy`]. They can fail any write, get or list, and pause watches.
 
 mod gate;
 mod lag;
 mod points;
-mod proxy;
 mod reads;
+mod server;
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -18,7 +18,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use crate::Cluster;
-use proxy::Proxy;
+use server::Server;
 
 pub use gate::Gate;
 pub use points::{Request, point};
@@ -52,7 +52,7 @@ pub enum Fault {
     Change(Arc<dyn Fn(&mut Value) + Send + Sync>),
 }
 
-/// A network partition between the process under test and the API server. It lasts until [`Rig::heal`] is called.
+/// A network partition between the process under test and the API server. It lasts until [`Proxy::heal`] is called.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cut {
     /// No partition.
@@ -145,28 +145,28 @@ impl Plan {
 }
 
 /// A running fault injection proxy, with methods to inject faults and inspect requests. The proxy stops on drop.
-pub struct Rig {
+pub struct Proxy {
     plan: Arc<Mutex<Plan>>,
     held: watch::Sender<Vec<String>>,
     cut: watch::Sender<Cut>,
     /// The kubeconfig for the process under test. It points at the proxy, and has the service account's token.
     pub kubeconfig: PathBuf,
-    _proxy: Proxy,
+    _server: Server,
 }
 
-impl Rig {
+impl Proxy {
     /// Starts a proxy in front of `cluster`'s API server, for the service account `account` in `covenant-system`. `name` makes
     /// the kubeconfig's file name unique.
     pub fn start(cluster: &'static Cluster, account: &str, name: &str) -> Self {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);
-        let proxy = Proxy::start(cluster, name, plan.clone(), held.subscribe(), cut.subscribe());
+        let server = Server::start(cluster, name, plan.clone(), held.subscribe(), cut.subscribe());
         let own = cluster.kubeconfig_of("covenant-system", account);
         let text = std::fs::read_to_string(own).expect("the kubeconfig");
-        let kubeconfig = cluster.folder().join(format!("{name}.rig.kubeconfig"));
-        std::fs::write(&kubeconfig, proxy.rewritten(&text)).expect("a kubeconfig");
-        Self { plan, held, cut, kubeconfig, _proxy: proxy }
+        let kubeconfig = cluster.folder().join(format!("{name}.proxy.kubeconfig"));
+        std::fs::write(&kubeconfig, server.rewritten(&text)).expect("a kubeconfig");
+        Self { plan, held, cut, kubeconfig, _server: server }
     }
 
     /// Adds a rule that injects `fault` into the next `count` writes for which `matches` returns true. Returns the rule's

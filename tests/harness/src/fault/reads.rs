@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::{Fault, Request, Rig, is_election};
+use super::{Fault, Proxy, Request, is_election};
 use crate::controller::Controller;
 use crate::{Cluster, wait_until, wait_until_or};
 
@@ -84,16 +84,16 @@ pub fn names_a_refusal(text: &str) -> bool {
 ///
 /// Each time, `flow` sets up its work, and calls [`Round::begin`] or [`Round::start_controller`]. It checks that the work is
 /// correct or waits, calls [`Round::allow`], and checks that the work completes. All rounds must use the same namespaces.
-pub fn refuse_each_read(rig: &Rig, flow: impl FnMut(&Round<'_>)) {
-    refuse_each_read_with(rig, 403, flow);
+pub fn refuse_each_read(proxy: &Proxy, flow: impl FnMut(&Round<'_>)) {
+    refuse_each_read_with(proxy, 403, flow);
 }
 
 /// Like [`refuse_each_read`], with the status `code`: 403 or 429.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
-pub fn refuse_each_read_with(rig: &Rig, code: u16, mut flow: impl FnMut(&Round<'_>)) {
-    rig.exempt_from_lag();
+pub fn refuse_each_read_with(proxy: &Proxy, code: u16, mut flow: impl FnMut(&Round<'_>)) {
+    proxy.exempt_from_lag();
     let mut run = |number, refused: Option<Read>| {
-        let round = Round { number, rig, code, refused, seen: Arc::default() };
+        let round = Round { number, proxy, code, refused, seen: Arc::default() };
         println!("{round}");
         flow(&round);
         assert!(round.is_as_planned(), "{round}: there was no such read");
@@ -108,7 +108,7 @@ pub fn refuse_each_read_with(rig: &Rig, code: u16, mut flow: impl FnMut(&Round<'
 pub struct Round<'a> {
     /// Counts from 0, which is the recorded run. Use it for names and values that must be new.
     pub number: usize,
-    rig: &'a Rig,
+    proxy: &'a Proxy,
     code: u16,
     refused: Option<Read>,
     /// How often each read was made.
@@ -141,13 +141,13 @@ impl Round<'_> {
     /// each round, including those that it otherwise makes only once or on a timer.
     pub fn start_controller(&self, cluster: &'static Cluster, flags: &[&str]) -> Controller {
         self.begin_without(Read::is_of_startup);
-        Controller::start_with(cluster, &self.rig.kubeconfig, &format!("round-{}", self.number), flags)
+        Controller::start_with(cluster, &self.proxy.kubeconfig, &format!("round-{}", self.number), flags)
     }
 
     fn begin_without(&self, is_left_out: fn(&Read) -> bool) {
         let (refused, seen) = (self.refused.clone(), self.seen.clone());
         let code = self.code;
-        self.rig.on_reads(usize::MAX, Fault::Answer(code), move |request| {
+        self.proxy.on_reads(usize::MAX, Fault::Answer(code), move |request| {
             let Some(read) = Read::of(request, code).filter(|read| !is_left_out(read)) else { return false };
             let is_refused = refused.as_ref() == Some(&read);
             *seen.lock().unwrap().entry(read).or_default() += 1;
@@ -173,13 +173,13 @@ impl Round<'_> {
         is_done: impl Fn() -> bool,
     ) {
         let said = || format!("{}\n{}", statuses(), warnings(controller));
-        let requests = || self.rig.writes().len() + self.rig.reads();
+        let requests = || self.proxy.writes().len() + self.proxy.reads();
         let (mut seen, mut since) = (requests(), Instant::now());
         let is_over = || {
             if requests() != seen {
                 (seen, since) = (requests(), Instant::now());
             }
-            let is_silent = since.elapsed() >= SILENCE && self.rig.is_answered();
+            let is_silent = since.elapsed() >= SILENCE && self.proxy.is_answered();
             let is_waiting = !self.is_recorded() && is_silent && names_a_refusal(&said());
             is_done() || is_waiting
         };
@@ -192,7 +192,7 @@ impl Round<'_> {
     #[track_caller]
     pub fn allow(&self) {
         wait_until(&format!("{self}: the read is made"), || self.is_as_planned());
-        self.rig.clear();
+        self.proxy.clear();
     }
 }
 
@@ -211,7 +211,7 @@ fn warnings(controller: &Controller) -> String {
     log.lines().filter(is_warning).collect::<Vec<_>>().join("\n")
 }
 
-impl Rig {
+impl Proxy {
     /// Starts a proxy for a user of `covenant` who has the ClusterRole `role`.
     pub fn for_user(cluster: &'static Cluster, role: &str) -> Self {
         let (name, namespace) = ("proxied-user", "covenant-system");

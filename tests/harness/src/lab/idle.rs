@@ -41,7 +41,7 @@ impl Lab {
     #[track_caller]
     fn quiet_for(&self, time: Duration) {
         // The proxy knows when it keeps something from the controllers. They cannot become idle then.
-        if self.rig.is_holding() {
+        if self.proxy.is_holding() {
             return self.silent_for(time);
         }
         self.until_idle();
@@ -62,17 +62,17 @@ impl Lab {
                 seen = self.requests();
                 since = Instant::now();
             }
-            since.elapsed() >= time && self.rig.is_answered()
+            since.elapsed() >= time && self.proxy.is_answered()
         });
     }
 
     fn requests(&self) -> usize {
-        self.rig.writes().len() + self.rig.reads()
+        self.proxy.writes().len() + self.proxy.reads()
     }
 
     /// Describes what the controllers still have to do.
     pub fn unfinished(&self) -> Vec<String> {
-        let running = controllers::activities(&self.rig.kubeconfig);
+        let running = controllers::activities(&self.proxy.kubeconfig);
         let queued =
             || -> Vec<String> { running.iter().flat_map(|activity| activity.unfinished()).collect() };
         let requests = self.requests();
@@ -95,7 +95,7 @@ impl Lab {
     }
 
     fn unseen_changes(&self) -> Vec<String> {
-        let running = controllers::activities(&self.rig.kubeconfig);
+        let running = controllers::activities(&self.proxy.kubeconfig);
         let mut work = Vec::new();
         let stored = self.watched_objects();
         for watched in running.iter().map(|activity| activity.watched()) {

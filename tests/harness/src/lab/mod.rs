@@ -1,5 +1,5 @@
 //! The environment of the tests that bind Tenants to Databases. A [`Lab`] has a control plane, in-process controllers, and a
-//! proxy between the two that records requests and injects faults (the "rig").
+//! proxy between the two that records requests and injects faults.
 //!
 //! `controllers` starts the controllers, `objects` reads and writes objects, `waiting`
 //! polls for conditions, `idle` waits until the controllers have finished, and `definitions` changes CRDs and webhooks.
@@ -20,7 +20,7 @@ use kube::Client;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
-use crate::fault::{Fault, Rig};
+use crate::fault::{Fault, Proxy};
 use crate::running::Running;
 use crate::{Cluster, ClusterGuard, admin_client, eventually, wait_until};
 use controllers::Observer;
@@ -34,10 +34,10 @@ pub const TENANT: &str = "PostgreSQLTenant";
 pub const DATABASE: &str = "PostgreSQLDatabase";
 pub const INSTANCE: &str = "PostgreSQLInstance";
 
-/// One test's environment: a control plane, a namespace, in-process controllers, and their fault-injecting proxy (`rig`).
+/// One test's environment: a control plane, a namespace, in-process controllers, and their fault-injecting proxy.
 pub struct Lab {
     pub namespace: String,
-    pub rig: Rig,
+    pub proxy: Proxy,
     pub observer: Arc<Observer>,
     history: History,
     running: Mutex<Option<Running>>,
@@ -55,13 +55,13 @@ impl Lab {
         let cluster = ClusterGuard::take();
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let rig = Rig::start(cluster.as_static(), "covenant-controller", &namespace);
+        let proxy = Proxy::start(cluster.as_static(), "covenant-controller", &namespace);
         let admin = runtime.block_on(admin_client(&cluster));
         let history = History::follow(&runtime, admin.clone());
         cluster.create_namespace(&namespace);
         Self {
             namespace,
-            rig,
+            proxy,
             observer: Arc::default(),
             history,
             running: Mutex::new(None),
@@ -90,12 +90,12 @@ impl Lab {
     pub fn start(&self) {
         let mut running = self.running_lock();
         assert!(running.is_none(), "they run already");
-        *running = Some(controllers::start_fake(&self.rig.kubeconfig, self.observer.clone()));
+        *running = Some(controllers::start_fake(&self.proxy.kubeconfig, self.observer.clone()));
     }
 
     /// Starts a second replica of the controllers. There is no leader election, so both replicas are active.
     pub fn second(&self) -> Running {
-        controllers::start_fake(&self.rig.kubeconfig, self.observer.clone())
+        controllers::start_fake(&self.proxy.kubeconfig, self.observer.clone())
     }
 
     /// Whether the controllers started by [`Lab::start`] are still running.
@@ -152,7 +152,7 @@ impl Lab {
 
     /// The controllers' writes so far, in order, as step names such as `BindDatabase`.
     pub fn steps(&self) -> Vec<String> {
-        let points = self.rig.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
+        let points = self.proxy.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
         points.filter(|point| point != "other").collect()
     }
 
@@ -168,7 +168,7 @@ impl Lab {
     pub fn check_invariants(&self) {
         let living = || [self.all(DATABASE), self.all(TENANT)].concat();
         wait_until("the history is complete", || self.history.ends_with(&living()));
-        let requests = self.rig.requests();
+        let requests = self.proxy.requests();
         let outside = invariants::outside(&requests);
         assert!(outside.is_empty(), "{outside:#?}");
         self.history.check(&requests, self.observer.said().as_ref());
@@ -211,7 +211,7 @@ impl Lab {
 
     /// Counts the recorded versions of Tenants and Databases that were written by the controllers.
     pub fn own_versions(&self) -> usize {
-        invariants::own(&self.history.versions(), &self.rig.requests())
+        invariants::own(&self.history.versions(), &self.proxy.requests())
     }
 }
 

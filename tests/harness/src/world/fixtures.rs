@@ -50,7 +50,10 @@ impl World {
     /// Runs `covenant status --wait` for the Tenant `shop`. Its API requests go through the fault-injecting proxy.
     pub fn wait_for_shop(&self, limit: &str) -> Run {
         let arguments = ["status", "pgt/shop", "-n", &self.lab.namespace, "--wait", limit];
-        run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", &self.lab.rig.kubeconfig), "")
+        run(
+            Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", &self.lab.proxy.kubeconfig),
+            "",
+        )
     }
 
     pub fn take_back(&self, kind: &str, name: &str, annotation: &str) {

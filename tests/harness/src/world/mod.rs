@@ -132,7 +132,7 @@ impl World {
 
     /// Starts another replica of the controllers, without leader election. It runs until the returned value is dropped.
     pub fn second(&self) -> Running {
-        controllers::start_with(&self.lab.rig.kubeconfig, |client| {
+        controllers::start_with(&self.lab.proxy.kubeconfig, |client| {
             let store = store(&client, &self.flags.lock().unwrap());
             let backend = PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store);
             DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))

@@ -18,7 +18,7 @@ pub struct TracedController {
 
 impl TracedController {
     pub fn start(world: &World) -> Self {
-        let (port, kubeconfig) = (free_port(), &world.lab.rig.kubeconfig);
+        let (port, kubeconfig) = (free_port(), &world.lab.proxy.kubeconfig);
         let log = kubeconfig.with_extension("trace.log");
         let file = File::create(&log).unwrap();
         crate::report::add_file(&log);

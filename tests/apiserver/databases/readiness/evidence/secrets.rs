@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use covenant::process::clock;
 use harness::eventually;
-use harness::fault::{Fault, Request, Rig};
+use harness::fault::{Fault, Proxy, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::world::evidence::{assert_edit_waits, messages};
 use harness::world::new_database;
@@ -29,9 +29,9 @@ fn is_delivery(write: &Request) -> bool {
 
 /// How long a delivery can have run when the controller first reported the Tenant as not Ready. It begins only after the
 /// new password is stored.
-fn wait_before_not_ready(rig: &Rig, asked_at: Timestamp) -> SignedDuration {
+fn wait_before_not_ready(proxy: &Proxy, asked_at: Timestamp) -> SignedDuration {
     let mut stored_at = asked_at;
-    for (at, write) in rig.requests_after(asked_at) {
+    for (at, write) in proxy.requests_after(asked_at) {
         if write.target.contains("/namespaces/covenant-credentials/secrets") {
             stored_at = at;
         }
@@ -99,7 +99,7 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
     let database = world.database_of("shop");
     let gate = Arc::new(Mutex::new(()));
     let passed = gate.clone();
-    lab.rig.on(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
+    lab.proxy.on(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
     for (kind, name, request) in [(TENANT, "shop", "revoke"), (DATABASE, &database, "rotate")] {
         let before = world.secret("shop");
         let closed = gate.lock().unwrap();
@@ -135,7 +135,7 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
         // A busy machine can make any write slow. Only that excuses a round.
         match lab.versions_since(&before).into_iter().find(is_not_ready) {
             Some(tenant) => {
-                let waited = wait_before_not_ready(&lab.rig, asked_at);
+                let waited = wait_before_not_ready(&lab.proxy, asked_at);
                 assert!(waited >= SLOW_DELIVERY, "not Ready after only {waited:#}: {:#}", tenant["status"]);
                 None
             }
@@ -147,10 +147,10 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     }
 
     let before = lab.until_reason(TENANT, "shop", "Ready");
-    let slow = lab.rig.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
+    let slow = lab.proxy.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
     world.ask(TENANT, "shop", "rotate", "1");
     assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
-    assert_eq!(lab.rig.hits(slow), 1);
+    assert_eq!(lab.proxy.hits(slow), 1);
     world.assert_ready_unchanged(&before);
 }
 

@@ -51,9 +51,9 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
     revokes_after(&world, "refused", |_, _| {
         let is_deletion =
             |write: &Request| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
-        let rule = lab.rig.on(usize::MAX, Fault::Answer(403), is_deletion);
+        let rule = lab.proxy.on(usize::MAX, Fault::Answer(403), is_deletion);
         world.drop_tenant("refused");
-        wait_until("the deletion is refused", || lab.rig.hits(rule) > 0);
+        wait_until("the deletion is refused", || lab.proxy.hits(rule) > 0);
     });
     revokes_after(&world, "returned", |database, _| {
         lab.delete(TENANT, "returned");

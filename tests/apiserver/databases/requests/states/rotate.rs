@@ -38,8 +38,8 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     };
 
     let working = world.tenant("shop", &new_database());
-    lab.rig.on(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
-    rotate_waits_until(&world, "policy", &working, || lab.rig.clear());
+    lab.proxy.on(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
+    rotate_waits_until(&world, "policy", &working, || lab.proxy.clear());
 
     let working = world.secret("shop");
     on_secret("patch", &["-p", r#"{"metadata":{"finalizers":["example.com/keep"]}}"#]);

@@ -48,7 +48,8 @@ impl Model for Run<'_> {
             let incomplete = run.world.workloads.iter().find(|it| !run.history.scene.is_complete(it.name))?;
             Some(format!("the first rollout of {} does not end", incomplete.name))
         });
-        self.leader = Some(Leader::start(self.stage, &self.stage.rig.kubeconfig, &self.namespace, 0, LIMITS));
+        self.leader =
+            Some(Leader::start(self.stage, &self.stage.proxy.kubeconfig, &self.namespace, 0, LIMITS));
         self.wait_until_read(&secret);
     }
 
@@ -71,7 +72,7 @@ impl Model for Run<'_> {
     }
 
     fn summary(&self) -> String {
-        let refused: usize = self.rules.iter().map(|rule| self.stage.rig.hits(*rule)).sum();
+        let refused: usize = self.rules.iter().map(|rule| self.stage.proxy.hits(*rule)).sum();
         format!("{} Pods, with {refused} refused reads,", self.nodes.starts())
     }
 
@@ -119,7 +120,7 @@ impl<'a> Run<'a> {
             Read::Pods(name) => (3, "pods", name),
         };
         let path = format!("/namespaces/{}/{resource}", self.namespace);
-        self.rules.push(self.stage.rig.on_reads(count, Fault::Answer(429), move |request| {
+        self.rules.push(self.stage.proxy.on_reads(count, Fault::Answer(429), move |request| {
             request.target.split_once(&path).is_some_and(|(_, rest)| rest.contains(name))
         }));
     }

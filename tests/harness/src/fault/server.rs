@@ -41,7 +41,7 @@ struct Shared {
 }
 
 /// A running proxy. It has its own Tokio runtime, and stops on drop.
-pub struct Proxy {
+pub struct Server {
     address: String,
     ca_pem: String,
     server: String,
@@ -49,7 +49,7 @@ pub struct Proxy {
     runtime: Option<tokio::runtime::Runtime>,
 }
 
-impl Proxy {
+impl Server {
     pub fn start(
         cluster: &'static Cluster,
         name: &str,
@@ -60,9 +60,10 @@ impl Proxy {
         let now = covenant::process::clock::now();
         let hour = jiff::SignedDuration::from_hours(12);
         let (from, to) = (now - hour, now + hour);
-        let authority = Authority::new("fault-rig", from, to).unwrap();
-        let pair =
-            authority.issue(LeafRequest::serving("fault-rig", from, to).ip_address([127, 0, 0, 1])).unwrap();
+        let authority = Authority::new("fault-proxy", from, to).unwrap();
+        let pair = authority
+            .issue(LeafRequest::serving("fault-proxy", from, to).ip_address([127, 0, 0, 1]))
+            .unwrap();
         let chain = vec![CertificateDer::from_pem_slice(pair.cert_pem.as_bytes()).unwrap()];
         let key = PrivateKeyDer::from_pem_slice(pair.key_pem.pem().as_bytes()).unwrap();
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
@@ -83,7 +84,7 @@ impl Proxy {
             config.read_timeout = None;
             kube::Client::try_from(config).unwrap()
         });
-        let log = Tail::named(&cluster.folder().join(format!("{name}.rig.requests")));
+        let log = Tail::named(&cluster.folder().join(format!("{name}.proxy.requests")));
         let shared = Shared { upstream, plan, held, cut, log };
         runtime.spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), shared));
         Self {
@@ -103,7 +104,7 @@ impl Proxy {
     }
 }
 
-impl Drop for Proxy {
+impl Drop for Server {
     fn drop(&mut self) {
         // Shut down without blocking, because the proxy may be dropped inside another runtime.
         if let Some(runtime) = self.runtime.take() {
@@ -172,7 +173,7 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
             run(kill).await;
             return Err(Broken);
         }
-        Some(Fault::Answer(code)) => return Ok(refusal(*code, &format!("the fault rig answers {code}"))),
+        Some(Fault::Answer(code)) => return Ok(refusal(*code, &format!("the fault proxy answers {code}"))),
         Some(Fault::Say(code, text)) => return Ok(refusal(*code, text)),
         Some(Fault::Delay(time)) => tokio::time::sleep(*time).await,
         Some(Fault::Hold(held)) => held.wait(&body).await,
@@ -258,7 +259,7 @@ async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
 
 /// Streams the API server's response to the client, and simulates two faults:
 ///
-/// A watch pauses while `Rig::hold` has paused its resource.
+/// A watch pauses while `Proxy::hold` has paused its resource.
 ///
 /// If data arrives during a network partition, the stream hangs. When the partition ends, the stream fails.
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
