@@ -52,7 +52,7 @@ impl Cluster {
     }
 
     /// Runs a future to completion on the Tokio runtime that the REST client is tied to.
-    pub(crate) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+    pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
@@ -97,7 +97,7 @@ impl Cluster {
                 Kind::PostgreSQLInstance,
             ] {
                 let every = format!("/apis/{}/{}/{}", kind.group(), kind.version(), kind.plural());
-                let list = self.wait(self.rest.get(&every)).success("a list");
+                let list = self.block_on(self.rest.get(&every)).success("a list");
                 for object in list["items"].as_array().into_iter().flatten() {
                     left += 1;
                     let metadata = &object["metadata"];
@@ -105,9 +105,9 @@ impl Cluster {
                     let name = metadata["name"].as_str().unwrap_or_default();
                     let path = format!("{}/{name}", collection(kind, namespace));
                     if !metadata["finalizers"].is_null() {
-                        self.wait(self.rest.patch(&path, &json!({"metadata": {"finalizers": null}})));
+                        self.block_on(self.rest.patch(&path, &json!({"metadata": {"finalizers": null}})));
                     }
-                    self.wait(self.rest.delete(&path));
+                    self.block_on(self.rest.delete(&path));
                 }
             }
             left == 0
@@ -138,7 +138,7 @@ impl Cluster {
     /// Repeats a dry-run create until the response satisfies `holds`.
     pub(crate) fn until(&self, what: &str, object: &Value, holds: impl Fn(&Answer) -> bool) -> Answer {
         let path = format!("{}?dryRun=All", collection_of(object));
-        eventually(what, || Some(self.wait(self.rest.post(&path, object))).filter(|answer| holds(answer)))
+        eventually(what, || Some(self.block_on(self.rest.post(&path, object))).filter(|answer| holds(answer)))
     }
 
     /// Creates a namespace and returns its name.

@@ -344,7 +344,7 @@ fn a_claim_that_is_removed_by_hand_comes_back() {
     ask(&lab, Asks::New);
     lab.until_bound("shop");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
-    lab.wait(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
+    lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
     wait_until("it is back", || lab.claims().len() == 2);
     lab.check();
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
@@ -361,7 +361,7 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
     for claim in lab.claims() {
         let name = claim["metadata"]["name"].as_str().unwrap();
         let orphan = json!({"metadata": {"ownerReferences": null}});
-        lab.wait(async {
+        lab.block_on(async {
             lab.leases().patch(name, &PatchParams::default(), &Patch::Merge(&orphan)).await.unwrap();
         });
     }

@@ -28,7 +28,7 @@ fn client_ca_is_enforced_except_on_the_health_port() {
     setup.start_webhook(&[format!("--client-ca-file={}", file.display())]);
     setup.until_ready();
     let bundle = ours.cert_pem();
-    let comes_in = |client: Option<&Pair>| setup.wait(connect(setup.port, &bundle, client));
+    let comes_in = |client: Option<&Pair>| setup.block_on(connect(setup.port, &bundle, client));
     let refused = || setup.metric("covenant_tls_handshakes_total{result=\"client-refused\"}");
 
     let (right, wrong) = (client(&clients, 30), client(&others, 30));

@@ -83,7 +83,7 @@ fn requests(cluster: &Cluster) -> usize {
     let mut sent = 0;
     while begun.elapsed() < LOAD {
         let object = &objects[sent % objects.len()];
-        cluster.wait(cluster.rest.post(&format!("{}?dryRun=All", collection_of(object)), object));
+        cluster.block_on(cluster.rest.post(&format!("{}?dryRun=All", collection_of(object)), object));
         sent += 1;
     }
     sent

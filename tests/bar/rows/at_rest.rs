@@ -42,7 +42,7 @@ fn create_group(cluster: &Cluster, number: u32) {
         spec["provision"] = json!({"instanceRef": {"name": "h2"}});
         let tenant = object(Kind::PostgreSQLTenant, "rest", &format!("{name}{number}"), &spec);
         cluster
-            .wait(cluster.rest.post(&collection(Kind::PostgreSQLTenant, "rest"), &tenant))
+            .block_on(cluster.rest.post(&collection(Kind::PostgreSQLTenant, "rest"), &tenant))
             .success("a Tenant");
     }
 }

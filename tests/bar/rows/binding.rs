@@ -98,7 +98,7 @@ fn create_tenants(cluster: &Cluster) {
             }
         }
     };
-    cluster.wait(join_all((0..USERS).map(user)));
+    cluster.block_on(join_all((0..USERS).map(user)));
 }
 
 /// How long the API server and the webhook alone need to store the Tenants.
@@ -121,7 +121,7 @@ fn many(_: &Rig) -> Outcome {
         });
         let instance: Value = object(Kind::PostgreSQLInstance, "", "main", &spec);
         cluster
-            .wait(cluster.rest.post(&collection(Kind::PostgreSQLInstance, ""), &instance))
+            .block_on(cluster.rest.post(&collection(Kind::PostgreSQLInstance, ""), &instance))
             .success("an Instance");
         let (outcome, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);

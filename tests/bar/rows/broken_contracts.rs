@@ -41,7 +41,7 @@ fn time_until_event(cluster: &Cluster, reason: &str) -> Duration {
     let begun = Instant::now();
     let path = format!("/api/v1/namespaces/fresh/events?fieldSelector=reason={reason}");
     eventually(reason, || {
-        cluster.wait(cluster.rest.get(&path)).success("the Events")["items"].get(0).cloned()
+        cluster.block_on(cluster.rest.get(&path)).success("the Events")["items"].get(0).cloned()
     });
     begun.elapsed()
 }
@@ -53,7 +53,7 @@ fn check(_: &Rig) -> Outcome {
         for name in (0..NAMESPACES).map(namespace).chain(["fresh".to_owned()]) {
             cluster.namespace(&name);
         }
-        cluster.wait(join_all((0..USERS).map(async |user| {
+        cluster.block_on(join_all((0..USERS).map(async |user| {
             for number in (user..count).step_by(USERS) {
                 create_broken(cluster, &namespace(number % NAMESPACES), &format!("web-{number}")).await;
             }
@@ -71,12 +71,12 @@ fn check(_: &Rig) -> Outcome {
             };
             until_leading(port);
             until_reported(contracts / 2);
-            cluster.wait(create_broken(cluster, "fresh", "web"));
+            cluster.block_on(create_broken(cluster, "fresh", "web"));
             let during = time_until_event(cluster, "KeysInvalid");
             until_reported(contracts + 1);
             let repair = json!({"stringData": {"USER": "shop"}});
             cluster
-                .wait(cluster.rest.patch(&format!("{}/web", secrets("fresh")), &repair))
+                .block_on(cluster.rest.patch(&format!("{}/web", secrets("fresh")), &repair))
                 .success("a repair");
             let after = time_until_event(cluster, "ContractSatisfied");
             let series = ask(port, "/metrics").expect("metrics").1.matches("covenant_problem{").count();

@@ -32,7 +32,7 @@ fn time_until(cluster: &Cluster, reason: &str) -> Duration {
     let begun = Instant::now();
     let path = format!("{}/web", collection(Kind::SecretContract, NAMESPACE));
     eventually(reason, || {
-        let found = cluster.wait(cluster.rest.get(&path)).success("the contract");
+        let found = cluster.block_on(cluster.rest.get(&path)).success("the contract");
         let conditions = found["status"]["conditions"].as_array()?;
         let ready = conditions.iter().find(|condition| condition["type"] == "Ready")?;
         (ready["reason"] == reason).then_some(())
@@ -44,10 +44,10 @@ fn slowest_change(cluster: &Cluster) -> Duration {
     let mut slowest = Duration::ZERO;
     for _ in 0..ROUNDS {
         std::thread::sleep(PAUSE);
-        cluster.wait(cluster.rest.post(&secrets(NAMESPACE), &secret("web", "shop"))).success("a Secret");
+        cluster.block_on(cluster.rest.post(&secrets(NAMESPACE), &secret("web", "shop"))).success("a Secret");
         slowest = slowest.max(time_until(cluster, "ContractSatisfied"));
         std::thread::sleep(PAUSE);
-        cluster.wait(cluster.rest.delete(&format!("{}/web", secrets(NAMESPACE)))).success("a deletion");
+        cluster.block_on(cluster.rest.delete(&format!("{}/web", secrets(NAMESPACE)))).success("a deletion");
         slowest = slowest.max(time_until(cluster, "SecretNotFound"));
     }
     slowest
@@ -57,7 +57,7 @@ fn check(_: &Rig) -> Outcome {
     on_own_cluster(&[], |cluster| {
         cluster.namespace(NAMESPACE);
         let contracts = collection(Kind::SecretContract, NAMESPACE);
-        cluster.wait(cluster.rest.post(&contracts, &contract(NAMESPACE, "web"))).success("a contract");
+        cluster.block_on(cluster.rest.post(&contracts, &contract(NAMESPACE, "web"))).success("a contract");
         let (slowest, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);
             time_until(cluster, "SecretNotFound");

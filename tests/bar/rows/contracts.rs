@@ -153,7 +153,7 @@ fn many(_: &Rig) -> Outcome {
         for number in 0..NAMESPACES {
             cluster.namespace(&namespace(number));
         }
-        cluster.wait(join_all((0..USERS).map(|user| create_objects(cluster, user))));
+        cluster.block_on(join_all((0..USERS).map(|user| create_objects(cluster, user))));
         let (outcome, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);
             let (pid, api_server) = (cluster.pid("covenant-controller"), cluster.pid("kube-apiserver"));
@@ -166,7 +166,8 @@ fn many(_: &Rig) -> Outcome {
             let listed = begun.elapsed();
             let (cpu_before, api_server_before) = (cpu(pid), cpu(api_server));
             let buckets = ["0.1", "+Inf"].map(|bound| (bound, dequeued(port, bound)));
-            let ((mut writes, mut latencies), idle) = with_idle_share(|| cluster.wait(latencies(cluster)));
+            let ((mut writes, mut latencies), idle) =
+                with_idle_share(|| cluster.block_on(latencies(cluster)));
             let used = cpu(pid).saturating_sub(cpu_before);
             let cpu_ratio = used.div_duration_f64(cpu(api_server).saturating_sub(api_server_before));
             let [prompt, queued] = buckets.map(|(bound, before)| dequeued(port, bound) - before);

@@ -107,7 +107,7 @@ fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     let plain = four_kib()["spec"].take();
     let mut injecting = plain.clone();
     injecting["injection"] = json!({"mode": "EnvVars"});
-    cluster.wait(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
+    cluster.block_on(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
     let [validation, injection] = cpu_times(rig, &start(rig));
 
     // Measure how much memory the contracts cost the webhook. Take the larger of two values: from a webhook that runs while
@@ -115,7 +115,8 @@ fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     let running = start(rig);
     let before = running.memory();
     let names = |user| (user..CONTRACTS).step_by(USERS).map(|number| format!("web-{number}"));
-    cluster.unasked(|| cluster.wait(join_all((0..USERS).map(|user| create(cluster, names(user), &plain)))));
+    cluster
+        .unasked(|| cluster.block_on(join_all((0..USERS).map(|user| create(cluster, names(user), &plain)))));
     let grown = mib(running.memory().max(start(rig).memory()).saturating_sub(before));
 
     let ratio = injection / validation;

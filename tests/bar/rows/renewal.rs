@@ -134,7 +134,7 @@ fn check(_: &Rig) -> Outcome {
             setup.shown(&bundle).is_ok_and(|shown| shown == tls::der(&next))
         });
         used.push(since.elapsed());
-        let client = setup.wait(tls::connect_behind(setup.port, &bundle, BEHIND));
+        let client = setup.block_on(tls::connect_behind(setup.port, &bundle, BEHIND));
         behind += usize::from(client.is_ok());
         if running.is_empty() {
             running = callers(&setup);

@@ -100,7 +100,7 @@ fn until_all(port: u16, objects: &str, phase: &str, count: usize) {
 }
 
 fn list(cluster: &Cluster, path: &str) -> Vec<Value> {
-    serde_json::from_value(cluster.wait(cluster.rest.get(path)).success(path)["items"].take()).unwrap()
+    serde_json::from_value(cluster.block_on(cluster.rest.get(path)).success(path)["items"].take()).unwrap()
 }
 
 fn secrets(namespace: &str) -> String {
@@ -143,7 +143,7 @@ fn back_up(cluster: &Cluster) -> Backup {
 
 fn restore(cluster: &Cluster, backup: &Backup) {
     for (path, objects) in backup {
-        cluster.wait(stream::iter(objects).for_each_concurrent(CLIENTS, async |object| {
+        cluster.block_on(stream::iter(objects).for_each_concurrent(CLIENTS, async |object| {
             let answer = cluster.rest.post(path, object).await;
             // Velero skips what the new installation already has.
             if answer.code != 409 {
@@ -156,7 +156,14 @@ fn restore(cluster: &Cluster, backup: &Backup) {
 fn hand_back(cluster: &Cluster) {
     let databases = collection(Kind::PostgreSQLDatabase, "");
     let edit = json!({"metadata": {"annotations": {names::HAND_BACK_ANNOTATION: "now"}}});
-    cluster.wait(stream::iter(list(cluster, &databases)).for_each_concurrent(CLIENTS, async |database| {
-        cluster.rest.patch(&format!("{databases}/{}", name(&database)), &edit).await.success("a hand-back");
-    }));
+    cluster.block_on(stream::iter(list(cluster, &databases)).for_each_concurrent(
+        CLIENTS,
+        async |database| {
+            cluster
+                .rest
+                .patch(&format!("{databases}/{}", name(&database)), &edit)
+                .await
+                .success("a hand-back");
+        },
+    ));
 }

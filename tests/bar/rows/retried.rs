@@ -81,7 +81,7 @@ fn retried(rig: &Rig) -> Outcome {
             let answer = cluster.rest.post(&format!("{}?dryRun=All", collection_of(&object)), &object).await;
             (answer, begun.elapsed())
         };
-        let (slow, others) = cluster.wait(async {
+        let (slow, others) = cluster.block_on(async {
             let late = async {
                 let is_full = || async { IS_FULL.load(Ordering::Relaxed).then_some(()) };
                 within(PATIENCE, is_full).await.expect("the slow review arrives");

@@ -121,9 +121,9 @@ fn rights(_: &Rig) -> Outcome {
         let (contract, _) = broken_contract(&namespace);
         let all = crate::cluster::collection(Kind::SecretContract, &namespace);
         with_controller(cluster, |_| {
-            cluster.wait(cluster.rest.post(&all, &contract)).success("a contract");
+            cluster.block_on(cluster.rest.post(&all, &contract)).success("a contract");
             wait_until("the contract is judged", || {
-                let found = cluster.wait(cluster.rest.get(&format!("{all}/web"))).body;
+                let found = cluster.block_on(cluster.rest.get(&format!("{all}/web"))).body;
                 found.to_string().contains("SecretNotFound")
             });
         });

@@ -174,16 +174,16 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let contracts = crate::cluster::collection(Kind::SecretContract, &namespace);
     let (outputs, log) = with_controller(cluster, |port| {
         let secrets = format!("/api/v1/namespaces/{namespace}/secrets");
-        cluster.wait(cluster.rest.post(&secrets, &secret)).success("a Secret");
-        cluster.wait(cluster.rest.post(&contracts, &contract)).success("a contract");
+        cluster.block_on(cluster.rest.post(&secrets, &secret)).success("a Secret");
+        cluster.block_on(cluster.rest.post(&contracts, &contract)).success("a contract");
         let judged = eventually("the contract is judged", || {
-            let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
+            let found = cluster.block_on(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("KeysInvalid").then_some(found)
         });
         // Delete the Secret to trigger one more Event that can be searched for leaks.
-        cluster.wait(cluster.rest.delete(&format!("{secrets}/web"))).success("the Secret goes");
+        cluster.block_on(cluster.rest.delete(&format!("{secrets}/web"))).success("the Secret goes");
         wait_until("its loss is told", || {
-            let found = cluster.wait(cluster.rest.get(&format!("{contracts}/web"))).body;
+            let found = cluster.block_on(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("SecretNotFound")
         });
         let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
@@ -289,7 +289,7 @@ fn restricted(_: &Rig) -> Outcome {
                     "spec": deployment["spec"]["template"]["spec"]});
                 change(&mut pod["spec"]);
                 let path = format!("/api/v1/namespaces/{SYSTEM}/pods?dryRun=All");
-                cluster.wait(cluster.rest.post(&path, &pod))
+                cluster.block_on(cluster.rest.post(&path, &pod))
             };
             let answer = pod(&|_| ());
             if answer.code != 201 || !answer.warnings.is_empty() {

@@ -69,10 +69,10 @@ fn measure(cluster: &Cluster, server: &PostgreSql, tables: usize) -> Outcome {
 
     let path = |name: &str| format!("{}/{name}", collection(Kind::PostgreSQLTenant, NAMESPACE));
     let edit = |name: &str, spec: Value| {
-        cluster.wait(cluster.rest.patch(&path(name), &json!({"spec": spec}))).success(name)
+        cluster.block_on(cluster.rest.patch(&path(name), &json!({"spec": spec}))).success(name)
     };
     let is_active = || {
-        cluster.wait(cluster.rest.get(&path(OWNER))).success(OWNER)["status"]["grants"][0]["state"]
+        cluster.block_on(cluster.rest.get(&path(OWNER))).success(OWNER)["status"]["grants"][0]["state"]
             == "Active"
     };
     edit(GUEST, json!({"delivery": {"database": OWNER}}));

@@ -97,7 +97,7 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     // Covenant can be installed in any namespace. The usual one outranks the other's fresh Lease.
     for namespace in [lab.namespace.as_str(), "covenant-system"] {
         let renew = || {
-            lab.wait(async {
+            lab.block_on(async {
                 let client =
                     covenant::cluster::client::connect(Some(cluster.kubeconfig()), "test").await.unwrap();
                 Election::new(client, namespace, "leader", Fence::open())

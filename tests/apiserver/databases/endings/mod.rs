@@ -73,7 +73,7 @@ fn log_in(world: &World, server: &PostgreSql, secret: &Value) -> Result<Session,
     };
     let text = |key: &str| secret[key].as_str().unwrap();
     let login = Login { user: text("username"), password: text("password"), database: text("database") };
-    world.lab.wait(Session::open(&endpoint, &login))
+    world.lab.block_on(Session::open(&endpoint, &login))
 }
 
 /// Fills `server` with sessions of the login in `secret`. Two more are the superuser's, so a slot that Covenant gives up is

@@ -45,7 +45,7 @@ fn a_revocation_that_has_missed_a_full_server_behind_a_proxy_is_reported_and_can
 
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     for session in sessions {
-        world.lab.wait(session.close());
+        world.lab.block_on(session.close());
     }
     inspect(&world);
     world.ask(TENANT, "shop", "revoke", "2");

@@ -30,13 +30,14 @@ fn change_leader(world: &World) -> Vec<Request> {
 fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
     std::thread::sleep(Duration::from_secs(30));
     let lab = &world.lab;
-    let client = lab.wait(covenant::cluster::client::connect(Some(&lab.proxy.kubeconfig), "former")).unwrap();
+    let client =
+        lab.block_on(covenant::cluster::client::connect(Some(&lab.proxy.kubeconfig), "former")).unwrap();
     let mut stored = BTreeSet::new();
     for write in writes {
         let media_type = if write.method == "PATCH" { MERGE } else { "application/json" };
         let request = http::Request::builder().method(write.method.as_str()).uri(&write.target);
         let request = request.header("content-type", media_type).body(write.body.to_string().into_bytes());
-        match lab.wait(client.request_text(request.unwrap())) {
+        match lab.block_on(client.request_text(request.unwrap())) {
             Ok(_) => drop(stored.insert(kind(write))),
             Err(kube::Error::Api(status)) if [404, 409, 422].contains(&status.code) => {}
             Err(error) => panic!("{write}: {error}"),

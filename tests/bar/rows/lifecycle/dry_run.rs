@@ -111,14 +111,14 @@ pub(super) fn check(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         let mut stored = Vec::new();
         for (kind, object) in valid_objects("rehearsed") {
-            let answer = cluster.wait(cluster.rest.post(&collection(kind, "default"), &object));
+            let answer = cluster.block_on(cluster.rest.post(&collection(kind, "default"), &object));
             stored.push((kind, answer.success("a right object")));
         }
         // Wait until the changes caused by the new objects have settled.
         let before = eventually("the store is at rest", || {
-            let snapshot = cluster.wait(everything(&cluster.rest));
+            let snapshot = cluster.block_on(everything(&cluster.rest));
             std::thread::sleep(std::time::Duration::from_secs(2));
-            (snapshot == cluster.wait(everything(&cluster.rest))).then_some(snapshot)
+            (snapshot == cluster.block_on(everything(&cluster.rest))).then_some(snapshot)
         });
         let (real, all) = review_counts(cluster);
         let mut codes = BTreeMap::new();
@@ -129,10 +129,10 @@ pub(super) fn check(_: &Rig) -> Outcome {
                 .filter(|(of, _)| of == kind)
                 .map(|(_, object)| object);
             for new in news.chain(faulty.map(|faulty| faulty.named("rehearsed-too"))) {
-                cluster.wait(dry_run_all(&cluster.rest, *kind, old, &new, &mut codes));
+                cluster.block_on(dry_run_all(&cluster.rest, *kind, old, &new, &mut codes));
             }
         }
-        let after = cluster.wait(everything(&cluster.rest));
+        let after = cluster.block_on(everything(&cluster.rest));
         let (real_after, all_after) = review_counts(cluster);
         let changed: Vec<&String> =
             after.keys().chain(before.keys()).filter(|key| after.get(*key) != before.get(*key)).collect();

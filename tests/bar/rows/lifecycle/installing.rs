@@ -136,7 +136,7 @@ impl Installer {
         })
     }
 
-    fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+    fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
@@ -195,15 +195,15 @@ impl Installer {
         round.strict_after = begun.elapsed();
         let contracts = collection(Kind::SecretContract, "default");
         let refused =
-            self.wait(self.rest.post(&format!("{contracts}?dryRun=All"), &faulty_contract("second")));
+            self.block_on(self.rest.post(&format!("{contracts}?dryRun=All"), &faulty_contract("second")));
         if refused.code != 422 {
             round.wrong.push(format!("a faulty contract under Fail: {}", refused.code));
         }
-        let found = self.wait(self.rest.get(&format!("{contracts}/faulty")));
+        let found = self.block_on(self.rest.get(&format!("{contracts}/faulty")));
         round.slipped_in = found.code == 200;
         if round.slipped_in {
             self.until("the controller judges what slipped in", || {
-                let found = self.wait(self.rest.get(&format!("{contracts}/faulty"))).body;
+                let found = self.block_on(self.rest.get(&format!("{contracts}/faulty"))).body;
                 found["status"].to_string().contains("InvalidSpec").then_some(())
             });
         }
@@ -216,7 +216,7 @@ impl Installer {
         let contract = object(Kind::SecretContract, "default", "asked", &json!({"secretRef": {"name": "s"}}));
         let (mut asked, mut wrong) = (0, Vec::new());
         while !stop.load(Ordering::Relaxed) {
-            let answer = self.wait(self.rest.post(&path, &contract));
+            let answer = self.block_on(self.rest.post(&path, &contract));
             asked += usize::from(answer.code == 201);
             // 404 is expected until the CRD is served.
             if ![201, 404].contains(&answer.code) {
@@ -281,7 +281,7 @@ impl Installer {
                 self.plane.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
                 let held = format!("{}/held", collection(Kind::SecretContract, TEAM));
                 let free = json!({"metadata": {"finalizers": null}});
-                let answer = self.wait(self.rest.patch(&held, &free));
+                let answer = self.block_on(self.rest.patch(&held, &free));
                 if ![200, 404].contains(&answer.code) {
                     round
                         .wrong

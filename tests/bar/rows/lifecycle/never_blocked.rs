@@ -305,7 +305,7 @@ fn store(cluster: &Cluster, cells: &[Cell]) {
     for state in STATES {
         cluster.namespace(&format!("never-{state:?}").to_lowercase());
     }
-    cluster.wait(async {
+    cluster.block_on(async {
         for cell in cells {
             cell.store(&cluster.rest).await;
         }
@@ -340,7 +340,7 @@ fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
 /// Runs the test cases concurrently, and returns their results in order.
 fn run<'a>(cluster: &Cluster, cells: impl Iterator<Item = &'a Cell>) -> Vec<CellResult> {
     let mut running = JoinSet::new();
-    cluster.wait(async {
+    cluster.block_on(async {
         for cell in cells {
             let (rest, cell) = (cluster.rest.clone(), *cell);
             running.spawn(async move {

@@ -90,7 +90,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
     on_cluster(|cluster| {
         for (kind, object) in ours("outage") {
             cluster
-                .wait(cluster.rest.post(&collection(kind, "default"), &object))
+                .block_on(cluster.rest.post(&collection(kind, "default"), &object))
                 .success("an object of ours");
         }
         let plane = &cluster.covenant.cluster;
@@ -112,23 +112,24 @@ pub(super) fn check(_: &Rig) -> Outcome {
         for (path, object) in foreign() {
             let kind = object["kind"].as_str().unwrap();
             let one = format!("{path}/outage");
-            let created = cluster.wait(cluster.rest.post(path, &object));
+            let created = cluster.block_on(cluster.rest.post(path, &object));
             note(&mut wrong, &format!("{kind} created"), &created);
             let label = json!({"metadata": {"labels": {"outage": "over"}}});
-            let changed = cluster.wait(cluster.rest.patch(&one, &label));
+            let changed = cluster.block_on(cluster.rest.patch(&one, &label));
             note(&mut wrong, &format!("{kind} changed"), &changed);
-            let deleted = cluster.wait(cluster.rest.delete(&one));
+            let deleted = cluster.block_on(cluster.rest.delete(&one));
             note(&mut wrong, &format!("{kind} deleted"), &deleted);
             written += 1;
         }
         let mut gone = 0;
         for (kind, _) in ours("outage") {
             let path = format!("{}/outage", collection(kind, "default"));
-            let deleted = cluster.wait(cluster.rest.delete(&path));
+            let deleted = cluster.block_on(cluster.rest.delete(&path));
             note(&mut wrong, &format!("{kind} deleted"), &deleted);
-            let free = cluster.wait(cluster.rest.patch(&path, &json!({"metadata": {"finalizers": null}})));
+            let free =
+                cluster.block_on(cluster.rest.patch(&path, &json!({"metadata": {"finalizers": null}})));
             note(&mut wrong, &format!("{kind} freed"), &free);
-            gone += usize::from(cluster.wait(cluster.rest.get(&path)).code == 404);
+            gone += usize::from(cluster.block_on(cluster.rest.get(&path)).code == 404);
         }
         let figure = format!(
             "{written} foreign kinds created, changed and deleted, {gone} of ours gone; wrong: {wrong:?}"

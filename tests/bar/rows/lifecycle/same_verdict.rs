@@ -119,7 +119,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         let (mut objects, mut compared, mut wrong) = (0, 0, Vec::new());
         for faulty in faulty::selection() {
             objects += 1;
-            let ways = cluster.wait(ways(cluster, &faulty));
+            let ways = cluster.block_on(ways(cluster, &faulty));
             let Some(mut created) = ways[0].1.clone() else { continue };
             created.retain(|cause| cause.0 != IMMUTABLE);
             for (way, errors) in &ways[1..] {

@@ -74,7 +74,7 @@ pub(super) fn register(cluster: &Cluster, server: &PostgreSql) {
         "adminCredentialRef": {"name": "h2"}});
     let instance = object(Kind::PostgreSQLInstance, "", "h2", &spec);
     cluster
-        .wait(cluster.rest.post(&collection(Kind::PostgreSQLInstance, ""), &instance))
+        .block_on(cluster.rest.post(&collection(Kind::PostgreSQLInstance, ""), &instance))
         .success("an Instance");
     cluster
         .covenant
@@ -96,7 +96,7 @@ pub(super) fn create(cluster: &Cluster, namespace: &str, count: usize) {
             }
         }
     };
-    cluster.wait(join_all((0..16).map(user)));
+    cluster.block_on(join_all((0..16).map(user)));
 }
 
 /// Samples the number of Covenant's PostgreSQL connections every second until `is_over` is set. Returns the maximum.
@@ -234,7 +234,7 @@ pub(super) fn neighbour_waits(cluster: &Cluster) -> Duration {
     create(cluster, "neighbour", 1);
     let path = format!("{}/neighbour0", collection(Kind::PostgreSQLTenant, "neighbour"));
     let is_ready = || {
-        let tenant = cluster.wait(cluster.rest.get(&path)).success("the Tenant");
+        let tenant = cluster.block_on(cluster.rest.get(&path)).success("the Tenant");
         (tenant["status"]["phase"] == "Ready").then_some(())
     };
     eventually_within(TIMEOUT, "the neighbour is Ready", is_ready, String::new);

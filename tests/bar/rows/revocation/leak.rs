@@ -49,7 +49,7 @@ impl<'a> Leak<'a> {
         let edit = json!({"metadata": {"annotations": {names::REVOKE_ANNOTATION: request}}});
 
         let begun = Instant::now();
-        cluster.wait(cluster.rest.patch(&path, &edit)).success("a request");
+        cluster.block_on(cluster.rest.patch(&path, &edit)).success("a request");
         wait();
         poll("the Secret has a new password", || self.password() != leaked);
         poll("the Secret works", || self.log_in(&self.password()).is_some());
@@ -57,7 +57,7 @@ impl<'a> Leak<'a> {
 
         assert!(self.log_in(&leaked).is_none(), "the leaked password works");
         wait_until("the revocation is reported", || {
-            cluster.wait(cluster.rest.get(&path)).body["status"]["login"]["revoked"] == request
+            cluster.block_on(cluster.rest.get(&path)).body["status"]["login"]["revoked"] == request
         });
         time
     }
@@ -77,7 +77,7 @@ impl<'a> Leak<'a> {
 
     pub(super) fn password(&self) -> String {
         let path = format!("/api/v1/namespaces/{NAMESPACE}/secrets/h2-{NAME}-postgresql");
-        let secret = self.cluster.wait(self.cluster.rest.get(&path)).success("the Secret");
+        let secret = self.cluster.block_on(self.cluster.rest.get(&path)).success("the Secret");
         let secret: Secret = serde_json::from_value(secret).unwrap();
         String::from_utf8(secret.data.unwrap()["password"].0.clone()).unwrap()
     }
@@ -96,7 +96,7 @@ impl<'a> Leak<'a> {
     /// Counts the rows of `pg_stat_activity` that match `filter`.
     pub(super) fn count_sessions(&self, filter: &str) -> usize {
         let query = format!("SELECT pid FROM pg_stat_activity WHERE {filter}");
-        self.cluster.wait(self.superuser.query_typed(&query, &[])).unwrap().len()
+        self.cluster.block_on(self.superuser.query_typed(&query, &[])).unwrap().len()
     }
 }
 
@@ -104,7 +104,7 @@ impl<'a> Leak<'a> {
 fn connect(cluster: &Cluster, server: &PostgreSql, user: &str, password: &str) -> Option<Client> {
     let mut config = Config::new();
     config.host("127.0.0.1").port(server.port).user(user).password(password).dbname(user);
-    cluster.wait(async {
+    cluster.block_on(async {
         let (client, connection) = config.connect(NoTls).await.ok()?;
         tokio::spawn(connection);
         Some(client)

@@ -102,12 +102,12 @@ fn beside_drops(leak: &Leak<'_>) -> Duration {
     let paused = Paused::new(&[leak.server.psql("postgres", checkpointer).success().trim().to_owned()]);
     for number in 0..DROPS {
         let path = format!("{}/dropped{number}", collection(Kind::PostgreSQLTenant, "dropped"));
-        let tenant = cluster.wait(cluster.rest.get(&path)).success("a Tenant");
+        let tenant = cluster.block_on(cluster.rest.get(&path)).success("a Tenant");
         let database = format!("{databases}/{}", tenant["status"]["databaseRef"]["name"].as_str().unwrap());
         cluster
-            .wait(cluster.rest.patch(&database, &json!({"spec": {"reclaimPolicy": "Delete"}})))
+            .block_on(cluster.rest.patch(&database, &json!({"spec": {"reclaimPolicy": "Delete"}})))
             .success("a policy");
-        cluster.wait(cluster.rest.delete(&path)).success("a deletion");
+        cluster.block_on(cluster.rest.delete(&path)).success("a deletion");
     }
     let time = best(|| {
         // The third waits for one of their connections.
@@ -118,7 +118,8 @@ fn beside_drops(leak: &Leak<'_>) -> Duration {
     });
     drop(paused);
     wait_until("the drops are complete", || {
-        cluster.wait(cluster.rest.get(&databases)).success("a list")["items"].as_array().unwrap().len() == 1
+        cluster.block_on(cluster.rest.get(&databases)).success("a list")["items"].as_array().unwrap().len()
+            == 1
     });
     time
 }

@@ -77,7 +77,7 @@ impl Forms {
         let mut forms = BTreeMap::new();
         for (kind, group, name, object) in objects() {
             let path = "/apis/apps/v1/namespaces/default/deployments?dryRun=All";
-            let causes = cluster.wait(cluster.rest.post(path, &object)).causes("a built-in object");
+            let causes = cluster.block_on(cluster.rest.post(path, &object)).causes("a built-in object");
             let second = format!("{name}second");
             for form in FORMS {
                 let Output { stderr, .. } = form.run(cluster, &object, &second);
@@ -134,7 +134,7 @@ pub(super) fn heads(cluster: &Cluster) -> BTreeMap<String, String> {
     ];
     let mut heads = BTreeMap::new();
     for (path, object) in faulty {
-        let answer = cluster.wait(cluster.rest.post(&format!("{path}?dryRun=All"), &object));
+        let answer = cluster.block_on(cluster.rest.post(&format!("{path}?dryRun=All"), &object));
         for cause in answer.body["details"]["causes"].as_array().into_iter().flatten() {
             let (reason, message) = (cause["reason"].as_str().unwrap(), cause["message"].as_str().unwrap());
             heads.entry(reason.to_owned()).or_insert_with(|| head(message).to_owned());

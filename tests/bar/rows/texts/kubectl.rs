@@ -83,8 +83,8 @@ impl Texts {
         let second = format!("{name}second");
         let printed = FORMS.map(|form| (form, form.run(cluster, &faulty.object, &second))).to_vec();
         let path = format!("{}?dryRun=All", collection_of(&faulty.object));
-        let answer = cluster.wait(cluster.rest.post(&path, &faulty.object));
-        let of_second = cluster.wait(cluster.rest.post(&path, &faulty.named(&second)));
+        let answer = cluster.block_on(cluster.rest.post(&path, &faulty.object));
+        let of_second = cluster.block_on(cluster.rest.post(&path, &faulty.named(&second)));
         let of_second = if of_second.code == 422 { of_second.causes("the second") } else { Vec::new() };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let causes = answer.body["details"]["causes"].as_array().into_iter().flatten();

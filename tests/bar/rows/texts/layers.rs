@@ -31,7 +31,7 @@ fn store_invalid_contracts(cluster: &Cluster, namespace: &str) -> Vec<(Faulty, V
             faulty.object["metadata"]["namespace"] = json!(namespace);
             let object = faulty.named(&format!("old-{place}"));
             if faulty.kind == Kind::SecretContract {
-                let answer = cluster.wait(cluster.rest.post(&collection_of(&object), &object));
+                let answer = cluster.block_on(cluster.rest.post(&collection_of(&object), &object));
                 if answer.code == 201 {
                     stored.push((faulty, answer.body));
                 }
@@ -50,7 +50,7 @@ fn edited(cluster: &Cluster, stored: &Value) -> Answer {
     object["spec"]["requiredKeys"] = json!(keys);
     let path =
         format!("{}/{}", collection_of(&object), object["metadata"]["name"].as_str().unwrap_or_default());
-    cluster.wait(cluster.rest.put(&path, &object))
+    cluster.block_on(cluster.rest.put(&path, &object))
 }
 
 /// Extracts and unescapes the quoted message of an HTTP `Warning` header.
@@ -106,7 +106,7 @@ pub(super) fn annotations(_: &Rig) -> Outcome {
             crate::cluster::object(Kind::SecretContract, &namespace, name, &spec)
         };
         let all = collection(Kind::SecretContract, &namespace);
-        let post = |object: &Value| cluster.wait(cluster.rest.post(&all, object));
+        let post = |object: &Value| cluster.block_on(cluster.rest.post(&all, object));
         let old = cluster.unasked(|| post(&contract("old", "9BAD"))).success("stored unseen");
         post(&contract("good", "GOOD")).success("allowed");
         post(&contract("bad", "9BAD")).causes("refused");
@@ -165,7 +165,7 @@ pub(super) fn each_fault_once(_: &Rig) -> Outcome {
         let all = faulty::all();
         for faulty in &all {
             let path = format!("{}?dryRun=All&fieldValidation=Strict", collection_of(&faulty.object));
-            let answer = cluster.wait(cluster.rest.post(&path, &faulty.object));
+            let answer = cluster.block_on(cluster.rest.post(&path, &faulty.object));
             let refusal = Refusal::of(&answer);
             reported += refusal.causes.len();
             if refusal.by_webhook {

@@ -86,7 +86,7 @@ pub fn edit(setup: &CertificateSetup, patch: &Value) {
         .header("content-type", "application/json-patch+json")
         .body(patch.to_string().into_bytes())
         .unwrap();
-    setup.wait(setup.admin.request::<Value>(request)).unwrap_or_else(|error| panic!("{patch}: {error}"));
+    setup.block_on(setup.admin.request::<Value>(request)).unwrap_or_else(|error| panic!("{patch}: {error}"));
 }
 
 /// Returns how many times the controller has written the webhook configuration so far.

@@ -61,7 +61,7 @@ impl CertificateSetup {
         Self { cluster, port: free_port(), health_port: free_port(), runtime, admin, _guard: guard }
     }
 
-    pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+    pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 
@@ -113,7 +113,7 @@ impl CertificateSetup {
 
     pub fn configuration(&self) -> Value {
         let request = http::Request::get(CONFIGURATION).body(Vec::new()).unwrap();
-        self.wait(self.admin.request::<Value>(request)).expect("the configuration")
+        self.block_on(self.admin.request::<Value>(request)).expect("the configuration")
     }
 
     /// Returns the decoded `caBundle` and the `failurePolicy` of each webhook in the live configuration.
@@ -213,7 +213,7 @@ impl CertificateSetup {
 
     /// The certificate that the webhook presents to a client that trusts `bundle`, or the connection error.
     pub fn shown(&self, bundle: &str) -> Result<CertificateDer<'static>, String> {
-        self.wait(tls::connect(self.port, bundle, None))
+        self.block_on(tls::connect(self.port, bundle, None))
     }
 
     /// Runs only the certificate controller, inside the test process, with the given certificate lifetimes.

@@ -48,7 +48,7 @@ impl Steady {
     /// Stops sending. Returns the number of requests and the unexpected responses.
     pub fn stop(self, setup: &CertificateSetup) -> (usize, Vec<String>) {
         self.stop.store(true, Ordering::Relaxed);
-        setup.wait(self.task).unwrap();
+        setup.block_on(self.task).unwrap();
         let wrong = self.wrong.lock().unwrap().clone();
         (self.asked.load(Ordering::Relaxed), wrong)
     }

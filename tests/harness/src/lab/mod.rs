@@ -146,7 +146,7 @@ impl Lab {
         self.cluster.as_static()
     }
 
-    pub fn wait<T>(&self, future: impl Future<Output = T>) -> T {
+    pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
 

@@ -45,7 +45,7 @@ impl Lab {
     ) -> Value {
         let api = self.api(group, version, kind, namespace);
         let object: DynamicObject = serde_json::from_value(object.clone()).unwrap();
-        let made = self.wait(api.create(&PostParams::default(), &object)).expect("it is created");
+        let made = self.block_on(api.create(&PostParams::default(), &object)).expect("it is created");
         serde_json::to_value(made).unwrap()
     }
 
@@ -59,7 +59,7 @@ impl Lab {
         let object = json!({"apiVersion": format!("{GROUP}/v1alpha1"), "kind": kind,
             "metadata": {"name": name}, "spec": spec});
         let object: DynamicObject = serde_json::from_value(object).unwrap();
-        let made = self.wait(async { api.create(&PostParams::default(), &object).await })?;
+        let made = self.block_on(async { api.create(&PostParams::default(), &object).await })?;
         Ok(serde_json::to_value(made).unwrap())
     }
 
@@ -70,7 +70,7 @@ impl Lab {
             "metadata": {"name": name}, "spec": spec});
         let object: DynamicObject = serde_json::from_value(object).unwrap();
         let parameters = PostParams { dry_run: true, ..PostParams::default() };
-        self.wait(async { api.create(&parameters, &object).await }).map(drop)
+        self.block_on(async { api.create(&parameters, &object).await }).map(drop)
     }
 
     pub fn instance(&self, name: &str) -> Value {
@@ -107,13 +107,13 @@ impl Lab {
 
     pub fn find(&self, kind: &str, name: &str) -> Option<Value> {
         let (api, name) = self.ours(kind, name);
-        let found = self.wait(api.get_opt(name)).expect("a read");
+        let found = self.block_on(api.get_opt(name)).expect("a read");
         found.map(|object| serde_json::to_value(object).unwrap())
     }
 
     pub fn all(&self, kind: &str) -> Vec<Value> {
         let everywhere = self.api(GROUP, "v1alpha1", kind, None);
-        let list = self.wait(async { everywhere.list(&ListParams::default()).await }).expect("a list");
+        let list = self.block_on(async { everywhere.list(&ListParams::default()).await }).expect("a list");
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
@@ -121,7 +121,7 @@ impl Lab {
     pub fn patch(&self, kind: &str, name: &str, patch: &Value) -> Result<Value, kube::Error> {
         let (api, name) = self.ours(kind, name);
         let patched =
-            self.wait(async { api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await })?;
+            self.block_on(async { api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await })?;
         Ok(serde_json::to_value(patched).unwrap())
     }
 
@@ -141,7 +141,7 @@ impl Lab {
     /// Lists the Events in a namespace. Events about cluster-scoped objects are in `default`.
     pub fn events_in(&self, namespace: &str) -> Vec<Value> {
         let api = self.api("events.k8s.io", "v1", "Event", Some(namespace));
-        let list = self.wait(async { api.list(&ListParams::default()).await }).expect("a list");
+        let list = self.block_on(async { api.list(&ListParams::default()).await }).expect("a list");
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
@@ -150,24 +150,24 @@ impl Lab {
         let patch = json!({"status": status});
         let (api, name) = self.ours(kind, name);
         let patch = Patch::Merge(&patch);
-        let patched = self.wait(async { api.patch_status(name, &PatchParams::default(), &patch).await });
+        let patched = self.block_on(async { api.patch_status(name, &PatchParams::default(), &patch).await });
         serde_json::to_value(patched.expect("the status is patched")).unwrap()
     }
 
     pub fn delete(&self, kind: &str, name: &str) {
         let (api, name) = self.ours(kind, name);
-        self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
+        self.block_on(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
     /// Like `delete`, with explicit parameters.
     pub fn delete_with(&self, kind: &str, name: &str, parameters: &DeleteParams) {
         let (api, name) = self.ours(kind, name);
-        self.wait(async { api.delete(name, parameters).await }).expect("it is deleted");
+        self.block_on(async { api.delete(name, parameters).await }).expect("it is deleted");
     }
 
     pub fn delete_namespace(&self, name: &str) {
         let api = self.api("", "v1", "Namespace", None);
-        self.wait(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
+        self.block_on(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
     }
 
     /// Makes a Database available again after its Tenant was deleted, by removing `spec.tenantRef`. Uses the JSON patch that
@@ -179,7 +179,7 @@ impl Lab {
         ]);
         let patch: Patch<()> = Patch::Json(serde_json::from_value(edit).unwrap());
         let (api, name) = self.ours(DATABASE, database);
-        self.wait(async { api.patch(name, &PatchParams::default(), &patch).await }).map(drop)
+        self.block_on(async { api.patch(name, &PatchParams::default(), &patch).await }).map(drop)
     }
 
     /// A client for the Leases in the controller's namespace.
@@ -190,20 +190,22 @@ impl Lab {
     /// Lists the claim Leases, each of which reserves a database name or a role name for one Database.
     pub fn claims(&self) -> Vec<Value> {
         let api = self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"));
-        let list =
-            self.wait(api.list(&ListParams::default().labels(&format!("{GROUP}/claim")))).expect("a list");
+        let list = self
+            .block_on(api.list(&ListParams::default().labels(&format!("{GROUP}/claim"))))
+            .expect("a list");
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
     /// Applies a JSON merge patch to a Lease in the controller's namespace.
     pub fn patch_lease(&self, name: &str, patch: &Value) {
         let leases = self.leases();
-        self.wait(leases.patch(name, &PatchParams::default(), &Patch::Merge(patch))).expect("it is patched");
+        self.block_on(leases.patch(name, &PatchParams::default(), &Patch::Merge(patch)))
+            .expect("it is patched");
     }
 
     pub fn delete_lease(&self, name: &str) {
         let leases = self.leases();
-        self.wait(leases.delete(name, &DeleteParams::default())).expect("it is deleted");
+        self.block_on(leases.delete(name, &DeleteParams::default())).expect("it is deleted");
     }
 
     /// Binds one of Covenant's ClusterRoles to a user, and waits until the permission takes effect.
@@ -231,7 +233,7 @@ impl Lab {
             .header("impersonate-user", user)
             .body(patch.to_string().into_bytes())
             .unwrap();
-        self.wait(self.admin.request::<Value>(request))
+        self.block_on(self.admin.request::<Value>(request))
     }
 
     /// Grants the ClusterRole `role` to `user`, then creates a Database or Instance as that user.
@@ -252,7 +254,7 @@ impl Lab {
             .header("impersonate-user", user)
             .body(body)
             .unwrap();
-        self.wait(self.admin.request::<Value>(request))
+        self.block_on(self.admin.request::<Value>(request))
     }
 }
 

@@ -67,7 +67,7 @@ impl Lab {
     pub fn until_namespace_gone(&self, name: &str) {
         let api = self.api("", "v1", "Namespace", None);
         wait_until(&format!("namespace {name} is gone"), || {
-            self.wait(api.get_opt(name)).expect("a read").is_none()
+            self.block_on(api.get_opt(name)).expect("a read").is_none()
         });
     }
 }

@@ -26,7 +26,7 @@ pub fn back_up(world: &World) -> Vec<Value> {
     let mut backup = Vec::new();
     for (api_version, kind, namespace) in collections {
         let types = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
-        let list = lab.wait(api(world, &types, namespace).list(&ListParams::default())).unwrap();
+        let list = lab.block_on(api(world, &types, namespace).list(&ListParams::default())).unwrap();
         backup.extend(
             list.into_iter().map(|object| json!(DynamicObject { types: Some(types.clone()), ..object })),
         );
@@ -52,7 +52,7 @@ fn stripped(world: &World, object: &Value) -> (Api<DynamicObject>, DynamicObject
 pub fn lose(world: &World, backup: &[Value]) {
     let no_finalizers = Patch::Merge(json!({"metadata": {"finalizers": null}}));
     for (api, object) in backup.iter().map(|object| stripped(world, object)) {
-        let deleted = world.lab.wait(async {
+        let deleted = world.lab.block_on(async {
             api.patch(&object.name_any(), &PatchParams::default(), &no_finalizers).await?;
             api.delete(&object.name_any(), &DeleteParams::default()).await
         });
@@ -66,7 +66,7 @@ pub fn lose(world: &World, backup: &[Value]) {
 /// Recreates the objects as Velero does: with new UIDs and without owner references.
 pub fn restore(world: &World, backup: &[Value]) {
     for (api, object) in backup.iter().map(|object| stripped(world, object)) {
-        world.lab.wait(api.create(&PostParams::default(), &object)).unwrap();
+        world.lab.block_on(api.create(&PostParams::default(), &object)).unwrap();
     }
 }
 

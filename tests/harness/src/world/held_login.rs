@@ -59,7 +59,7 @@ impl HeldLogin {
             }
         });
 
-        let mut to_server = wait(&runtime, begin(server, &mut to_client)).expect("the login begins");
+        let mut to_server = block_on(&runtime, begin(server, &mut to_client)).expect("the login begins");
         let resumed = Arc::new(Notify::new());
         let signal = resumed.clone();
         runtime.spawn(async move {
@@ -81,11 +81,13 @@ impl HeldLogin {
         self.resume();
         wait_until("the held login succeeds or fails", || self.login.is_finished());
         let session = self.session.lock().unwrap();
-        session.as_ref().is_some_and(|session| wait(&self.runtime, session.simple_query("SELECT 1")).is_ok())
+        session
+            .as_ref()
+            .is_some_and(|session| block_on(&self.runtime, session.simple_query("SELECT 1")).is_ok())
     }
 }
 
-fn wait<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
+fn block_on<T>(runtime: &Runtime, work: impl Future<Output = T>) -> T {
     runtime.block_on(async { tokio::time::timeout(PATIENCE, work).await }).expect("the server answers")
 }
 

@@ -155,7 +155,7 @@ impl World {
     /// Deletes the admin Secret of the Instance `main`.
     pub fn delete_admin_secret(&self) {
         let secrets = self.lab.api("", "v1", "Secret", Some("covenant-system"));
-        self.lab.wait(secrets.delete("main", &DeleteParams::default())).unwrap();
+        self.lab.block_on(secrets.delete("main", &DeleteParams::default())).unwrap();
     }
 
     /// Creates an Instance for `server`, and the Secret with its administrator's credential.
