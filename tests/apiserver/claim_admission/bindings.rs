@@ -6,7 +6,7 @@ use harness::health::metric;
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{cluster, database, dynamic, existing, instance, invalid, refused, tenant_ref};
+use super::{covenant, database, dynamic, existing, instance, invalid, refused, tenant_ref};
 
 fn bind(tenant: &Value, uid: &str) -> Value {
     json!({"spec": {"tenantRef": tenant_ref(tenant, uid)}})
@@ -14,28 +14,28 @@ fn bind(tenant: &Value, uid: &str) -> Value {
 
 #[test]
 fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
-    let cluster = cluster();
-    let shop = cluster.namespace("truth");
-    cluster.create(&instance("main")).success();
+    let covenant = cluster();
+    let shop = covenant.namespace("truth");
+    covenant.create(&instance("main")).success();
     let legacy = database("truth-legacy", "main", "old", "owner");
-    cluster.create(&legacy).success();
+    covenant.create(&legacy).success();
     let asks = existing(&shop, "asks", "truth-legacy");
-    let uid = cluster.created(&asks);
+    let uid = covenant.created(&asks);
     let other = existing(&shop, "other", "something-else");
-    let other_uid = cluster.created(&other);
+    let other_uid = covenant.created(&other);
     let gone = "00000000-0000-4000-8000-000000000000";
     for (tenant, uid) in
         [(&asks, gone), (&other, other_uid.as_str()), (&existing(&shop, "nobody", "x"), uid.as_str())]
     {
-        let printed = cluster.patch(&legacy, &bind(tenant, uid), &[]).failure();
+        let printed = covenant.patch(&legacy, &bind(tenant, uid), &[]).failure();
         assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
     }
     // With `-v=8`, kubectl prints the raw response. Check the status code and cause type that an API client would see.
-    let answer = cluster.patch(&legacy, &bind(&asks, gone), &["-v=8"]).failure();
+    let answer = covenant.patch(&legacy, &bind(&asks, gone), &["-v=8"]).failure();
     assert!(answer.contains("FieldValueNotFound") && answer.contains("422"), "{answer}");
     let waits = eventually("the reviews are logged", || {
         let updates =
-            cluster.logged_reviews("truth-legacy").into_iter().filter(|line| line["operation"] == "update");
+            covenant.logged_reviews("truth-legacy").into_iter().filter(|line| line["operation"] == "update");
         let waits: Vec<f64> = updates.map(|line| line["seconds"].as_f64().unwrap()).collect();
         (waits.len() >= 4).then_some(waits)
     });
@@ -44,24 +44,24 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
         "the Tenant was waited for: {waits:?}"
     );
 
-    cluster.patch(&legacy, &bind(&asks, &uid), &[]).success();
+    covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
     let stays = "may be set where there is none and removed as a whole, but never changed";
-    let printed = cluster.patch(&legacy, &bind(&other, &other_uid), &[]).failure();
+    let printed = covenant.patch(&legacy, &bind(&other, &other_uid), &[]).failure();
     assert!(printed.contains("spec.tenantRef") && printed.contains(stays), "{printed}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
-    let cluster = cluster();
-    let shop = cluster.namespace("reopen");
-    cluster.create(&instance("main")).success();
+    let covenant = cluster();
+    let shop = covenant.namespace("reopen");
+    covenant.create(&instance("main")).success();
     let legacy = database("legacy", "main", "old", "owner");
-    cluster.create(&legacy).success();
+    covenant.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");
-    let uid = cluster.created(&asks);
-    cluster.patch(&legacy, &bind(&asks, &uid), &[]).success();
-    let reopen = || cluster.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
+    let uid = covenant.created(&asks);
+    covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
+    let reopen = || covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
     let expected = |text: &str| invalid(&legacy, &[&format!("spec.tenantRef: Forbidden: {text}")]);
     assert_eq!(
         reopen().failure(),
@@ -71,12 +71,12 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
         )
     );
     let release = json!({"policy": "Retain", "tenantRef": tenant_ref(&asks, &uid), "releasedAt": "2026-01-01T00:00:00Z"});
-    cluster.set_status(&legacy, &json!({"phase": "Released", "release": release}));
+    covenant.set_status(&legacy, &json!({"phase": "Released", "release": release}));
     let live = expected("cannot be removed while the tenant still exists; wait until it is gone");
     assert_eq!(reopen().failure(), live);
-    cluster.cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
+    covenant.cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
     let more = json!({"spec": {"tenantRef": null, "reclaimPolicy": "Delete"}});
-    cluster.patch(&legacy, &more, &[]).failure();
+    covenant.patch(&legacy, &more, &[]).failure();
     let reopened = eventually("the database is re-opened", || {
         Some(reopen()).filter(covenant::controlplane::Output::is_success)
     });
@@ -88,51 +88,51 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
 #[test]
 #[ignore = "slow"]
 fn tenant_ref_set_without_admission_can_be_restored() {
-    let cluster = cluster();
-    let shop = cluster.namespace("moved");
-    cluster.create(&instance("main")).success();
+    let covenant = cluster();
+    let shop = covenant.namespace("moved");
+    covenant.create(&instance("main")).success();
     let legacy = database("legacy", "main", "old", "owner");
-    let made = cluster.created(&legacy);
+    let made = covenant.created(&legacy);
     let (first, second) = (existing(&shop, "first", "legacy"), existing(&shop, "second", "legacy"));
-    let (first_uid, second_uid) = (cluster.created(&first), cluster.created(&second));
-    let remove = || cluster.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
+    let (first_uid, second_uid) = (covenant.created(&first), covenant.created(&second));
+    let remove = || covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
     let has_it = json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": made}});
-    cluster.patch(&legacy, &bind(&second, &second_uid), &[]).success();
+    covenant.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
     // Removing `spec.tenantRef` must be rejected while the Tenant that it names (`second`) is bound. This holds even if the
     // Database's status names another Tenant (`first`).
-    cluster.set_status(&second, &has_it);
-    cluster.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
+    covenant.set_status(&second, &has_it);
+    covenant.set_status(&legacy, &json!({"phase": "Bound", "tenantRef": tenant_ref(&first, &first_uid)}));
     refused("the removal", || {
-        cluster.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &["--dry-run=server"])
+        covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &["--dry-run=server"])
     });
-    cluster.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
+    covenant.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
     let recorded_only =
         "may only be restored to the value recorded in status.tenantRef; the database is released from there";
-    let printed = cluster.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
+    let printed = covenant.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
-    cluster.patch(&legacy, &bind(&first, &first_uid), &[]).success();
+    covenant.patch(&legacy, &bind(&first, &first_uid), &[]).success();
     // The same rule applies if the Database's status is empty. `spec.tenantRef` now names `first`, so the field can be
     // removed only while `first` is not bound. It does not matter whether `second` is bound.
-    cluster.set_status(&first, &has_it);
-    cluster.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
+    covenant.set_status(&first, &has_it);
+    covenant.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
     assert!(printed.contains("cannot be removed before the release"), "{printed}");
-    cluster.set_status(&second, &has_it);
-    cluster.set_status(&first, &json!({"phase": "Pending", "databaseRef": null}));
+    covenant.set_status(&second, &has_it);
+    covenant.set_status(&first, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
-    wait_until("it is put back", || cluster.patch(&legacy, &bind(&second, &second_uid), &[]).is_success());
+    wait_until("it is put back", || covenant.patch(&legacy, &bind(&second, &second_uid), &[]).is_success());
 }
 
 #[test]
 fn targets_are_frozen_from_phase_binding_on() {
-    let cluster = cluster();
-    let shop = cluster.namespace("frozen");
-    cluster.create(&instance("main")).success();
+    let covenant = cluster();
+    let shop = covenant.namespace("frozen");
+    covenant.create(&instance("main")).success();
     let orders = dynamic(&shop, "orders", "main");
-    cluster.create(&orders).success();
+    covenant.create(&orders).success();
     let edits = [
         (
             json!({"spec": {"provision": {"database": "other"}}}),
@@ -146,15 +146,15 @@ fn targets_are_frozen_from_phase_binding_on() {
              docs/postgresql-change.md#rename-its-secret",
         ),
     ];
-    let edit = |patch: &Value| cluster.patch(&orders, patch, &["--dry-run=server"]);
+    let edit = |patch: &Value| covenant.patch(&orders, patch, &["--dry-run=server"]);
     for phase in ["", "Pending"] {
-        cluster.set_status(&orders, &json!({"phase": phase}));
+        covenant.set_status(&orders, &json!({"phase": phase}));
         for (patch, _) in &edits {
             edit(patch).success();
         }
     }
     for phase in ["Binding", "Bound"] {
-        cluster.set_status(&orders, &json!({"phase": phase}));
+        covenant.set_status(&orders, &json!({"phase": phase}));
         for (patch, line) in &edits {
             let printed = edit(patch).failure();
             // The CRD's CEL rule rejects the edit before the webhook sees it. The rule has the same message as the webhook,
@@ -167,27 +167,27 @@ fn targets_are_frozen_from_phase_binding_on() {
     // The Tenant may have no status yet. In that case only the webhook can reject the edit, because CEL rules cannot see the
     // Database.
     let legacy = database("legacy", "main", "old", "owner");
-    cluster.create(&legacy).success();
+    covenant.create(&legacy).success();
     let asks = existing(&shop, "asks", "legacy");
-    let uid = cluster.created(&asks);
-    cluster.patch(&legacy, &bind(&asks, &uid), &[]).success();
+    let uid = covenant.created(&asks);
+    covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
     let frozen = &edits[1];
-    let printed = refused("the edit", || cluster.patch(&asks, &frozen.0, &["--dry-run=server"]));
+    let printed = refused("the edit", || covenant.patch(&asks, &frozen.0, &["--dry-run=server"]));
     assert_eq!(printed, invalid(&asks, &[frozen.1]));
-    cluster.cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
+    covenant.cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 
 /// A Database refers to a Tenant that exists, but is not yet in the webhook's cache.
 #[test]
 #[ignore = "slow"]
 fn webhook_waits_for_an_uncached_tenant() {
-    let cluster = cluster();
-    let shop = cluster.namespace("behind");
-    cluster.create(&instance("main")).success();
-    let proxy = Proxy::start(cluster.cluster.as_static(), "covenant-webhook", "behind");
-    cluster.restart_webhook_with(&proxy.kubeconfig);
-    cluster.ready();
-    let received = || metric(cluster.health_port, "covenant_webhook_body_bytes_count");
+    let covenant = cluster();
+    let shop = covenant.namespace("behind");
+    covenant.create(&instance("main")).success();
+    let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "behind");
+    covenant.restart_webhook_with(&proxy.kubeconfig);
+    covenant.ready();
+    let received = || metric(covenant.health_port, "covenant_webhook_body_bytes_count");
     // The webhook waits only one second for an unknown Tenant. A busy machine can miss that, so a round is repeated if
     // the webhook's log shows that the whole second has passed.
     let mut round = 0;
@@ -195,15 +195,15 @@ fn webhook_waits_for_an_uncached_tenant() {
         round += 1;
         let name = format!("legacy{round}");
         let legacy = database(&name, "main", &name, &name);
-        cluster.create(&legacy).success();
+        covenant.create(&legacy).success();
         proxy.hold("postgresqltenants");
         let asks = existing(&shop, &format!("asks{round}"), &name);
-        let uid = cluster.created(&asks);
-        let printed = cluster.patch(&legacy, &bind(&asks, &uid), &[]).failure();
+        let uid = covenant.created(&asks);
+        let printed = covenant.patch(&legacy, &bind(&asks, &uid), &[]).failure();
         assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
         let before = received();
         let bound = std::thread::scope(|scope| {
-            let bound = scope.spawn(|| cluster.patch(&legacy, &bind(&asks, &uid), &[]));
+            let bound = scope.spawn(|| covenant.patch(&legacy, &bind(&asks, &uid), &[]));
             wait_until("the review arrives", || received() > before);
             // A webhook that does not wait has refused by then.
             std::thread::sleep(std::time::Duration::from_millis(200));
@@ -211,7 +211,7 @@ fn webhook_waits_for_an_uncached_tenant() {
             bound.join().unwrap()
         });
         let logged = eventually("three reviews are logged", || {
-            let logged = cluster.logged_reviews(&name);
+            let logged = covenant.logged_reviews(&name);
             (logged.len() >= 3).then_some(logged)
         });
         for refusal in logged.iter().filter(|review| review["verdict"] == "refused") {
@@ -221,7 +221,7 @@ fn webhook_waits_for_an_uncached_tenant() {
             assert_eq!(bound.stderr, printed);
             return None;
         }
-        let reviews = cluster.reviews("PostgreSQLDatabase", &name);
+        let reviews = covenant.reviews("PostgreSQLDatabase", &name);
         assert_eq!(reviews, ["create allowed", "update refused", "update allowed"]);
         Some(())
     });

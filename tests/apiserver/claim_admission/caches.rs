@@ -7,31 +7,31 @@ use covenant::controlplane::{KUBE_APISERVER, Signal};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::json;
 
-use super::{GROUP, cluster, database, dynamic, instance, refused};
+use super::{GROUP, covenant, database, dynamic, instance, refused};
 
 /// The webhook's service account may not list Tenants at first, so only the readiness check for Tenants fails.
 #[test]
 #[ignore = "slow"]
 fn the_webhook_is_not_ready_before_all_caches_have_synced() {
-    let cluster = cluster();
-    cluster.create(&database("legacy", "main", "old", "owner")).success();
+    let covenant = cluster();
+    covenant.create(&database("legacy", "main", "old", "owner")).success();
     let role = |resources: &[&str]| {
         let rules =
             json!([{"apiGroups": [GROUP], "resources": resources, "verbs": ["get", "list", "watch"]}]);
         json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "half"},
             "rules": rules})
     };
-    cluster.apply(&role(&["postgresqldatabases", "postgresqlinstances"]));
-    cluster.cluster.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
+    covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances"]));
+    covenant.cluster.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
-    cluster.cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
-    let half = cluster.cluster.kubeconfig_of("covenant-system", "half");
-    cluster.restart_webhook_with(&half);
+    covenant.cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
+    let half = covenant.cluster.kubeconfig_of("covenant-system", "half");
+    covenant.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
-        let ok = |check: &str| Some(cluster.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
+        let ok = |check: &str| Some(covenant.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
         let others = ok("serving")? && ok("postgresqldatabases")? && ok("postgresqlinstances")?;
-        let tenants = cluster.webhook_health("/readyz/postgresqltenants")?;
-        (others && tenants.1.contains("cannot list")).then(|| cluster.webhook_health("/readyz"))?
+        let tenants = covenant.webhook_health("/readyz/postgresqltenants")?;
+        (others && tenants.1.contains("cannot list")).then(|| covenant.webhook_health("/readyz"))?
     });
     assert_eq!(code, 503, "{text}");
     assert!(
@@ -44,39 +44,39 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     );
     // If the unready webhook is called anyway, it must not warn about missing objects, because its cache is incomplete. It
     // still rejects conflicts with the objects that it has cached.
-    cluster.wait_until_asked();
-    let shop = cluster.namespace("half");
-    let output = cluster.rehearse(&dynamic(&shop, "orders", "missing"));
+    covenant.wait_until_asked();
+    let shop = covenant.namespace("half");
+    let output = covenant.rehearse(&dynamic(&shop, "orders", "missing"));
     assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
-    let printed = cluster.rehearse(&database("new", "main", "old", "free")).failure();
+    let printed = covenant.rehearse(&database("new", "main", "old", "free")).failure();
     assert!(printed.contains("spec.database: Duplicate value"), "{printed}");
-    cluster.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));
-    eventually("ready once all is listed", || (cluster.webhook_health("/readyz")?.0 == 200).then_some(()));
-    let output = cluster.rehearse(&dynamic(&shop, "orders", "missing"));
+    covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));
+    eventually("ready once all is listed", || (covenant.webhook_health("/readyz")?.0 == 200).then_some(()));
+    let output = covenant.rehearse(&dynamic(&shop, "orders", "missing"));
     assert_eq!(output.stderr, "Warning: spec.provision.instanceRef.name: Not found: \"missing\"\n");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_stores_survive_a_restart_of_the_api_server() {
-    let cluster = cluster();
-    let shop = cluster.namespace("restart");
+    let covenant = cluster();
+    let shop = covenant.namespace("restart");
     for object in [instance("main"), database("before", "main", "before", "before")] {
-        cluster.create(&object).success();
+        covenant.create(&object).success();
     }
-    refused("a name taken before", || cluster.rehearse(&dynamic(&shop, "before", "main")));
+    refused("a name taken before", || covenant.rehearse(&dynamic(&shop, "before", "main")));
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
-    cluster.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
-    assert_eq!(cluster.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
-    cluster.cluster.processes().start_again(KUBE_APISERVER).unwrap();
-    cluster.cluster.wait_until_ready().unwrap();
-    cluster.wait_until_asked();
-    let known = cluster.rehearse(&dynamic(&shop, "before", "main")).failure();
+    covenant.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
+    assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
+    covenant.cluster.processes().start_again(KUBE_APISERVER).unwrap();
+    covenant.cluster.wait_until_ready().unwrap();
+    covenant.wait_until_asked();
+    let known = covenant.rehearse(&dynamic(&shop, "before", "main")).failure();
     assert!(known.contains("Duplicate value: \"before\""), "{known}");
-    cluster.create(&database("after", "main", "after", "after")).success();
-    refused("a name taken after", || cluster.rehearse(&dynamic(&shop, "after", "main")));
-    cluster.cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
+    covenant.create(&database("after", "main", "after", "after")).success();
+    refused("a name taken after", || covenant.rehearse(&dynamic(&shop, "after", "main")));
+    covenant.cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
     wait_until("a name that is free again passes", || {
-        cluster.rehearse(&dynamic(&shop, "before", "main")).is_success()
+        covenant.rehearse(&dynamic(&shop, "before", "main")).is_success()
     });
 }

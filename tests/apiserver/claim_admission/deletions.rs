@@ -6,7 +6,7 @@ use harness::environment::Command;
 use harness::{Cluster, Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{WebhookCluster, cluster, database, dynamic, existing, instance, refused};
+use super::{WebhookCluster, covenant, database, dynamic, existing, instance, refused};
 
 /// A running controller, killed on drop.
 pub(super) struct Controller(&'static Cluster);
@@ -61,76 +61,76 @@ fn bound_text(database: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn bound_database_is_protected_until_its_tenant_is_deleted() {
-    let cluster = cluster();
-    let shop = cluster.namespace("protected");
-    let controller = cluster.start_controller();
-    cluster.create(&instance("main")).success();
-    let uid = cluster.created(&dynamic(&shop, "bound", "main"));
+    let covenant = cluster();
+    let shop = covenant.namespace("protected");
+    let controller = covenant.start_controller();
+    covenant.create(&instance("main")).success();
+    let uid = covenant.created(&dynamic(&shop, "bound", "main"));
     let name = format!("tenant-{uid}");
     eventually("the Tenant is bound", || {
-        let tenant = cluster.get(&["postgresqltenant", "bound", "-n", &shop])?;
+        let tenant = covenant.get(&["postgresqltenant", "bound", "-n", &shop])?;
         (tenant["status"]["phase"] == "Bound").then_some(())
     });
     for dry_run in [&["--dry-run=server"][..], &[]] {
         let printed = refused("the Database's deletion", || {
-            cluster.delete(&[&["postgresqldatabase", &name], dry_run].concat())
+            covenant.delete(&[&["postgresqldatabase", &name], dry_run].concat())
         });
         assert_eq!(printed, bound_text(&name));
         let printed = refused("the Instance's deletion", || {
-            cluster.delete(&[&["postgresqlinstance", "main"], dry_run].concat())
+            covenant.delete(&[&["postgresqlinstance", "main"], dry_run].concat())
         });
         let text = format!(
             "PostgreSQLInstance \"main\" is still referred to by 1 PostgreSQLDatabase (\"{name}\"). {CHECK_POLICY}. Then delete them"
         );
         assert_eq!(printed, denied(&text));
     }
-    let found = cluster.get(&["postgresqldatabase", &name]).unwrap();
+    let found = covenant.get(&["postgresqldatabase", &name]).unwrap();
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
     // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
-    cluster.cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
-    wait_until("the namespace is gone", || cluster.get(&["namespace", &shop]).is_none());
+    covenant.cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
+    wait_until("the namespace is gone", || covenant.get(&["namespace", &shop]).is_none());
     let phase = eventually("the Database is released", || {
-        let database = cluster.get(&["postgresqldatabase", &name])?;
+        let database = covenant.get(&["postgresqldatabase", &name])?;
         let phase = database["status"]["phase"].as_str()?.to_owned();
         (phase == "Released").then_some(phase)
     });
     assert_eq!(phase, "Released");
     wait_until("a released Database may be deleted", || {
-        cluster.delete(&["postgresqldatabase", &name]).is_success()
+        covenant.delete(&["postgresqldatabase", &name]).is_success()
     });
-    wait_until("it is gone", || cluster.get(&["postgresqldatabase", &name]).is_none());
+    wait_until("it is gone", || covenant.get(&["postgresqldatabase", &name]).is_none());
     wait_until("an Instance that nothing refers to may be deleted", || {
-        cluster.delete(&["postgresqlinstance", "main"]).is_success()
+        covenant.delete(&["postgresqlinstance", "main"]).is_success()
     });
     drop(controller);
 
-    assert_eq!(cluster.reviews("PostgreSQLTenant", "bound"), ["create allowed"]);
-    let mut of_database = cluster.reviews("PostgreSQLDatabase", &name);
+    assert_eq!(covenant.reviews("PostgreSQLTenant", "bound"), ["create allowed"]);
+    let mut of_database = covenant.reviews("PostgreSQLDatabase", &name);
     of_database.retain(|review| !review.starts_with("delete"));
     assert_eq!(of_database, ["create allowed"], "status and finalizers are never asked about");
 }
 
 #[test]
 fn deletion_protection_covers_used_objects_and_fails_open() {
-    let cluster = cluster();
-    let shop = cluster.namespace("unprotected");
+    let covenant = cluster();
+    let shop = covenant.namespace("unprotected");
     let held = |mut object: Value| {
         object["metadata"]["finalizers"] = json!(["covenant.test/hold"]);
         object
     };
-    cluster.create(&instance("main")).success();
-    cluster.create(&instance("unused")).success();
-    let uid = cluster.created(&held(database("legacy", "main", "old", "owner")));
-    cluster.create(&database("free", "main", "free", "free")).success();
+    covenant.create(&instance("main")).success();
+    covenant.create(&instance("unused")).success();
+    let uid = covenant.created(&held(database("legacy", "main", "old", "owner")));
+    covenant.create(&database("free", "main", "free", "free")).success();
     let user = existing(&shop, "legacy", "legacy");
-    cluster.create(&user).success();
-    cluster.create(&dynamic(&shop, "waiting", "main")).success();
+    covenant.create(&user).success();
+    covenant.create(&dynamic(&shop, "waiting", "main")).success();
 
     // A Database can still be deleted if a Tenant requests it but is not bound to it yet.
-    cluster.delete(&["postgresqldatabase", "legacy", "--dry-run=server"]).success();
-    cluster.set_status(&user, &json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": uid}}));
-    let delete = |more: &[&str]| cluster.delete(&[&["postgresqldatabase", "legacy"], more].concat());
+    covenant.delete(&["postgresqldatabase", "legacy", "--dry-run=server"]).success();
+    covenant.set_status(&user, &json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": uid}}));
+    let delete = |more: &[&str]| covenant.delete(&[&["postgresqldatabase", "legacy"], more].concat());
     // The Database has no `spec.tenantRef`, so the denial includes a kubectl command that finds the bound Tenant.
     let printed = refused("the Database's deletion", || delete(&["--dry-run=server"]));
     let found = format!(
@@ -142,23 +142,23 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     );
     assert_eq!(printed, text);
     let arguments: Vec<&str> = found.split(' ').skip(1).chain(["-o", "name"]).collect();
-    assert_eq!(cluster.cluster.kubectl(&arguments).success().lines().count(), 1);
-    let printed = cluster.delete(&["postgresqlinstance", "main"]).failure();
+    assert_eq!(covenant.cluster.kubectl(&arguments).success().lines().count(), 1);
+    let printed = covenant.delete(&["postgresqlinstance", "main"]).failure();
     let text = "PostgreSQLInstance \"main\" is still referred to by 2 PostgreSQLDatabases (\"free\", \"legacy\") and 1 \
                 PostgreSQLTenant without a database yet. Check reclaimPolicy first: Retain keeps the data, and \
                 Delete drops it. Then delete them";
     assert_eq!(printed, denied(text));
-    cluster.delete(&["postgresqldatabase", "free"]).success();
-    cluster.delete(&["postgresqlinstance", "unused"]).success();
-    cluster.delete(&["postgresqltenant", "legacy", "waiting", "-n", &shop, "--dry-run=server"]).success();
+    covenant.delete(&["postgresqldatabase", "free"]).success();
+    covenant.delete(&["postgresqlinstance", "unused"]).success();
+    covenant.delete(&["postgresqltenant", "legacy", "waiting", "-n", &shop, "--dry-run=server"]).success();
 
-    cluster.kill_webhook();
+    covenant.kill_webhook();
     delete(&[]).success();
-    cluster.delete(&["postgresqlinstance", "main"]).success();
-    let found = cluster.get(&["postgresqldatabase", "legacy"]).expect("its finalizer is the real guard");
+    covenant.delete(&["postgresqlinstance", "main"]).success();
+    let found = covenant.get(&["postgresqldatabase", "legacy"]).expect("its finalizer is the real guard");
     assert!(found["metadata"]["deletionTimestamp"].is_string());
-    cluster.start_webhook();
-    cluster.ready();
+    covenant.start_webhook();
+    covenant.ready();
     // Deleting an object that is already terminating is allowed.
     delete(&[]).success();
 }

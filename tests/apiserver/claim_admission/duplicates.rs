@@ -3,7 +3,7 @@
 use harness::{Finished as _, eventually, wait_until_or};
 use serde_json::{Value, json};
 
-use super::{WebhookCluster, cluster, database, dynamic, existing, instance, invalid, refused, tenant};
+use super::{WebhookCluster, covenant, database, dynamic, existing, instance, invalid, refused, tenant};
 
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
     see docs/postgresql-change.md";
@@ -26,32 +26,32 @@ fn import(name: &str, path: &str) -> Value {
 }
 
 /// Asserts that creating each object is rejected with exactly the given error lines.
-fn all_are_refused(cluster: &WebhookCluster, cases: &[(Value, &[&str])]) {
+fn all_are_refused(covenant: &WebhookCluster, cases: &[(Value, &[&str])]) {
     for (object, lines) in cases {
         // Each kind has its own watch, so an early refusal may have only some of the lines.
         let expected = invalid(object, lines);
         wait_until_or(
             &expected,
             || {
-                let output = cluster.rehearse(object);
+                let output = covenant.rehearse(object);
                 !output.is_success() && output.stderr == expected
             },
-            || format!(": {:?}", cluster.rehearse(object)),
+            || format!(": {:?}", covenant.rehearse(object)),
         );
     }
 }
 
 #[test]
 fn names_on_a_server_are_taken_once() {
-    let cluster = cluster();
-    let (shop, other) = (cluster.namespace("taken-shop"), cluster.namespace("taken-other"));
+    let covenant = cluster();
+    let (shop, other) = (covenant.namespace("taken-shop"), covenant.namespace("taken-other"));
     for object in [
         instance("main"),
         instance("second"),
         dynamic(&shop, "orders", "main"),
         database("legacy", "main", "old", "owner"),
     ] {
-        cluster.create(&object).success();
+        covenant.create(&object).success();
     }
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "old", "loginRole": "orders"}});
@@ -66,7 +66,7 @@ fn names_on_a_server_are_taken_once() {
         format!("spec.provision.loginRole: Duplicate value: \"orders\": {ROLE}"),
     ];
     all_are_refused(
-        &cluster,
+        &covenant,
         &[
             (tenant(&other, "billing", &spec), &[&of_provision[0], &of_provision[1]]),
             (dynamic(&other, "orders", "main"), &[&of_default[0], &of_default[1]]),
@@ -75,7 +75,7 @@ fn names_on_a_server_are_taken_once() {
         ],
     );
     for free in [dynamic(&other, "orders", "second"), database("new", "second", "old", "owner")] {
-        let output = cluster.rehearse(&free);
+        let output = covenant.rehearse(&free);
         assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
     }
 }
@@ -83,8 +83,8 @@ fn names_on_a_server_are_taken_once() {
 #[test]
 #[ignore = "slow"]
 fn secret_names_and_credential_paths_must_be_unique() {
-    let cluster = cluster();
-    let shop = cluster.namespace("delivered");
+    let covenant = cluster();
+    let shop = covenant.namespace("delivered");
     let named =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "a_b", "loginRole": "a_b"}});
     for object in [
@@ -96,7 +96,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
         existing(&shop, "legacy", "legacy"),
         import("imported", "team/imported"),
     ] {
-        cluster.create(&object).success();
+        covenant.create(&object).success();
     }
     let secret = "is delivered to another Tenant in this namespace; set another secretName";
     let delivery = "is taken in this namespace by another Tenant; rename this one";
@@ -108,7 +108,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
     let place = "spec.credentialRef.path: Duplicate value: \"team/imported\": is the location of another \
                  Database's credential; each needs its own";
     all_are_refused(
-        &cluster,
+        &covenant,
         &[
             (with_secret(dynamic(&shop, "two", "main"), "login"), &[&declared]),
             (with_secret(dynamic(&shop, "two", "main"), "main-a-b-postgresql"), &[&derived]),
@@ -117,33 +117,33 @@ fn secret_names_and_credential_paths_must_be_unique() {
             (import("again", "team/imported"), &[place]),
         ],
     );
-    let elsewhere = cluster.namespace("delivered-elsewhere");
-    cluster.rehearse(&with_secret(dynamic(&elsewhere, "two", "main"), "login")).success();
-    cluster.rehearse(&import("again", "team/other")).success();
+    let elsewhere = covenant.namespace("delivered-elsewhere");
+    covenant.rehearse(&with_secret(dynamic(&elsewhere, "two", "main"), "login")).success();
+    covenant.rehearse(&import("again", "team/other")).success();
 }
 
 #[test]
 #[ignore = "slow"]
 fn instance_admin_database_cannot_be_claimed() {
-    let cluster = cluster();
-    let shop = cluster.namespace("own-database");
+    let covenant = cluster();
+    let shop = covenant.namespace("own-database");
     let connecting = |name: &str, database: &str| {
         let mut instance = instance(name);
         instance["spec"]["endpoint"]["database"] = json!(database);
         instance
     };
-    cluster.create(&connecting("main", "admin")).success();
+    covenant.create(&connecting("main", "admin")).success();
     let first = database("first", "main", "admin", "free");
     let own = "spec.database: Invalid value: \"admin\": must not be the database that the Instance itself connects to (its \
                endpoint.database)";
-    all_are_refused(&cluster, &[(first, &[own])]);
+    all_are_refused(&covenant, &[(first, &[own])]);
     for claim in [database("legacy", "main", "old", "owner"), dynamic(&shop, "orders", "main")] {
-        cluster.create(&claim).success();
+        covenant.create(&claim).success();
     }
     for taken in ["old", "orders"] {
         let to = connecting("main", taken);
         let printed = refused(taken, || {
-            cluster.patch(&to, &json!({"spec": {"endpoint": {"database": taken}}}), &["--dry-run=server"])
+            covenant.patch(&to, &json!({"spec": {"endpoint": {"database": taken}}}), &["--dry-run=server"])
         });
         let line = format!(
             "spec.endpoint.database: Duplicate value: \"{taken}\": belongs to a Tenant or Database on \
@@ -151,7 +151,7 @@ fn instance_admin_database_cannot_be_claimed() {
         );
         assert_eq!(printed, invalid(&to, &[&line]));
     }
-    cluster.patch(&instance("main"), &json!({"spec": {"endpoint": {"database": "other"}}}), &[]).success();
+    covenant.patch(&instance("main"), &json!({"spec": {"endpoint": {"database": "other"}}}), &[]).success();
 }
 
 /// A new Tenant may request the database and role names of a Database that is going away. The Tenant is admitted with one
@@ -160,9 +160,9 @@ fn instance_admin_database_cannot_be_claimed() {
 #[test]
 #[ignore = "slow"]
 fn name_of_a_departing_holder_is_only_a_warning() {
-    let cluster = cluster();
-    let shop = cluster.namespace("leaving");
-    cluster.create(&instance("main")).success();
+    let covenant = cluster();
+    let shop = covenant.namespace("leaving");
+    covenant.create(&instance("main")).success();
     for (way, status) in [
         ("releasing", json!({"phase": "Releasing"})),
         ("released", json!({"phase": "Released"})),
@@ -170,16 +170,16 @@ fn name_of_a_departing_holder_is_only_a_warning() {
     ] {
         let mut holder = database(way, "main", way, way);
         holder["metadata"]["finalizers"] = json!(["covenant.test/hold"]);
-        cluster.create(&holder).success();
+        covenant.create(&holder).success();
         let newcomer = dynamic(&shop, way, "main");
-        refused(way, || cluster.rehearse(&newcomer));
+        refused(way, || covenant.rehearse(&newcomer));
         if status.is_null() {
-            cluster.cluster.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
+            covenant.cluster.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
         } else {
-            cluster.set_status(&holder, &status);
+            covenant.set_status(&holder, &status);
         }
         let warned = eventually("the newcomer passes", || {
-            let output = cluster.rehearse(&newcomer);
+            let output = covenant.rehearse(&newcomer);
             output.is_success().then_some(output.stderr)
         });
         let line = |field: &str, text: &str| {
@@ -192,8 +192,8 @@ fn name_of_a_departing_holder_is_only_a_warning() {
 /// GitOps tools apply objects in any order, so a reference to a missing object causes only a warning.
 #[test]
 fn missing_database_or_instance_is_only_a_warning() {
-    let cluster = cluster();
-    let shop = cluster.namespace("order");
+    let covenant = cluster();
+    let shop = covenant.namespace("order");
     let missing = "Not found: \"main\"";
     for (object, warning) in [
         (
@@ -205,10 +205,10 @@ fn missing_database_or_instance_is_only_a_warning() {
         (dynamic(&shop, "orders", "main"), format!("spec.provision.instanceRef.name: {missing}")),
         (database("legacy", "main", "old", "owner"), format!("spec.instanceRef.name: {missing}")),
     ] {
-        let output = cluster.create(&object);
+        let output = covenant.create(&object);
         assert!(output.is_success(), "{output:?}");
         assert_eq!(output.stderr, format!("Warning: {warning}\n"));
     }
-    let output = cluster.create(&instance("main"));
+    let output = covenant.create(&instance("main"));
     assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
 }

@@ -13,7 +13,7 @@ use harness::{Finished as _, wait_until};
 use serde_json::Value;
 
 use super::protocol::{Verified, Verifying, ready};
-use super::{WebhookCluster, cluster, database, dynamic, instance, tenant_ref};
+use super::{WebhookCluster, covenant, database, dynamic, instance, tenant_ref};
 
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
 const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
@@ -40,23 +40,23 @@ impl FakeServers for FakeRestoredServer {
 }
 
 /// Starts the controllers. Also returns a Tenant and its Database as a backup would contain them, without creating them.
-fn backup(cluster: &WebhookCluster, namespace: &str) -> (Verifying, Value, Value) {
-    let server = FakeRestoredServer(Verified(cluster.created(&instance("main"))));
+fn backup(covenant: &WebhookCluster, namespace: &str) -> (Verifying, Value, Value) {
+    let server = FakeRestoredServer(Verified(covenant.created(&instance("main"))));
     let tenant = dynamic(namespace, "shop", "main");
     let mut kept = database(KEPT, "main", "shop", "shop");
     kept["spec"]["tenantRef"] = tenant_ref(&tenant, FORMER_UID);
-    (Verifying::on(cluster, Arc::new(server)), tenant, kept)
+    (Verifying::on(covenant, Arc::new(server)), tenant, kept)
 }
 
 /// Sets the `hand-back` annotation on the restored Database, as a user who has the ClusterRole `role`.
-fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
+fn annotate_as(covenant: &WebhookCluster, role: &str, namespace: &str) -> covenant::controlplane::Output {
     let user = format!("{namespace}-{role}");
     let binding = ["create", "clusterrolebinding", &user, "--clusterrole", role, "--user", &user];
-    cluster.cluster.kubectl(&binding).success();
+    covenant.cluster.kubectl(&binding).success();
     wait_until("the role is in force", || {
-        cluster.cluster.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success()
+        covenant.cluster.kubectl(&["auth", "can-i", "patch", "pgdb", "--as", &user]).is_success()
     });
-    cluster.cluster.kubectl(&[
+    covenant.cluster.kubectl(&[
         "annotate",
         "pgdb",
         KEPT,
@@ -66,58 +66,58 @@ fn annotate_as(cluster: &WebhookCluster, role: &str, namespace: &str) -> covenan
     ])
 }
 
-fn hand_back(cluster: &WebhookCluster, namespace: &str) {
+fn hand_back(covenant: &WebhookCluster, namespace: &str) {
     let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
     for object in [&of_tenant[..], &["pgdb", KEPT]] {
-        cluster.until(object, "names the command", |found| ready(found).1.contains("covenant hand-back"));
+        covenant.until(object, "names the command", |found| ready(found).1.contains("covenant hand-back"));
     }
-    let refusal = annotate_as(cluster, "covenant-database-repair", namespace).failure();
+    let refusal = annotate_as(covenant, "covenant-database-repair", namespace).failure();
     assert!(refusal.contains("must be allowed to reopen"), "{refusal}");
-    annotate_as(cluster, "covenant-resource-admin", namespace).success();
+    annotate_as(covenant, "covenant-resource-admin", namespace).success();
     let tenant =
-        cluster.until(&of_tenant, "is bound", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
-    let kept = cluster.until(&["pgdb", KEPT], "is bound", |kept| ready(kept).0 == "Bound");
+        covenant.until(&of_tenant, "is bound", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
+    let kept = covenant.until(&["pgdb", KEPT], "is bound", |kept| ready(kept).0 == "Bound");
     assert_eq!(kept["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
     assert!(kept["metadata"]["annotations"][HAND_BACK_ANNOTATION].is_null());
-    assert_eq!(cluster.list("postgresqldatabases").len(), 1);
+    assert_eq!(covenant.list("postgresqldatabases").len(), 1);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
-    let cluster = cluster();
-    let namespace = cluster.namespace("restored-last");
-    let (_controller, tenant, kept) = backup(&cluster, &namespace);
-    cluster.create(&kept).success();
-    cluster.until(&["pgdb", KEPT], "is Released", |kept| ready(kept).0 == "Released");
+    let covenant = cluster();
+    let namespace = covenant.namespace("restored-last");
+    let (_controller, tenant, kept) = backup(&covenant, &namespace);
+    covenant.create(&kept).success();
+    covenant.until(&["pgdb", KEPT], "is Released", |kept| ready(kept).0 == "Released");
     wait_until("the webhook warns", || {
-        let output = cluster.rehearse(&tenant);
+        let output = covenant.rehearse(&tenant);
         assert!(output.is_success(), "{output:?}");
         output.stderr.contains("of a former tenant of this name")
     });
-    cluster.create(&tenant).success();
-    hand_back(&cluster, &namespace);
+    covenant.create(&tenant).success();
+    hand_back(&covenant, &namespace);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
-    let cluster = cluster();
-    let namespace = cluster.namespace("restored-first");
-    let (_controller, tenant, kept) = backup(&cluster, &namespace);
-    cluster.create(&tenant).success();
+    let covenant = cluster();
+    let namespace = covenant.namespace("restored-first");
+    let (_controller, tenant, kept) = backup(&covenant, &namespace);
+    covenant.create(&tenant).success();
     let of_tenant = ["postgresqltenant", "shop", "-n", &namespace];
-    cluster.until(&of_tenant, "finds the names taken", |tenant| ready(tenant).0 == "ProvisioningFailed");
-    cluster.create(&kept).success();
-    hand_back(&cluster, &namespace);
+    covenant.until(&of_tenant, "finds the names taken", |tenant| ready(tenant).0 == "ProvisioningFailed");
+    covenant.create(&kept).success();
+    hand_back(&covenant, &namespace);
 }
 
 #[test]
 fn a_tenant_that_is_a_hook_is_admitted_with_a_warning() {
-    let cluster = cluster();
-    cluster.created(&instance("main"));
-    let mut tenant = dynamic(&cluster.namespace("hook"), "shop", "main");
+    let covenant = cluster();
+    covenant.created(&instance("main"));
+    let mut tenant = dynamic(&covenant.namespace("hook"), "shop", "main");
     tenant["metadata"]["annotations"] = serde_json::json!({"argocd.argoproj.io/hook": "PreSync"});
-    let output = cluster.rehearse(&tenant);
+    let output = covenant.rehearse(&tenant);
     assert!(output.is_success() && output.stderr.contains("Argo CD deletes a hook"), "{output:?}");
 }

@@ -20,9 +20,9 @@ const GROUP: &str = "database.ayatori.ddupan.top";
 
 /// Takes a cluster with a running webhook, and waits until the webhook's caches are filled.
 fn cluster() -> WebhookCluster {
-    let cluster = WebhookCluster(Installation::new());
-    cluster.ready();
-    cluster
+    let covenant = WebhookCluster(Installation::new());
+    covenant.ready();
+    covenant
 }
 
 /// An [`Installation`] with the steps that these tests share.

@@ -96,7 +96,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
     let platform = Platform::new("bao-api-crashes");
     platform.world.lab.proxy.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
-    let (kill, proxy) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
+    let (kill, api_proxy) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
     for (word, fault) in [
         ("before", fault::Fault::KillBefore(kill.clone())),
         ("after", fault::Fault::KillAfter(kill)),
@@ -109,9 +109,9 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
             let is_it = move |write: &Request| {
                 write.method == method && write.target.contains(path) && !write.target.contains("dryRun")
             };
-            proxy.on(1, fault.clone(), is_it)
+            api_proxy.on(1, fault.clone(), is_it)
         });
         run_lifecycle(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
-        assert_eq!(rules.map(|rule| proxy.hits(rule)), [1; 5], "{word}");
+        assert_eq!(rules.map(|rule| api_proxy.hits(rule)), [1; 5], "{word}");
     }
 }

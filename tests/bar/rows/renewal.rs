@@ -64,7 +64,7 @@ struct Issuer(Child);
 
 impl Issuer {
     fn start(setup: &CertificateSetup) -> Self {
-        let kubeconfig = setup.plane.kubeconfig_of(SYSTEM, "covenant-controller");
+        let kubeconfig = setup.cluster.kubeconfig_of(SYSTEM, "covenant-controller");
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.arg(MARK).arg(kubeconfig).stdin(Stdio::piped());
         Self(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
@@ -172,8 +172,8 @@ fn while_ca_sleeps(issuer: &Issuer) -> Instant {
 /// meanwhile. Returns the time at which the webhook was resumed.
 fn while_webhook_sleeps(setup: &CertificateSetup) -> Instant {
     std::thread::sleep(LIFE / 2);
-    setup.plane.processes().signal("webhook", Signal::STOP);
+    setup.cluster.processes().signal("webhook", Signal::STOP);
     std::thread::sleep(LIFE * 2 / 3);
-    setup.plane.processes().signal("webhook", Signal::CONT);
+    setup.cluster.processes().signal("webhook", Signal::CONT);
     Instant::now()
 }

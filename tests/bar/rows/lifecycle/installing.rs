@@ -55,7 +55,7 @@ const ORDERS: [[Part; 3]; 6] = [
 
 /// A control plane on which Covenant is not installed yet.
 struct Installer {
-    plane: ClusterGuard,
+    cluster: ClusterGuard,
     rest: Rest,
     runtime: tokio::runtime::Runtime,
     /// The objects of `overlays/self-managed`. The Service is changed to point at localhost, because this control plane runs
@@ -99,12 +99,12 @@ pub(super) fn check(_: &Rig) -> Outcome {
 }
 
 impl Installer {
-    fn new(plane: ClusterGuard) -> Self {
+    fn new(cluster: ClusterGuard) -> Self {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-        let rest = runtime.block_on(Rest::to(&plane));
+        let rest = runtime.block_on(Rest::to(&cluster));
         let port = free_port();
-        let built = plane.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
+        let built = cluster.kubectl(&["kustomize", &shipped("overlays/self-managed")]).success();
         let mut objects = serde_saphyr::from_multiple::<Value>(&built).unwrap();
         for object in &mut objects {
             match object["kind"].as_str() {
@@ -119,19 +119,19 @@ impl Installer {
                 _ => {}
             }
         }
-        Self { plane, rest, runtime, objects, port }
+        Self { cluster, rest, runtime, objects, port }
     }
 
     fn with_input(&self, arguments: &[&str], objects: &[Value]) -> Output {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
-        self.plane.kubectl_with_input(arguments, &list)
+        self.cluster.kubectl_with_input(arguments, &list)
     }
 
     /// Calls the closure until it returns `Some`. On timeout, panics with the last line of the controller's log.
     #[track_caller]
     fn until<T>(&self, what: &str, poll: impl FnMut() -> Option<T>) -> T {
         eventually_within(TIMEOUT, what, poll, || {
-            let log = std::fs::read_to_string(self.plane.processes().log_file("controller"));
+            let log = std::fs::read_to_string(self.cluster.processes().log_file("controller"));
             format!("; the controller: {}", log.unwrap_or_default().lines().last().unwrap_or_default())
         })
     }
@@ -228,7 +228,8 @@ impl Installer {
     }
 
     fn is_strict(&self) -> bool {
-        let found = self.plane.kubectl(&["get", "validatingwebhookconfiguration", "covenant", "-o", "json"]);
+        let found =
+            self.cluster.kubectl(&["get", "validatingwebhookconfiguration", "covenant", "-o", "json"]);
         let found: Value = serde_json::from_str(&found.stdout).unwrap_or_default();
         ["Fail", "Fail", "Ignore"]
             .iter()
@@ -244,7 +245,7 @@ impl Installer {
         ] {
             let account = format!("covenant-{name}");
             let kubeconfig = self.until("the account has a token", || {
-                self.plane.kubeconfig_for_service_account(SYSTEM, &account).ok()
+                self.cluster.kubeconfig_for_service_account(SYSTEM, &account).ok()
             });
             let health = free_port();
             let mut args = vec![
@@ -260,14 +261,14 @@ impl Installer {
             }
             let mut command = Command::new(program);
             command.args(args);
-            self.plane.processes().start(name, command).unwrap();
+            self.cluster.processes().start(name, command).unwrap();
         }
     }
 
     fn stop_processes(&self) {
         for name in ["webhook", "controller"] {
-            self.plane.processes().signal(name, Signal::KILL);
-            let _ = self.plane.processes().wait(name, Duration::from_secs(10));
+            self.cluster.processes().signal(name, Signal::KILL);
+            let _ = self.cluster.processes().wait(name, Duration::from_secs(10));
         }
     }
 
@@ -278,7 +279,7 @@ impl Installer {
         for (number, part) in order.into_iter().enumerate() {
             self.delete_part(part);
             if number == 0 {
-                self.plane.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
+                self.cluster.kubectl(&["delete", "namespace", TEAM, "--wait=false"]).success();
                 let held = format!("{}/held", collection(Kind::SecretContract, TEAM));
                 let free = json!({"metadata": {"finalizers": null}});
                 let answer = self.block_on(self.rest.patch(&held, &free));
@@ -295,7 +296,7 @@ impl Installer {
             self.until_gone("crd", &format!("{}.{}", kind.plural(), kind.group()));
         }
         round.gone_after = begun.elapsed();
-        let left = self.plane.kubectl(&["get", "validatingwebhookconfigurations", "-o", "name"]).success();
+        let left = self.cluster.kubectl(&["get", "validatingwebhookconfigurations", "-o", "name"]).success();
         if !left.trim().is_empty() {
             round.wrong.push(format!("{order:?}: left behind: {left}"));
         }
@@ -309,20 +310,20 @@ impl Installer {
         match part {
             Namespace => {
                 self.stop_processes();
-                self.plane.kubectl(&["delete", "namespace", SYSTEM, "--wait=false"]).success();
+                self.cluster.kubectl(&["delete", "namespace", SYSTEM, "--wait=false"]).success();
             }
             Configuration => {
-                self.plane.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
+                self.cluster.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
             }
             Definitions => {
-                self.plane.kubectl(&["delete", "--wait=false", "-k", &shipped("crds")]).success();
+                self.cluster.kubectl(&["delete", "--wait=false", "-k", &shipped("crds")]).success();
             }
         }
     }
 
     fn until_gone(&self, kind: &str, name: &str) {
         self.until(&format!("{kind} {name} is gone"), || {
-            let found = self.plane.kubectl(&["get", kind, name, "--ignore-not-found", "-o", "name"]);
+            let found = self.cluster.kubectl(&["get", kind, name, "--ignore-not-found", "-o", "name"]);
             (found.is_success() && found.stdout.trim().is_empty()).then_some(())
         });
     }

@@ -17,7 +17,7 @@ impl Cluster {
     pub fn kubectl_with_input(&self, arguments: &[&str], input: &str) -> Output {
         let stream = list_as_stream(input);
         let output =
-            self.cluster.kubectl(arguments, Some(stream.as_deref().unwrap_or(input))).expect("kubectl runs");
+            self.plane.kubectl(arguments, Some(stream.as_deref().unwrap_or(input))).expect("kubectl runs");
         if !arguments.iter().any(|argument| *argument == "get" || argument.starts_with("--dry-run")) {
             self.wait_for_reported(&output.stdout);
         }
