@@ -29,12 +29,12 @@ fn the_tenants_own_database_already_exists() {
         let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
     });
-    let rule = lab.proxy.on(1, make, |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.on_writes(1, make, |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.proxy.hits(rule), 1, "its own creation came too late");
-    let steps = lab.steps();
+    let steps = lab.write_steps();
     let reports =
         steps.iter().filter(|step| ["BeginBinding", "tenant-status"].contains(&step.as_str())).count();
     assert_eq!(reports, 1, "and nobody heard of it: {steps:?}");
@@ -58,20 +58,20 @@ fn the_tenants_own_database_already_exists_and_is_being_deleted() {
         lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
         lab.delete(DATABASE, &name);
     });
-    lab.proxy.on(1, make, |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(1, make, |write| point(write) == "BindDatabase");
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
     let waiting = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert!(waiting["status"]["databaseRef"].is_null(), "it is not bound to what goes");
     let first = uid(&lab.get(DATABASE, &name));
-    lab.check();
+    lab.assert_invariants();
     lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
     let shop = lab.until_bound("shop");
     assert_ne!(
         shop["status"]["databaseRef"]["uid"], first,
         "it was never bound to that one, so it gets another"
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -80,10 +80,10 @@ fn a_label_that_admission_adds_does_not_block_binding() {
     let lab = Arc::new(Lab::running("mutated-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["metadata"]["labels"]["cost-centre"] = json!("a"));
-    lab.proxy.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(1, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     let database = lab.get(DATABASE, shop["status"]["databaseRef"]["name"].as_str().unwrap());
     assert_eq!(database["metadata"]["labels"]["cost-centre"], "a");
 }
@@ -94,14 +94,14 @@ fn spec_mutated_by_admission_is_a_conflict() {
     let lab = Arc::new(Lab::running("mutated-spec"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["spec"]["database"] = json!("another"));
-    lab.proxy.on(1, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(1, Fault::Change(change), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&shop).contains("spec.database"), "{}", message(&shop));
     assert!(shop["status"]["databaseRef"].is_null());
-    lab.check();
+    lab.assert_invariants();
     let names: Vec<String> = lab.claims().iter().map(|claim| claim["metadata"]["name"].to_string()).collect();
-    assert!(!lab.steps().contains(&"CompleteBinding".to_owned()), "{:?}, {names:?}", lab.steps());
+    assert!(!lab.write_steps().contains(&"CompleteBinding".to_owned()), "{:?}, {names:?}", lab.write_steps());
 }
 
 #[test]
@@ -111,15 +111,15 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
     });
-    let rule = lab.proxy.on(2, Fault::Change(change), |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    let rule = lab.proxy.on_writes(2, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     wait_until("it was changed", || lab.proxy.hits(rule) > 0);
     // The proxy strips `tenantRef` from the first two writes to the Database. The Tenant must not become Bound until a write
     // gets through intact.
     let shop = lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     assert!(ready(&shop).is_some());
-    let steps = lab.steps();
+    let steps = lab.write_steps();
     let last = steps.iter().rposition(|step| step == "BindDatabase").unwrap();
     let done = steps.iter().position(|step| step == "CompleteBinding").unwrap();
     assert!(last < done, "{steps:?}");
@@ -132,7 +132,8 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["metadata"].as_object_mut().unwrap().remove("finalizers");
     });
-    let rule = lab.proxy.on(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
+    let rule =
+        lab.proxy.on_writes(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
     lab.tenant("shop");
     wait_until("it was tried in six passes", || lab.proxy.hits(rule) > 5 * 16);
     std::thread::sleep(Duration::from_secs(4));
@@ -143,5 +144,5 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     );
     lab.proxy.clear();
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }

@@ -22,7 +22,7 @@ enum Asks {
 fn lab(id: &str, asks: Asks) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     if matches!(asks, Asks::Existing) {
-        lab.verified();
+        lab.fake_verified();
         lab.database("orders");
         lab.until_reason(DATABASE, "orders", "Available");
     }
@@ -32,7 +32,7 @@ fn lab(id: &str, asks: Asks) -> Arc<Lab> {
 fn ask(lab: &Lab, asks: Asks) {
     match asks {
         Asks::New => lab.tenant("shop"),
-        Asks::Existing => lab.claimant("shop", "orders"),
+        Asks::Existing => lab.tenant_for("shop", "orders"),
     };
 }
 
@@ -42,7 +42,7 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     let lab = lab(id, asks);
     let fault = fault(&lab);
     let kills = matches!(fault, Fault::KillBefore(_) | Fault::KillAfter(_));
-    let rule = lab.proxy.on(1, fault, move |write| point(write) == at);
+    let rule = lab.proxy.on_writes(1, fault, move |write| point(write) == at);
     ask(&lab, asks);
     wait_until("the fault is met", || lab.proxy.hits(rule) == 1);
     if kills {
@@ -53,15 +53,15 @@ fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) ->
     // Wait for the Database too. If a cache lags, the Database can become Bound later than the Tenant.
     let database = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until(DATABASE, database, "Bound", |database| database["status"]["phase"] == "Bound");
-    lab.check();
+    lab.assert_invariants();
     let finalizers = tenant["metadata"]["finalizers"].as_array().unwrap();
     assert_eq!(finalizers.iter().filter(|one| *one == names::TENANT_FINALIZER).count(), 1);
     assert_eq!(lab.all(DATABASE).len(), 1, "one Database");
     assert_eq!(lab.claims().len(), 2, "two claims");
-    let before = lab.steps().len();
+    let before = lab.write_steps().len();
     lab.restart();
-    lab.check();
-    assert_eq!(lab.steps().len(), before, "a restart writes nothing: {:?}", lab.steps());
+    lab.assert_invariants();
+    assert_eq!(lab.write_steps().len(), before, "a restart writes nothing: {:?}", lab.write_steps());
 }
 
 /// Generates one test per entry. An entry gives the test's name, whether the Tenant requests a new or an existing Database,
@@ -117,13 +117,13 @@ fn the_target_is_changed_before_binding_begins() {
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
     });
-    lab.proxy.on(1, change, |write| point(write) == "BeginBinding");
+    lab.proxy.on_writes(1, change, |write| point(write) == "BeginBinding");
     ask(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["database"], "other");
     let name = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     assert_eq!(lab.get(DATABASE, name)["spec"]["database"], "other");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -133,11 +133,11 @@ fn the_tenant_is_labelled_before_the_completion() {
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
     });
-    lab.proxy.on(1, change, |write| point(write) == "CompleteBinding");
+    lab.proxy.on_writes(1, change, |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["metadata"]["labels"]["team"], "a");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Force-deletes the Tenant just before the controller marks it Bound, then waits until the Database is Released. If `again`
@@ -148,14 +148,14 @@ fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
         if again {
-            lab.claimant("shop", "orders");
+            lab.tenant_for("shop", "orders");
         }
     });
-    lab.proxy.on(1, vanish, |write| point(write) == "CompleteBinding");
+    lab.proxy.on_writes(1, vanish, |write| point(write) == "CompleteBinding");
     // A later read could already find the Tenant gone or replaced.
-    let first = uid(&lab.claimant("shop", "orders"));
+    let first = uid(&lab.tenant_for("shop", "orders"));
     lab.until(DATABASE, "orders", "Released", |database| database["status"]["phase"] == "Released");
-    lab.check();
+    lab.assert_invariants();
     (lab, first)
 }
 
@@ -191,7 +191,7 @@ fn a_foreign_database_has_the_generated_name() {
     lab.start();
     let tenant = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&tenant).contains("spec.database"), "{}", message(&tenant));
-    lab.check();
+    lab.assert_invariants();
     let squatter = lab.get(DATABASE, &name);
     assert_eq!(squatter["spec"]["database"], "squatted");
     assert!(squatter["metadata"]["deletionTimestamp"].is_null());
@@ -201,7 +201,7 @@ fn a_foreign_database_has_the_generated_name() {
 #[ignore = "slow"]
 fn admission_denies_the_creation() {
     let lab = lab("creation-denied", Asks::New);
-    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| {
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     ask(&lab, Asks::New);
@@ -212,18 +212,18 @@ fn admission_denies_the_creation() {
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["loginRole"], "shopkeeper");
     assert!(
-        lab.steps().contains(&"BindDatabase-dry".to_owned()),
+        lab.write_steps().contains(&"BindDatabase-dry".to_owned()),
         "tried without a trace first: {:?}",
-        lab.steps()
+        lab.write_steps()
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_completion() {
     let lab = lab("database-deleted", Asks::New);
-    lab.proxy.on(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
+    lab.proxy.on_writes(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
     ask(&lab, Asks::New);
     wait_until("it is killed", || !lab.is_running());
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
@@ -236,17 +236,17 @@ fn the_database_is_deleted_before_the_completion() {
         first,
         "it was never bound to the first one, so it gets another"
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_status_of_the_database_cannot_be_written() {
     let lab = lab("record-forbidden", Asks::New);
-    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
     ask(&lab, Asks::New);
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -259,8 +259,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
     for number in 0..50 {
         lab.until_both_bound(&format!("shop{number}"));
     }
-    lab.check();
-    let before = lab.steps();
+    lab.assert_invariants();
+    let before = lab.write_steps();
     let writes = |at: &str| before.iter().filter(|step| *step == at).count();
     for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes(at), 50, "{at}");
@@ -269,8 +269,8 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
     // Tenant's and the Database's reconcile may try to create the same Lease.
     assert_eq!(lab.claims().len(), 100);
     lab.restart();
-    lab.check();
-    assert_eq!(lab.steps(), before);
+    lab.assert_invariants();
+    assert_eq!(lab.write_steps(), before);
 }
 
 #[test]
@@ -278,7 +278,7 @@ fn a_restart_over_many_bound_pairs_writes_nothing() {
 fn manual_binding_gets_finalizers_and_claims() {
     let lab = Arc::new(Lab::new("manual-binding"));
     lab.instance("main");
-    let tenant = lab.claimant("shop", "orders");
+    let tenant = lab.tenant_for("shop", "orders");
     let mut spec = Lab::database_spec("orders");
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&tenant)});
     lab.create(DATABASE, "orders", &spec);
@@ -288,7 +288,7 @@ fn manual_binding_gets_finalizers_and_claims() {
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["metadata"]["finalizers"], json!([names::DATABASE_FINALIZER]));
     assert_eq!(lab.claims().len(), 2);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -301,10 +301,10 @@ fn the_tenant_is_deleted_before_the_finalizer() {
         lab.delete(TENANT, "shop");
     });
     // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
-    lab.proxy.on(1, go, |write| point(write) == "AddTenantFinalizer");
+    lab.proxy.on_writes(1, go, |write| point(write) == "AddTenantFinalizer");
     ask(&lab, Asks::New);
     lab.until(TENANT, "shop", "deleting", |tenant| !tenant["metadata"]["deletionTimestamp"].is_null());
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty());
     let off = json!({"metadata": {"finalizers": null}});
     lab.patch(TENANT, "shop", &off).unwrap();
@@ -325,7 +325,7 @@ fn two_tenants_race_for_one_name() {
     assert_eq!(reasons.len(), 2);
     // The loser reports its Conflict while its Database still has a finalizer.
     wait_until("the loser's Database goes", || lab.all(DATABASE).len() == 1);
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 1, "the loser's Database is gone");
     let loser = if outcome("shop").as_deref() == Some("Conflict") { "shop" } else { "store" };
     let tenant = lab.get(TENANT, loser);
@@ -346,7 +346,7 @@ fn a_claim_that_is_removed_by_hand_comes_back() {
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
     wait_until("it is back", || lab.claims().len() == 2);
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
 }
 
@@ -378,7 +378,7 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
         &json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}}),
     );
     let store = lab.until_bound("store");
-    lab.check();
+    lab.assert_invariants();
     let holder = &store["status"]["databaseRef"]["uid"];
     assert!(lab.claims().iter().all(|claim| claim["spec"]["holderIdentity"] == *holder));
     assert_eq!(

@@ -11,7 +11,7 @@ use super::crashes::just_before;
 
 fn bound(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab
 }
@@ -24,11 +24,11 @@ fn deleting_a_bound_database_without_the_webhook_is_blocked() {
     assert!(!database["metadata"]["deletionTimestamp"].is_null());
     let tenant = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert_eq!(tenant["status"]["databaseRef"]["name"], "orders");
-    lab.check();
+    lab.assert_invariants();
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -42,25 +42,25 @@ fn a_lost_database_is_not_replaced() {
     let lost = lab.until_reason(TENANT, "shop", "DatabaseLost");
     assert_eq!(lost["status"]["phase"], "Lost");
     assert_eq!(lost["status"]["databaseRef"]["name"], "orders", "the record stays");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
     let still = lab.get(TENANT, "shop");
     assert_eq!(ready(&still).unwrap().1, "DatabaseLost", "a name is no identity");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_database_is_recreated_before_the_completion() {
     let lab = with_orders("database-recreated");
-    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     let first = uid(&lab.get(DATABASE, "orders"));
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -69,7 +69,7 @@ fn the_database_is_recreated_before_the_completion() {
     lab.start();
     let tenant = lab.until_bound("shop");
     assert_ne!(tenant["status"]["databaseRef"]["uid"], first, "judged afresh");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -80,13 +80,13 @@ fn an_unused_database_can_be_deleted() {
     lab.until_gone(DATABASE, "orders");
     lab.database("goods");
     lab.until_reason(DATABASE, "goods", "Available");
-    lab.claimant("shop", "goods");
+    lab.tenant_for("shop", "goods");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, "goods", "Released");
     lab.delete(DATABASE, "goods");
     lab.until_gone(DATABASE, "goods");
-    lab.check();
+    lab.assert_invariants();
     wait_until("their claims go with them", || lab.claims().is_empty());
 }
 
@@ -100,14 +100,14 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     // Let running reconciles finish before deleting the Tenant. A running reconcile could read the Tenant directly from the
     // API server and see the deletion. It would then remove the Database's finalizer too early for this test.
-    lab.quiet();
+    lab.until_quiet();
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
     assert!(lab.find(DATABASE, "orders").is_some(), "the Tenant still lives, whatever the store shows");
     lab.proxy.release("postgresqltenants");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -115,11 +115,11 @@ fn cached_state_is_confirmed_by_a_live_read() {
 fn uncached_tenant_record_blocks_deletion() {
     let lab = with_orders("uncached-record");
     let hold = just_before(&lab, |lab| lab.proxy.hold("postgresqltenants"));
-    lab.proxy.on(1, hold, |write| point(write) == "CompleteBinding");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, hold, |write| point(write) == "CompleteBinding");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.quiet();
-    lab.pardon();
+    lab.until_quiet();
+    lab.allow_forged_status();
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
@@ -133,7 +133,7 @@ fn uncached_tenant_record_blocks_deletion() {
 #[test]
 fn an_instance_stays_while_it_is_referred_to() {
     let lab = bound("instance-in-use");
-    lab.claimant("lost", "orders");
+    lab.tenant_for("lost", "orders");
     lab.tenant("waits");
     lab.until_bound("waits");
     lab.delete(INSTANCE, "main");
@@ -145,30 +145,30 @@ fn an_instance_stays_while_it_is_referred_to() {
         lab.delete(TENANT, tenant);
         lab.until_gone(TENANT, tenant);
     }
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.find(INSTANCE, "main").is_some(), "Released Databases and the waiting Tenant still hold it");
     for database in lab.all(DATABASE) {
         lab.delete(DATABASE, database["metadata"]["name"].as_str().unwrap());
     }
     wait_until("the Databases are gone", || lab.all(DATABASE).is_empty());
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.find(INSTANCE, "main").is_some(), "the waiting Tenant holds it alone");
     lab.delete(TENANT, "late");
     lab.until_gone(INSTANCE, "main");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_released_import_is_reported_as_retained() {
     let lab = Arc::new(Lab::running("import-retained"));
-    lab.verified();
+    lab.fake_verified();
     let mut spec = Lab::database_spec("orders");
     spec["source"] = json!("Import");
     spec["credentialRef"] = json!({"mount": "secret", "path": "databases/orders"});
     lab.create(DATABASE, "legacy", &spec);
     lab.until_reason(DATABASE, "legacy", "Available");
-    lab.claimant("shop", "legacy");
+    lab.tenant_for("shop", "legacy");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -183,14 +183,14 @@ fn a_released_import_is_reported_as_retained() {
     for part in ["\"orders\"", "PostgreSQLInstance \"main\"", "left as they are"] {
         assert!(note.contains(part), "it says what is kept and where: {note}");
     }
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn longest_name_still_gets_events() {
     let lab = Arc::new(Lab::running("longest-name"));
-    lab.verified();
+    lab.fake_verified();
     let name = format!("{}.{}", "a".repeat(126), "b".repeat(126));
     let mut spec = Lab::database_spec("orders");
     spec["source"] = json!("Import");
@@ -207,7 +207,7 @@ fn longest_name_still_gets_events() {
         (&retained_event["reason"], &retained_event["regarding"]["name"]),
         (&json!("DatabaseRetained"), &json!(name))
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     lab.until_gone(DATABASE, kept);
     lab.until_reason(TENANT, "waits", "InstanceDeleting");
     lab.until(INSTANCE, "main", "without the Database", |instance| !message(instance).contains(kept));
-    lab.check();
+    lab.assert_invariants();
     let one = message(&lab.get(INSTANCE, "main"));
     assert!(
         one.contains("/waits") && !one.contains("PostgreSQLDatabase (") && !one.contains("goes"),
@@ -249,7 +249,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     lab.delete(TENANT, "waits");
     lab.until_gone(INSTANCE, "main");
     assert!(lab.find(TENANT, "goes").is_some(), "that one still names it");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -266,5 +266,5 @@ fn a_tenant_that_lost_its_database_holds_no_instance() {
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.delete(INSTANCE, "main");
     lab.until_gone(INSTANCE, "main");
-    lab.check();
+    lab.assert_invariants();
 }

@@ -60,9 +60,9 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
     assert!(
-        !lab.steps().contains(&"RecordRelease".to_owned()),
+        !lab.write_steps().contains(&"RecordRelease".to_owned()),
         "nothing is released before: {:?}",
-        lab.steps()
+        lab.write_steps()
     );
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
@@ -70,33 +70,33 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "of-a-person of-another");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_forbidden_removal_does_not_block_deletion() {
     let (lab, tenant) = delivered("cleanup-forbidden");
-    lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "main-shop-postgresql", "it is left to the garbage collection");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn killed_after_the_removal() {
     let (lab, tenant) = delivered("cleanup-crash");
-    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
+    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     assert_eq!(external_secrets(&lab), "");
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Registers an unreachable, fail-closed webhook for ExternalSecret deletions, as if the External Secrets Operator were
@@ -128,21 +128,22 @@ fn the_operators_webhook_is_unreachable() {
     lab.until_gone(TENANT, "shop");
     lab.cluster().kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"]).success();
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
     let (lab, _) = delivered("cleanup-retries");
-    let refused = lab.proxy.on(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
+    let refused =
+        lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
     let unanswered =
-        lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
+        lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
     lab.delete(TENANT, "shop");
     wait_until("it is tried again", || lab.proxy.hits(unanswered) > 2);
     let (tried, times) = (lab.proxy.hits(refused), lab.proxy.hits(unanswered));
     assert!(tried <= times + 2, "once a pass, not in circles: {tried} and {times}");
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
-    lab.check();
+    lab.assert_invariants();
 }

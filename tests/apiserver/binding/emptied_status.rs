@@ -25,14 +25,14 @@ fn assert_kept_until_tenant_is_deleted(lab: &Lab, name: &str) {
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}), "the record is put back");
     let database = lab.until_reason(DATABASE, name, "DeletionBlocked");
     assert!(message(&database).contains("Delete the tenant first"), "{}", message(&database));
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, name)), before, "nothing was recreated");
     assert_eq!(lab.all(DATABASE).len(), 1);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, name);
     wait_until("its claims go with it", || lab.claims().is_empty());
-    lab.quiet();
+    lab.until_quiet();
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn a_forged_record_of_release_deletes_nothing() {
     for release in [json!({"completed": false}), json!({"policy": "Delete"}), json!({"policy": "Wipe"})] {
         lab.patch_status(DATABASE, &name, &json!({"release": release, "phase": "Releasing"}));
         lab.until(DATABASE, &name, "Released again", |database| database["status"]["phase"] == "Released");
-        lab.quiet();
+        lab.until_quiet();
         assert_eq!(lab.get(DATABASE, &name)["metadata"]["deletionTimestamp"], Value::Null, "{release}");
     }
     assert_eq!(
@@ -119,7 +119,7 @@ fn database_is_retained_without_tenant_status_and_instance() {
     assert_eq!((uid(&database), &database["metadata"]["deletionTimestamp"]), (before, &Value::Null));
     assert_eq!(database["status"]["release"]["completed"], Value::Null);
     assert_eq!(database["status"]["release"]["policy"], "Retain");
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(lab.all(DATABASE).len(), 1);
 }
 
@@ -151,7 +151,7 @@ fn assert_claim_is_restored(lab: &Lab, lease: &str, name: &str, before: &str) {
     let is_right =
         |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
     lab.until(DATABASE, name, "out of conflict", is_right);
-    lab.quiet();
+    lab.until_quiet();
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn database_survives_emptied_status_and_stolen_claim() {
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert_eq!(shop["status"]["phase"], "Bound");
     lab.until_reason(DATABASE, &name, "Conflict");
-    lab.quiet();
+    lab.until_quiet();
     let database = lab.get(DATABASE, &name);
     assert_eq!((uid(&database), &database["metadata"]["deletionTimestamp"]), (before.clone(), &Value::Null));
     assert_claim_is_restored(&lab, &lease, &name, &before);
@@ -208,10 +208,10 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     assert!(message(&database).contains("Delete the tenant first"), "{}", message(&database));
     let shop = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert_eq!(shop["status"]["phase"], "Pending");
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, &name)), before, "it stays while its Tenant lives");
     lab.restart();
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, &name)), before);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -233,7 +233,7 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     let text = message(&shop);
     assert!(text.contains("delete this tenant and make a new one"), "{text}");
     lab.restart();
-    lab.quiet();
+    lab.until_quiet();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
     // Do what the status message advises: delete the Tenant and create a new one.
     lab.delete(TENANT, "shop");
@@ -266,9 +266,9 @@ fn tenant_with_wiped_status_is_treated_as_new() {
 #[ignore = "slow"]
 fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     let lab = with_orders("lost-and-emptied");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.pardon();
+    lab.allow_forged_status();
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
@@ -287,11 +287,11 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
         (&shop["status"]["phase"], ready(&shop).unwrap().1.as_str()),
         (&json!("Lost"), "DatabaseLost")
     );
-    lab.quiet();
+    lab.until_quiet();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
 }
 
@@ -309,7 +309,7 @@ fn database_is_retained_when_its_tenants_status_was_forged() {
     let database = lab.until_reason(DATABASE, &name, "Released");
     assert_eq!(uid(&database), before);
     assert_eq!(database["status"]["release"]["completed"], Value::Null);
-    lab.quiet();
+    lab.until_quiet();
 }
 
 /// A Database must report Conflict if a Lease that reserves one of its names has no known holder. The status message must
@@ -329,11 +329,11 @@ fn claim_without_database_name_blocks_until_deleted() {
     let text = message(&database);
     assert!(text.contains(&lease) && text.contains("its holder is not named there"), "{text}");
     assert!(text.contains("delete that Lease"), "{text}");
-    lab.quiet();
+    lab.until_quiet();
     lab.delete_lease(&lease);
     let is_right =
         |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
     lab.until(DATABASE, &name, "out of conflict", is_right);
     wait_until("it is taken again", || lab.claims().len() == 2);
-    lab.quiet();
+    lab.until_quiet();
 }

@@ -16,7 +16,7 @@ fn nothing_is_written_until_every_kind_is_listed() {
         // This returns only once the controller is ready.
         scope.spawn(|| lab.start());
         gate.until_holding();
-        lab.at_rest();
+        lab.until_at_rest();
         let writes = lab.proxy.writes();
         gate.open();
         writes

@@ -28,7 +28,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
         lab.patch_status(TENANT, "shop", &json!({"databaseRef": before}));
         until_recovered(&lab, &name);
     }
-    lab.quiet();
+    lab.until_quiet();
     // Cause the conflict again. This time, resolve it by deleting the Tenant, as both status messages advise.
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": {"name": "other", "uid": other}}));
     lab.until_reason(DATABASE, &name, "Conflict");
@@ -37,7 +37,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
     let database = lab.until_reason(DATABASE, &name, "Released");
     assert_eq!(database["status"]["release"]["policy"], "Retain");
     assert_eq!(uid(&lab.get(DATABASE, "other")), other);
-    lab.quiet();
+    lab.until_quiet();
 }
 
 #[test]
@@ -51,11 +51,11 @@ fn a_second_database_is_noticed_by_the_first() {
     for (kind, object) in [(TENANT, "shop"), (DATABASE, "second"), (DATABASE, name.as_str())] {
         lab.until_reason(kind, object, "Conflict");
     }
-    lab.quiet();
+    lab.until_quiet();
     lab.patch(DATABASE, "second", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "second");
     lab.patch_if_there(DATABASE, "second", &json!({"metadata": {"finalizers": null}}));
     lab.until_gone(DATABASE, "second");
     until_recovered(&lab, &name);
-    lab.quiet();
+    lab.until_quiet();
 }

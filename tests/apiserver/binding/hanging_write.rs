@@ -14,7 +14,7 @@ const LONGEST_ADMISSION: Duration = Duration::from_secs(34);
 fn a_write_is_not_given_up_before_the_api_server_would_end_it() {
     let lab = Lab::running("hanging-write");
     let hanging =
-        lab.proxy.on(1, Fault::Delay(Duration::from_hours(1)), |write| point(write) == "BindDatabase");
+        lab.proxy.on_writes(1, Fault::Delay(Duration::from_hours(1)), |write| point(write) == "BindDatabase");
     let begun = Instant::now();
     lab.tenant("shop");
     lab.until_bound("shop");

@@ -14,8 +14,8 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     let lab = Arc::new(Lab::running("undisturbed-new"));
     let tenant = lab.tenant("shop");
     let bound = lab.until_both_bound("shop");
-    lab.check();
-    let steps = lab.steps();
+    lab.assert_invariants();
+    let steps = lab.write_steps();
     let mut order: Vec<_> =
         steps.iter().filter(|step| *step != "database-status" && !step.starts_with("instance")).collect();
     // Sort the last writes, because their order varies: the controller may reconcile either the Tenant or the Database
@@ -41,13 +41,13 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     assert_eq!(ready(&database), Some(("False".into(), "ServerNotObserved".into())));
     assert_eq!(lab.claims().len(), 2);
     lab.restart();
-    lab.check();
-    assert_eq!(lab.steps(), steps, "a restart writes nothing");
+    lab.assert_invariants();
+    assert_eq!(lab.write_steps(), steps, "a restart writes nothing");
 
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until(DATABASE, &name, "Released", |database| database["status"]["phase"] == "Released");
-    lab.check();
+    lab.assert_invariants();
     lab.delete(DATABASE, &name);
     lab.until_gone(DATABASE, &name);
     lab.delete(INSTANCE, "main");
@@ -65,14 +65,14 @@ fn nothing_is_written_while_nothing_changes() {
         lab.until_bound(&format!("shop{number}"));
     }
     // Add a Tenant without a Database, and a Database whose Tenant was deleted. They must not cause writes either.
-    lab.claimant("nobody", "nothing");
+    lab.tenant_for("nobody", "nothing");
     lab.until_reason(TENANT, "nobody", "NotAvailable");
     lab.delete(TENANT, "shop0");
     lab.until_gone(TENANT, "shop0");
     // A new Tenant's wait becomes a problem after half a minute.
     eventually("its one Event", || lab.events().into_iter().find(|event| event["reason"] == "NotAvailable"));
-    lab.check();
-    lab.at_rest();
+    lab.assert_invariants();
+    lab.until_at_rest();
     let before = lab.proxy.writes().len();
     let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
     std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));

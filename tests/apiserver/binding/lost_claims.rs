@@ -30,23 +30,23 @@ fn with_rival(id: &str) -> (Arc<Lab>, String) {
 /// Stops the controller, deletes all Leases that reserve database and role names, and starts the controller again. The
 /// Database `held_up` gets its new Leases only after `rival`, a kind and a name, has had its chance to take the names.
 fn lose_claims(lab: &Lab, held_up: &str, (kind, rival): (&str, &str)) {
-    lab.quiet();
+    lab.until_quiet();
     lab.kill();
     delete_claims(lab);
     // A reconcile that changes nothing is invisible, so make the rival report its Conflict again.
     lab.patch_status(kind, rival, &json!({"conditions": null}));
     let (gate, uid) = (Gate::default(), uid(&lab.get(DATABASE, held_up)));
-    lab.proxy.on(usize::MAX, gate.fault(), move |write| {
+    lab.proxy.on_writes(usize::MAX, gate.fault(), move |write| {
         point(write).starts_with("claim") && write.body["spec"]["holderIdentity"] == uid.as_str()
     });
     lab.start();
     gate.until_holding();
     lab.until_reason(kind, rival, "Conflict");
-    lab.quiet();
+    lab.until_quiet();
     assert!(lab.claims().is_empty(), "the rival has taken a name");
     gate.open();
     wait_until("the claims are back", || lab.claims().len() == 2);
-    lab.quiet();
+    lab.until_quiet();
 }
 
 #[test]
@@ -58,44 +58,44 @@ fn waiting_tenant_does_not_take_over_lost_claims() {
         lab.get(TENANT, "store")["status"]["databaseRef"].is_null(),
         "two Tenants would have one database"
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn waiting_database_does_not_take_over_lost_claims() {
     let lab = with_orders("lost-import");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.create(DATABASE, "copy", &Lab::database_spec("orders"));
     lab.until_reason(DATABASE, "copy", "Conflict");
-    lab.claimant("store", "copy");
+    lab.tenant_for("store", "copy");
     lab.until_reason(TENANT, "store", "NotAvailable");
     lose_claims(&lab, "orders", (DATABASE, "copy"));
     assert!(
         lab.get(TENANT, "store")["status"]["databaseRef"].is_null(),
         "two Tenants would have one database"
     );
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     let lab = with_orders("lost-early");
-    lab.quiet();
+    lab.until_quiet();
     lab.kill();
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     delete_claims(&lab);
     let gate = Gate::default();
-    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write).starts_with("claim"));
+    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write).starts_with("claim"));
     lab.start();
     gate.until_holding();
     let early = lab.until(TENANT, "shop", "evaluated", |tenant| ready(tenant).is_some());
     assert!(lab.claims().is_empty() && early["status"]["databaseRef"].is_null());
     gate.open();
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Deleting a Database with `--cascade=orphan` leaves behind the Leases that reserve its names. They must not block a Tenant
@@ -106,11 +106,11 @@ fn orphaned_claims_go_to_the_waiting_database() {
     let (lab, database) = with_rival("lost-orphans");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, &database, "Released");
-    lab.quiet();
+    lab.until_quiet();
     let orphan = kube::api::PropagationPolicy::Orphan;
     let parameters = kube::api::DeleteParams { propagation_policy: Some(orphan), ..Default::default() };
     lab.delete_with(DATABASE, &database, &parameters);
     lab.until_gone(DATABASE, &database);
     lab.until_bound("store");
-    lab.check();
+    lab.assert_invariants();
 }

@@ -27,7 +27,7 @@ fn a_namespace_is_deleted_with_all_its_tenants() {
         databases.iter().all(|database| database["status"]["phase"] == "Released")
     });
     assert_eq!(lab.all(DATABASE).len(), 5);
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// How many Events the controllers have tried to create in a namespace. This counts requests instead of stored Events,
@@ -45,17 +45,22 @@ fn a_namespace_is_deleted_while_the_controller_is_down() {
     lab.tenant("doomed-offline/bound");
     lab.until_bound("doomed-offline/bound");
     wait_until("the binding is told", || events_sent(&lab, "doomed-offline") > 0);
-    lab.at_rest();
+    lab.until_at_rest();
     lab.kill();
     lab.tenant("doomed-offline/new");
-    let (events, steps) = (events_sent(&lab, "doomed-offline"), lab.steps().len());
+    let (events, steps) = (events_sent(&lab, "doomed-offline"), lab.write_steps().len());
     lab.delete_namespace("doomed-offline");
     lab.start();
     lab.until_namespace_gone("doomed-offline");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
-    lab.check();
-    assert_eq!(lab.all(DATABASE).len(), 1, "nothing is begun in a namespace that goes: {:?}", lab.steps());
-    assert_eq!(lab.steps()[steps..], ["RecordRelease", "RemoveTenantFinalizer", "released"]);
+    lab.assert_invariants();
+    assert_eq!(
+        lab.all(DATABASE).len(),
+        1,
+        "nothing is begun in a namespace that goes: {:?}",
+        lab.write_steps()
+    );
+    assert_eq!(lab.write_steps()[steps..], ["RecordRelease", "RemoveTenantFinalizer", "released"]);
     assert_eq!(events_sent(&lab, "doomed-offline"), events, "and nothing is shouted into it");
 }
 
@@ -66,10 +71,10 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     lab.another_namespace("doomed-no-webhook");
     lab.tenant("doomed-no-webhook/shop");
     lab.until_bound("doomed-no-webhook/shop");
-    lab.quiet();
-    let away = lab.admission_away(Narrowing::None);
+    lab.until_quiet();
+    let away = lab.webhook_outage(Narrowing::None);
     lab.delete_namespace("doomed-no-webhook");
-    let tried = |at: &str| lab.steps().iter().filter(|step| *step == at).count();
+    let tried = |at: &str| lab.write_steps().iter().filter(|step| *step == at).count();
     // The namespace's deletion is stuck, because the controller cannot remove the Tenant's finalizer. Without
     // `matchConditions`, the API server sends even that update to the unreachable webhook.
     wait_until("RemoveTenantFinalizer is refused again and again", || tried("RemoveTenantFinalizer") > 2);
@@ -81,7 +86,7 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
     let Err(kube::Error::Api(status)) = lab.would_create(TENANT, "late", &spec) else { panic!("it is back") };
     assert_eq!(status.code, 500, "it is away all the while: {status:?}");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Denies the deletion of Tenants until the policy binding `keep-tenants` is deleted.
@@ -106,8 +111,8 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.tenant("doomed-first/bound");
     lab.until_bound("doomed-first/bound");
     wait_until("the binding is told", || events_sent(&lab, "doomed-first") > 0);
-    lab.at_rest();
-    let (events, steps) = (events_sent(&lab, "doomed-first"), lab.steps());
+    lab.until_at_rest();
+    let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());
     keep_tenants(&lab);
     lab.proxy.hold("postgresqltenants");
     lab.tenant("doomed-first/new");
@@ -129,9 +134,9 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(
-        lab.steps()[steps.len()..],
+        lab.write_steps()[steps.len()..],
         ["RecordRelease", "RemoveTenantFinalizer", "released"],
         "no word of the other one"
     );

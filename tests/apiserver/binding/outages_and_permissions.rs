@@ -12,7 +12,7 @@ use serde_json::json;
 #[ignore = "slow"]
 fn two_replicas_without_an_election_bind_and_release_once() {
     let lab = Arc::new(Lab::running("no-election"));
-    let second = lab.second();
+    let second = lab.second_replica();
     let shop = lab.tenant("shop");
     lab.until_bound("shop");
     lab.patch(DATABASE, &format!("tenant-{}", uid(&shop)), &json!({"spec": {"reclaimPolicy": "Delete"}}))
@@ -20,7 +20,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     wait_until("the Database is gone", || lab.all(DATABASE).is_empty());
-    lab.check();
+    lab.assert_invariants();
     second.stop();
 }
 
@@ -28,7 +28,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
 #[ignore = "slow"]
 fn binding_survives_an_admission_outage() {
     let lab = Arc::new(Lab::running("admission-outage"));
-    let rule = lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionUnavailable");
     assert_eq!(tenant["status"]["phase"], "Binding", "whether it was done is not known");
@@ -37,29 +37,29 @@ fn binding_survives_an_admission_outage() {
     assert!(lab.proxy.hits(rule) - before <= 3, "no busy loop");
     lab.proxy.clear();
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn admission_denies_the_binding_of_an_existing_database() {
     let lab = Arc::new(Lab::running("binding-denied"));
-    lab.verified();
+    lab.fake_verified();
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
-    let rule = lab.proxy.on(usize::MAX, Fault::Answer(403), |write| {
+    let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
     assert!(message(&tenant).contains("the fault proxy answers 403"), "{}", message(&tenant));
     let before = lab.proxy.hits(rule);
     std::thread::sleep(std::time::Duration::from_secs(3));
     assert!(lab.proxy.hits(rule) - before <= 3, "no hot loop");
-    lab.check();
+    lab.assert_invariants();
     lab.proxy.clear();
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn only_the_controller_creates_a_bound_database() {
     let Err(kube::Error::Api(status)) = refused else { panic!("{refused:?}") };
     assert_eq!(status.code, 403);
     assert!(status.message.contains("covenant-database-bind"), "{}", status.message);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -83,13 +83,13 @@ fn a_forged_record_of_a_tenant_grants_nothing() {
     lab.tenant("shop");
     let bound = lab.until_bound("shop");
     let record = bound["status"]["databaseRef"].clone();
-    lab.claimant("thief", record["name"].as_str().unwrap());
+    lab.tenant_for("thief", record["name"].as_str().unwrap());
     lab.until_reason(TENANT, "thief", "Conflict");
-    lab.pardon();
+    lab.allow_forged_status();
     lab.patch_status(TENANT, "thief", &json!({"phase": "Bound", "databaseRef": record}));
     let thief = lab.until_reason(TENANT, "thief", "Conflict");
     assert_eq!(ready(&thief).unwrap().0, "False");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.get(DATABASE, record["name"].as_str().unwrap())["spec"]["tenantRef"]["uid"], uid(&bound));
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
 }
@@ -107,32 +107,32 @@ fn forged_available_phase_does_not_allow_binding() {
         "orders",
         &json!({"phase": "Available", "instanceUID": instance, "observedGeneration": generation}),
     );
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_reason(TENANT, "shop", "NotAvailable");
     lab.until(DATABASE, "orders", "its true phase", |database| database["status"]["phase"] != "Available");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn names_cannot_be_probed() {
     let lab = Arc::new(Lab::running("name-probing"));
-    lab.verified();
+    lab.fake_verified();
     for name in ["taken", "spare"] {
         lab.database(name);
         lab.until_reason(DATABASE, name, "Available");
     }
-    lab.claimant("owner", "taken");
+    lab.tenant_for("owner", "taken");
     let owner = lab.until_bound("owner");
-    lab.claimant("former", "spare");
+    lab.tenant_for("former", "spare");
     lab.until_bound("former");
     lab.delete(TENANT, "former");
     lab.until_reason(DATABASE, "spare", "Released");
     let texts: Vec<String> = [("a", "taken"), ("b", "spare"), ("c", "absent")]
         .into_iter()
         .map(|(tenant, database)| {
-            lab.claimant(tenant, database);
+            lab.tenant_for(tenant, database);
             let found = lab.until(TENANT, tenant, "told", |tenant| ready(tenant).is_some());
             let text = message(&found);
             assert!(!text.contains(&uid(&owner)) && !text.contains("owner"), "{text}");
@@ -140,7 +140,7 @@ fn names_cannot_be_probed() {
         })
         .collect();
     assert!(texts.iter().all(|text| *text == texts[0]), "{texts:#?}");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn a_conflict_names_the_other_tenant_to_the_administrator() {
     let name = bound["status"]["databaseRef"]["name"].as_str().unwrap();
     let column = format!("{}/shop", lab.namespace);
     lab.until(DATABASE, name, "told", |database| database["status"]["tenant"] == column.as_str());
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}, "extensions": many});
     let Err(kube::Error::Api(status)) = lab.try_create(TENANT, "shop", &spec) else { panic!("it is taken") };
     assert_eq!(status.code, 422);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -177,6 +177,6 @@ fn a_role_of_another_database_is_not_given_twice() {
     let thief = lab.until_reason(TENANT, "thief", "Conflict");
     assert_eq!(thief["status"]["phase"], "Pending");
     assert!(message(&thief).contains("role"), "{}", message(&thief));
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 1, "nothing was written for it");
 }

@@ -26,8 +26,8 @@ fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> 
 /// Creates two Tenants, each with a name and a role, that want the database `orders`. Neither sees the other in time.
 pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
     let (databases, leases) = (Gate::default(), Gate::default());
-    lab.proxy.on(usize::MAX, databases.fault(), |write| point(write) == "BindDatabase");
-    lab.proxy.on(usize::MAX, leases.fault(), |write| point(write) == "claim-database");
+    lab.proxy.on_writes(usize::MAX, databases.fault(), |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(usize::MAX, leases.fault(), |write| point(write) == "claim-database");
     for (name, role) in tenants {
         let provision = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": role});
         lab.create(TENANT, name, &json!({"provision": provision}));
@@ -43,12 +43,12 @@ pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
 /// as unbound. Returns the winner and the loser.
 fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     let gate = Gate::default();
-    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
     let other = format!("{}-b", lab.namespace);
     lab.another_namespace(&other);
     let second = format!("{other}/{second}");
-    lab.claimant(first, "orders");
-    lab.claimant(&second, "orders");
+    lab.tenant_for(first, "orders");
+    lab.tenant_for(&second, "orders");
     gate.until_racing("/spec/tenantRef/uid");
     gate.open();
     let reasons = until_reasons(lab, &[first, &second], &["BindingComplete", "Conflict"]);
@@ -72,7 +72,7 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
     let text = message(&loser_now);
     assert!(text.starts_with("Covenant cannot bind PostgreSQLDatabase \"orders\": "), "{text}");
     assert!(!text.contains(winner.rsplit('/').next().unwrap()), "it names nobody: {text}");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn deleting_the_loser_leaves_the_database() {
     lab.delete(TENANT, &loser);
     lab.until_gone(TENANT, &loser);
     lab.until_bound(&winner);
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["metadata"]["deletionTimestamp"].is_null());
 }
 
@@ -99,13 +99,13 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
     lab.until_reason(DATABASE, "orders", "Released");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
     assert_unbound(&waiting);
-    lab.check();
+    lab.assert_invariants();
     lab.reopen("orders", &first).unwrap();
     lab.until_bound(&loser);
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);
     assert!(database["status"]["release"].is_null());
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn the_winner_is_deleted_with_the_database() {
     lab.until_gone(DATABASE, "orders");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
     assert_unbound(&waiting);
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
 }
 
@@ -129,21 +129,21 @@ fn same_name_in_another_namespace_is_a_different_tenant() {
     let (winner, loser) = race(&lab, "shop", "shop");
     lab.until_bound(&winner);
     assert_unbound(&lab.get(TENANT, &loser));
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn two_replicas_work_on_one_tenant() {
     let lab = Arc::new(Lab::running("two-replicas"));
-    let second = lab.second();
+    let second = lab.second_replica();
     for number in 0..5 {
         lab.tenant(&format!("shop{number}"));
     }
     for number in 0..5 {
         lab.until_bound(&format!("shop{number}"));
     }
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 5);
     let events = lab.events();
     assert!(
@@ -160,14 +160,14 @@ fn the_database_changes_after_it_was_validated() {
     let label = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
     });
-    lab.proxy.on(1, label, |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(1, label, |write| point(write) == "BindDatabase");
     let status = just_before(&lab, |lab| {
         lab.patch_status(DATABASE, "orders", &json!({"tenant": "forged/one"}));
     });
-    lab.proxy.on(1, status, |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, status, |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["metadata"]["labels"]["a"], "b");
     assert_eq!(database["status"]["tenant"], format!("{}/shop", lab.namespace));
@@ -177,13 +177,13 @@ fn the_database_changes_after_it_was_validated() {
 #[ignore = "slow"]
 fn a_database_that_is_no_longer_verified_is_not_bound() {
     let lab = with_orders("unverified");
-    let change = just_before(&lab, |lab| lab.no_longer_verified("orders"));
-    lab.proxy.on(1, change, |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
-    wait_until("the binding was sent", || lab.steps().contains(&"BindDatabase".to_owned()));
+    let change = just_before(&lab, |lab| lab.fake_unverified("orders"));
+    lab.proxy.on_writes(1, change, |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
+    wait_until("the binding was sent", || lab.write_steps().contains(&"BindDatabase".to_owned()));
     lab.until_reason(TENANT, "shop", "NotAvailable");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -196,10 +196,10 @@ fn the_instance_is_recreated_with_the_same_name() {
         lab.patch_if_there(INSTANCE, "main", &json!({"metadata": {"finalizers": null}}));
         lab.instance("main");
     });
-    lab.proxy.on(1, renew, |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, renew, |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
-    lab.check();
+    lab.assert_invariants();
     let tenant = lab.get(TENANT, "shop");
     assert!(ready(&tenant).is_some_and(|(status, _)| status == "False"));
 }
@@ -210,15 +210,15 @@ fn binding_decision_uses_live_reads() {
     let lab = with_orders("stale-cache");
     lab.proxy.hold("postgresqldatabases");
     // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
-    lab.proxy.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
+    lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
     lab.patch(DATABASE, "orders", &stranger).unwrap();
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_reason(TENANT, "shop", "Conflict");
-    assert!(!lab.steps().contains(&"BindDatabase".to_owned()), "{:?}", lab.steps());
+    assert!(!lab.write_steps().contains(&"BindDatabase".to_owned()), "{:?}", lab.write_steps());
     lab.proxy.clear();
     lab.proxy.release("postgresqldatabases");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -226,15 +226,15 @@ fn binding_decision_uses_live_reads() {
 fn provisioned_database_cannot_be_claimed_by_another_tenant() {
     let lab = Arc::new(Lab::running("created-bound"));
     let gate = Gate::default();
-    lab.proxy.on(usize::MAX, gate.fault(), |write| point(write) == "CompleteBinding");
+    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write) == "CompleteBinding");
     let shop = lab.tenant("shop");
     gate.until_holding();
-    lab.claimant("thief", &format!("tenant-{}", uid(&shop)));
+    lab.tenant_for("thief", &format!("tenant-{}", uid(&shop)));
     lab.until_reason(TENANT, "thief", "Conflict");
     assert!(lab.get(TENANT, "shop")["status"]["databaseRef"].is_null(), "the binding is still incomplete");
     gate.open();
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -246,7 +246,7 @@ fn two_new_databases_want_one_name_on_the_server() {
     let loser = if reasons[0] == "Conflict" { "first" } else { "second" };
     assert_unbound(&lab.get(TENANT, loser));
     wait_until("what was made for the loser is gone", || lab.all(DATABASE).len() == 1);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -254,28 +254,28 @@ fn two_new_databases_want_one_name_on_the_server() {
 fn the_database_is_deleted_before_it_is_bound() {
     let lab = with_orders("deleted-unbound");
     let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
-    lab.proxy.on(1, delete, |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_unbound(&tenant);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = with_orders("deleted-unrecorded");
-    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(DATABASE, "orders");
     lab.start();
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_unbound(&tenant);
-    lab.check();
-    assert!(!lab.steps().contains(&"CompleteBinding".to_owned()), "{:?}", lab.steps());
+    lab.assert_invariants();
+    assert!(!lab.write_steps().contains(&"CompleteBinding".to_owned()), "{:?}", lab.write_steps());
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn the_database_is_deleted_before_the_tenant_records_it() {
 fn two_databases_name_one_tenant() {
     let lab = Arc::new(Lab::new("two-databases"));
     lab.instance("main");
-    let shop = lab.claimant("shop", "orders");
+    let shop = lab.tenant_for("shop", "orders");
     for name in ["orders", "goods"] {
         let mut spec = Lab::database_spec(name);
         spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&shop)});
@@ -301,7 +301,7 @@ fn two_databases_name_one_tenant() {
         assert!(database["metadata"]["deletionTimestamp"].is_null());
         assert_eq!(database["spec"]["tenantRef"]["uid"], uid(&shop));
     }
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -310,14 +310,14 @@ fn fifty_tenants_race_for_one_database() {
     let lab = with_orders("fifty-tenants");
     let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
     for name in &names {
-        lab.claimant(name, "orders");
+        lab.tenant_for(name, "orders");
     }
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let mut expected = vec!["BindingComplete"];
     expected.extend(["Conflict"; 49]);
     until_reasons(&lab, &names, &expected);
-    lab.check();
-    let steps = lab.steps();
+    lab.assert_invariants();
+    let steps = lab.write_steps();
     assert!(steps.len() <= 4 * 50, "{} writes", steps.len());
     assert_eq!(steps.iter().filter(|step| *step == "CompleteBinding").count(), 1);
 }

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 /// Waits 10 seconds for the first quick retries to end, then returns the controllers' writes of the next 20 seconds.
 fn late_steps(lab: &Lab) -> Vec<String> {
     std::thread::sleep(Duration::from_secs(10));
-    let before = lab.steps().len();
+    let before = lab.write_steps().len();
     std::thread::sleep(Duration::from_secs(20));
-    lab.steps().split_off(before)
+    lab.write_steps().split_off(before)
 }
 
 fn message_contains(database: &Value, words: &str) -> bool {
@@ -25,27 +25,27 @@ fn denied_deletion_is_reported_on_the_database() {
     let (lab, name) = with_shop("refused-deletion");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
-    lab.proxy.on(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
+    lab.proxy.on_writes(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until(DATABASE, &name, "told", |database| message_contains(database, "needs a ticket"));
     lab.proxy.clear();
     lab.until_gone(DATABASE, &name);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn denied_claim_is_reported_on_the_database() {
     let lab = Lab::running("refused-claim");
-    lab.verified();
+    lab.fake_verified();
     let refusal = Fault::Say(403, "exceeded quota: leases".to_owned());
-    lab.proxy.on(usize::MAX, refusal, |write| point(write).starts_with("claim"));
+    lab.proxy.on_writes(usize::MAX, refusal, |write| point(write).starts_with("claim"));
     lab.database("orders");
     lab.until(DATABASE, "orders", "told", |database| message_contains(database, "exceeded quota"));
     lab.proxy.clear();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Simulates a third-party webhook that allows the dry run but denies the real write.
@@ -54,7 +54,7 @@ fn denied_claim_is_reported_on_the_database() {
 fn denial_that_dry_run_misses_causes_no_retry_storm() {
     let lab = Lab::running("refused-dry");
     let refusal = Fault::Say(403, "no cost centre".to_owned());
-    lab.proxy.on(usize::MAX, refusal, |write| point(write) == "BindDatabase");
+    lab.proxy.on_writes(usize::MAX, refusal, |write| point(write) == "BindDatabase");
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     let late = late_steps(&lab);
@@ -72,7 +72,7 @@ fn uid_with_special_characters_does_not_block_release() {
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": r"kept=, for\shop"});
     lab.create(DATABASE, "orders", &spec);
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// After `spec.database` is changed, the Database must report the leftover Lease that still reserves the old name. The
@@ -92,6 +92,6 @@ fn corrected_database_reports_its_leftover_lease() {
         message(&corrected).split('"').find(|word| word.starts_with("covenant-claim-")).unwrap().to_owned();
     lab.delete_lease(&lease);
     lab.until_reason(DATABASE, "goods", "Available");
-    lab.check();
+    lab.assert_invariants();
     wait_until("both have their claims", || lab.claims().len() == 4);
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 /// Tenant's UID.
 fn released(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -30,10 +30,10 @@ fn refused(result: Result<impl std::fmt::Debug, kube::Error>, code: u16) -> Stri
 #[ignore = "slow"]
 fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
     let (lab, _) = released("wants-released");
-    lab.claimant("store", "orders");
+    lab.tenant_for("store", "orders");
     let store = lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(!message(&store).contains("shop"), "{}", message(&store));
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -49,11 +49,11 @@ fn a_reopened_database_is_verified_before_it_is_available() {
     let database = lab.until_reason(DATABASE, "orders", "ServerNotObserved");
     assert_ne!(database["status"]["phase"], "Available");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);
-    lab.check();
-    lab.verified();
+    lab.assert_invariants();
+    lab.fake_verified();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"annotations": {"look": "again"}}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn the_reopen_patch_tests_the_tenants_uid() {
     lab.reopen("orders", &first).unwrap();
     refused(lab.reopen("orders", &first), 422);
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -74,12 +74,12 @@ fn a_live_tenant_keeps_its_database_whatever_was_edited() {
     // The webhook would reject removing `spec.tenantRef` from a Database that still has its Tenant, but these tests run
     // without the webhook.
     let lab = with_orders("reopen-in-use");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.reopen("orders", &uid(&shop)).unwrap();
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.until_reason(TENANT, "shop", "Conflict");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["status"]["lastRelease"].is_null());
 }
 
@@ -96,7 +96,7 @@ fn reopening_requires_the_reopen_verb() {
     assert!(text.contains("covenant-database-reopen"), "{text}");
     lab.json_patch_as("admin", "covenant-resource-admin", DATABASE, "orders", &edit).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn a_reopened_database_that_is_invalid_stays_unavailable() {
     lab.until(DATABASE, "orders", "told", |database| {
         ready(database).is_some_and(|(status, reason)| status == "False" && reason != "Released")
     });
-    lab.check();
+    lab.assert_invariants();
     assert_ne!(lab.get(DATABASE, "orders")["status"]["phase"], "Available");
 }
 
@@ -121,7 +121,7 @@ fn backup(object: &Value) -> Value {
 #[ignore = "slow"]
 fn restored_databases_become_released() {
     let lab = with_orders("backup");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let old = uid(&lab.until_bound("shop"));
     lab.tenant("store");
     let store = lab.until_bound("store");
@@ -141,12 +141,12 @@ fn restored_databases_become_released() {
     for (name, _) in &kept {
         lab.until_reason(DATABASE, name, "Released");
     }
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.tenant("store");
     assert_eq!(lab.get(DATABASE, "orders")["spec"]["tenantRef"]["uid"], old);
     lab.until_reason(TENANT, "shop", "NotAvailable");
     lab.until_reason(TENANT, "store", "Conflict");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 2);
 }
 
@@ -155,8 +155,8 @@ fn restored_databases_become_released() {
 fn a_restored_status_is_not_trusted() {
     let lab = with_orders("restored-status");
     lab.kill();
-    lab.claimant("shop", "orders");
-    lab.pardon();
+    lab.tenant_for("shop", "orders");
+    lab.allow_forged_status();
     lab.patch_status(
         TENANT,
         "shop",
@@ -167,7 +167,7 @@ fn a_restored_status_is_not_trusted() {
         ready(tenant).is_some_and(|(_, reason)| reason == "DatabaseLost" || reason == "Conflict")
     });
     assert_eq!(shop["status"]["databaseRef"]["uid"], "of-another-life", "never repaired");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
 }
 
@@ -175,7 +175,7 @@ fn a_restored_status_is_not_trusted() {
 #[ignore = "slow"]
 fn another_instance_of_that_name_is_not_trusted() {
     let lab = with_orders("new-instance");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.kill();
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -184,27 +184,27 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.start();
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.until_reason(TENANT, "shop", "InstanceIdentityChanged");
-    lab.check();
+    lab.assert_invariants();
     // The old Database still reserves its database and role names on the recreated Instance, so a new Tenant cannot get
     // them.
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders"}});
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
-    lab.check();
-    lab.verified();
+    lab.assert_invariants();
+    lab.fake_verified();
     lab.follow(&message(&lab.get(DATABASE, "orders")), "confirmed-instance-uid");
     lab.until_reason(DATABASE, "orders", "Bound");
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn released_databases_cause_no_writes() {
     let (lab, _) = released("released-idle");
-    lab.check();
-    lab.at_rest();
+    lab.assert_invariants();
+    lab.until_at_rest();
     let before = lab.proxy.writes().len();
     std::thread::sleep(std::time::Duration::from_secs(5));
     assert_eq!(lab.proxy.writes().len(), before);
@@ -220,7 +220,7 @@ fn a_replace_without_the_binding_reopens_too() {
     wait_until("an Event says so", || {
         lab.events_in("default").iter().any(|event| event["reason"] == "Reopened")
     });
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn the_tenant_is_restored_before_the_database() {
     lab.until_bound("shop");
     lab.create(DATABASE, &name, &spec);
     let restored = lab.until(DATABASE, &name, "told", |database| ready(database).is_some());
-    lab.check();
+    lab.assert_invariants();
     assert!(restored["metadata"]["deletionTimestamp"].is_null(), "nothing is dropped");
     let restored = lab.get(DATABASE, &name);
     assert!(ready(&restored).is_some_and(|(status, _)| status == "False"));

@@ -12,7 +12,7 @@ const HOLD: &str = "example.com/hold";
 /// Binds the Database `orders` to the Tenant `shop`. Also returns the Tenant's UID.
 fn bound(id: &str) -> (Arc<Lab>, String) {
     let lab = with_orders(id);
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
     // Wait until the Database's status also shows that it is bound to the Tenant.
     lab.until_reason(DATABASE, "orders", "Bound");
@@ -63,10 +63,10 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.start();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert!(message(&database).contains("which is still being deleted"), "{}", message(&database));
-    lab.claimant("store", "orders");
+    lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(database["status"]["lastRelease"].is_null(), "it was not re-opened");
-    lab.check();
+    lab.assert_invariants();
     // Restore `tenantRef`, as the status message advises. The Database then becomes Released when the Tenant is deleted.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -74,7 +74,7 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.until_reason(DATABASE, "orders", "Released");
     lab.reopen("orders", &first).unwrap();
     lab.until_bound("store");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -88,12 +88,12 @@ fn a_terminating_database_is_not_reopened() {
     });
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being deleted"), "{text}");
-    lab.claimant("store", "orders");
+    lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
-    lab.check();
+    lab.assert_invariants();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(DATABASE, "orders");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
 }
 
@@ -117,7 +117,7 @@ fn one_of_many_concurrent_reopens_succeeds() {
     // The other seven requests fail the JSON patch's `test` of the UID (422), or get a conflict (409).
     assert!(codes.iter().all(|code| [409, 422].contains(code)), "{codes:?}");
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.check();
+    lab.assert_invariants();
     let of_this = |event: &&Value| {
         event["reason"] == "Reopened"
             && event["regarding"]["uid"] == lab.get(DATABASE, "orders")["metadata"]["uid"]
@@ -146,13 +146,13 @@ fn many_released_databases_are_not_polled() {
         let databases = lab.all(DATABASE);
         databases.iter().all(|database| database["status"]["phase"] == "Released")
     });
-    lab.check();
-    lab.at_rest();
+    lab.assert_invariants();
+    lab.until_at_rest();
     let before = (lab.proxy.reads(), lab.proxy.writes().len());
     std::thread::sleep(std::time::Duration::from_secs(10));
     assert_eq!((lab.proxy.reads(), lab.proxy.writes().len()), before, "they cost neither a read nor a write");
     assert_eq!(lab.all(DATABASE).len(), COUNT);
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -169,18 +169,18 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.start();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert!(message(&database).contains("status.tenantRef names PostgreSQLTenant"), "{}", message(&database));
-    lab.claimant("store", "orders");
+    lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
     // To recover, restore `tenantRef`. The controller then records the Tenant's deletion in the Database's status, as usual.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);
-    lab.check();
+    lab.assert_invariants();
     lab.reopen("orders", &first).unwrap();
     lab.until_bound("store");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]

@@ -86,7 +86,7 @@ impl FakeServers for SlowServer {
 fn routine_checks_do_not_pile_up_on_a_slow_server() {
     let lab = Lab::new("routine-turns");
     lab.instance("main");
-    lab.verified();
+    lab.fake_verified();
     let server = Arc::new(SlowServer::new(lab.observer.clone()));
     let _running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         FakeBackend::controller(client, server.clone()).testing_logins_every(Duration::ZERO)

@@ -29,7 +29,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     let lab = Arc::new(Lab::running("many"));
     lab.proxy.exempt_from_lag();
     let count = count();
-    lab.quiet();
+    lab.until_quiet();
     let reads = lab.proxy.reads();
     let begun = Instant::now();
     // Create the Tenants concurrently, so that creating them does not dominate the measured time.
@@ -53,10 +53,10 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
         bound == count
     });
     println!("{count} Tenants: made in {made:.1?}, bound {:.1?} after the first was made", begun.elapsed());
-    lab.check();
+    lab.assert_invariants();
     let reads = lab.proxy.reads() - reads;
     let mut writes: HashMap<String, usize> = HashMap::new();
-    for step in lab.steps() {
+    for step in lab.write_steps() {
         *writes.entry(step).or_default() += 1;
     }
     println!("{reads} reads; writes: {writes:?}");

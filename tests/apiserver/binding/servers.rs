@@ -151,12 +151,12 @@ fn with_verified_server(id: &str) -> FakeServer {
         database(lab, "main", name);
         lab.until_reason(DATABASE, name, "Available");
     }
-    lab.claimant("clerk", "orders");
+    lab.tenant_for("clerk", "orders");
     lab.until_bound("clerk");
     lab.tenant("shop");
     lab.until_both_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
-    lab.check();
+    lab.assert_invariants();
     world
 }
 
@@ -201,12 +201,12 @@ fn assert_identity_changed(world: &FakeServer, before: &[Value]) {
         lab.until_reason(TENANT, name, "InstanceIdentityChanged");
     }
     assert_eq!(bindings(lab), before, "nothing is moved");
-    lab.claimant("late", "spare");
+    lab.tenant_for("late", "spare");
     lab.until_reason(TENANT, "late", "NotAvailable");
     lab.tenant("later");
     let later = lab.until_reason(TENANT, "later", "InstanceIdentityChanged");
     assert_eq!(later["status"]["phase"], "Pending", "its target is not fixed");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -216,15 +216,15 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     let before = bindings(lab);
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.77"}}})).unwrap();
     lab.until_reason(INSTANCE, "main", "ServerNotObserved");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(bindings(lab), before, "an edit moves nothing");
     world.seen("main", "7002");
     assert_identity_changed(&world, &before);
     // Make the server unresponsive and restart the controllers. The reason InstanceIdentityChanged must persist.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
-    lab.silent();
-    lab.check_invariants();
+    lab.until_silent();
+    lab.assert_invariants_now();
     lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     lab.until_reason(DATABASE, "spare", "InstanceIdentityChanged");
     // Restore the original address, where the original server still runs. All objects must recover.
@@ -235,7 +235,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     for name in ["clerk", "shop", "late", "later"] {
         lab.until_bound(name);
     }
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn new_system_identifier_needs_confirmation() {
         lab.patch(INSTANCE, "main", &json!({"metadata": {"annotations": annotation}})).unwrap();
     };
     confirm("7003");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(
         ready(&lab.get(INSTANCE, "main")).unwrap().1,
         "InstanceIdentityChanged",
@@ -264,7 +264,7 @@ fn new_system_identifier_needs_confirmation() {
     for name in ["clerk", "shop", "late", "later"] {
         lab.until_bound(name);
     }
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -285,14 +285,14 @@ fn silent_instance_blocks_only_its_own_databases() {
     world.instance("main", "7001");
     for number in 0..COUNT {
         database(lab, "far", &format!("far{number}"));
-        lab.claimant(&format!("far{number}"), &format!("far{number}"));
+        lab.tenant_for(&format!("far{number}"), &format!("far{number}"));
     }
     // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
     // must still get their Databases.
     for number in 0..5 {
         let name = format!("near{number}");
         database(lab, "main", &name);
-        lab.claimant(&name, &name);
+        lab.tenant_for(&name, &name);
         lab.tenant(&format!("{name}n"));
     }
     for number in 0..5 {
@@ -304,14 +304,14 @@ fn silent_instance_blocks_only_its_own_databases() {
         lab.until_reason(DATABASE, &name, "ServerNotObserved");
         lab.until_reason(TENANT, &name, "NotAvailable");
     }
-    lab.silent();
-    lab.check_invariants();
+    lab.until_silent();
+    lab.assert_invariants_now();
     // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
     // server.
     lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
     lab.until_bound("new");
-    lab.silent_for(Duration::from_secs(5));
-    lab.check_invariants();
+    lab.until_silent_for(Duration::from_secs(5));
+    lab.assert_invariants_now();
     let before = lab.proxy.requests().len();
     std::thread::sleep(Duration::from_secs(5));
     // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
@@ -325,8 +325,8 @@ fn silent_instance_blocks_only_its_own_databases() {
         assert_eq!(repeats.count(), 1, "{:#}", write.body);
     }
     assert!(hole.accept().is_err(), "this version connects to no server");
-    lab.silent();
-    lab.check_invariants();
+    lab.until_silent();
+    lab.assert_invariants_now();
 }
 
 /// An overlong message full of control characters, to check that the controller sanitizes and truncates text from a server.
@@ -354,7 +354,7 @@ fn server_messages_are_sanitized_and_truncated() {
     };
     until_sanitized(DATABASE, "orders", "no  kind: Secret");
     until_sanitized(INSTANCE, "main", "no  kind: Secret");
-    lab.check();
+    lab.assert_invariants();
     // The server's version and identifier are sanitized too.
     let instance = lab.get(INSTANCE, "main");
     let server = Found::Server {
@@ -370,7 +370,7 @@ fn server_messages_are_sanitized_and_truncated() {
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     // Denial messages from admission are sanitized too.
-    lab.proxy.on(usize::MAX, Fault::Say(403, hostile()), |write| {
+    lab.proxy.on_writes(usize::MAX, Fault::Say(403, hostile()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     lab.tenant("shop");
@@ -378,15 +378,15 @@ fn server_messages_are_sanitized_and_truncated() {
     until_sanitized(TENANT, "shop", "refused: no  kind: Secret");
     lab.proxy.clear();
     lab.until_both_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
         assert_sanitized(event["note"].as_str().unwrap_or_default());
     }
     // The sanitized text is stable, so a restarted controller has nothing to rewrite.
     lab.proxy.clear();
-    lab.at_rest();
+    lab.until_at_rest();
     let before = lab.proxy.writes().len();
     world.restart();
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.proxy.writes().len(), before, "{:?}", lab.proxy.writes().split_off(before));
 }

@@ -15,13 +15,13 @@ use super::crashes::just_before;
 /// Tenant and restarts the controllers.
 fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
-    lab.proxy.on(1, lab.kill_at(after), move |write| point(write) == at);
+    lab.proxy.on_writes(1, lab.kill_at(after), move |write| point(write) == at);
     lab.tenant("shop");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
-    lab.check();
+    lab.assert_invariants();
     lab
 }
 
@@ -58,15 +58,15 @@ fn deleted_after_a_new_database_is_bound() {
 #[ignore = "slow"]
 fn deleted_after_an_existing_database_is_bound() {
     let lab = with_orders("bound-existing");
-    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
-    let shop = lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    let shop = lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["spec"]["tenantRef"]["uid"], uid(&shop));
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -74,12 +74,12 @@ fn deleted_after_an_existing_database_is_bound() {
 fn deleted_between_validation_and_binding() {
     let lab = with_orders("before-binding");
     let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
-    lab.proxy.on(1, delete, |write| point(write) == "BindDatabase");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
+    lab.tenant_for("shop", "orders");
     lab.until_gone(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["completed"], false, "it was never on record at the Tenant");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -90,20 +90,20 @@ fn the_binding_lands_after_its_tenant_is_gone() {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
     });
-    lab.proxy.on(1, vanish, |write| point(write) == "BindDatabase");
-    let shop = lab.claimant("shop", "orders");
+    lab.proxy.on_writes(1, vanish, |write| point(write) == "BindDatabase");
+    let shop = lab.tenant_for("shop", "orders");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert!(lab.find(TENANT, "shop").is_none());
     let release = &database["status"]["release"];
     assert_eq!(release["tenantRef"]["uid"], uid(&shop));
     assert_eq!(release["completed"], Value::Null, "nobody can say");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 fn policy_retain_keeps_the_database() {
     let lab = with_orders("policy-retain");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -112,8 +112,8 @@ fn policy_retain_keeps_the_database() {
     let release = &database["status"]["release"];
     assert_eq!((&release["policy"], &release["completed"]), (&json!("Retain"), &json!(true)));
     assert_eq!(release["tenantRef"]["uid"], uid(&shop));
-    lab.check();
-    let steps = lab.steps();
+    lab.assert_invariants();
+    let steps = lab.write_steps();
     let at = |step: &str| steps.iter().position(|found| found == step).unwrap();
     assert!(
         at("RecordRelease") < at("RemoveTenantFinalizer"),
@@ -126,12 +126,12 @@ fn policy_delete_deletes_the_database() {
     let lab = with_orders("policy-delete");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Deletes a Tenant whose Database has the reclaim policy Delete, and kills the controllers right after the write named
@@ -140,17 +140,21 @@ fn assert_release_survives_kill(id: &str, at: &'static str) {
     let lab = with_orders(id);
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.quiet();
-    lab.proxy.on(1, lab.kill_at(true), move |write| point(write) == at);
+    lab.until_quiet();
+    lab.proxy.on_writes(1, lab.kill_at(true), move |write| point(write) == at);
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
-    lab.check();
-    assert!(lab.steps().contains(&"RecordRelease".to_owned()), "never without the record: {:?}", lab.steps());
+    lab.assert_invariants();
+    assert!(
+        lab.write_steps().contains(&"RecordRelease".to_owned()),
+        "never without the record: {:?}",
+        lab.write_steps()
+    );
 }
 
 #[test]
@@ -175,7 +179,7 @@ fn killed_after_the_database_is_deleted() {
 #[ignore = "slow"]
 fn deleted_by_force() {
     let lab = with_orders("force-deleted");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.kill();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
@@ -184,14 +188,14 @@ fn deleted_by_force() {
     lab.start();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], uid(&shop));
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_and_recreated_with_the_same_name() {
     let lab = with_orders("recreated");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.tenant("store");
     let store = lab.until_bound("store");
@@ -200,11 +204,11 @@ fn deleted_and_recreated_with_the_same_name() {
         lab.until_gone(TENANT, name);
     }
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_reason(TENANT, "shop", "NotAvailable");
     lab.tenant("store");
     lab.until_reason(TENANT, "store", "Conflict");
-    lab.check();
+    lab.assert_invariants();
     let kept = store["status"]["databaseRef"]["name"].as_str().unwrap();
     assert_eq!(lab.get(DATABASE, kept)["spec"]["tenantRef"]["uid"], uid(&store), "no rebinding");
     assert_eq!(lab.all(DATABASE).len(), 2, "the name on the server is still taken");
@@ -214,7 +218,7 @@ fn deleted_and_recreated_with_the_same_name() {
 #[ignore = "slow"]
 fn policy_is_frozen_once_the_release_is_recorded() {
     let lab = with_orders("policy-frozen");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
@@ -222,7 +226,7 @@ fn policy_is_frozen_once_the_release_is_recorded() {
     let Err(kube::Error::Api(status)) = change else { panic!("{change:?}") };
     assert!(matches!(status.code, 403 | 422), "{}", status.message);
     assert!(status.message.contains("reclaimPolicy"), "{}", status.message);
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.get(DATABASE, "orders")["status"]["release"]["policy"], "Retain");
 }
 
@@ -230,16 +234,16 @@ fn policy_is_frozen_once_the_release_is_recorded() {
 #[ignore = "slow"]
 fn release_records_the_latest_policy() {
     let lab = with_orders("last-policy");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     let change = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     });
-    lab.proxy.on(1, change, |write| point(write) == "RecordRelease");
+    lab.proxy.on_writes(1, change, |write| point(write) == "RecordRelease");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -247,29 +251,29 @@ fn release_records_the_latest_policy() {
 fn a_server_that_is_down_does_not_block_deletion() {
     // No real PostgreSQL server runs in these tests. To simulate an outage, the fake server stops verifying the Database.
     let lab = with_orders("server-down");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
-    lab.no_longer_verified("orders");
+    lab.fake_unverified("orders");
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_tenant_in_conflict_never_owned_anything() {
     let lab = with_orders("in-conflict");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.claimant("store", "orders");
+    lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "Conflict");
-    lab.at_rest();
+    lab.until_at_rest();
     let before = lab.get(DATABASE, "orders")["metadata"]["resourceVersion"].clone();
     lab.delete(TENANT, "store");
     lab.until_gone(TENANT, "store");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.get(DATABASE, "orders")["metadata"]["resourceVersion"], before);
 }
 
@@ -278,7 +282,7 @@ fn a_tenant_in_conflict_never_owned_anything() {
 fn every_propagation_policy_has_the_same_result() {
     for policy in [PropagationPolicy::Foreground, PropagationPolicy::Orphan] {
         let lab = with_orders(if policy == PropagationPolicy::Orphan { "orphan" } else { "foreground" });
-        lab.claimant("shop", "orders");
+        lab.tenant_for("shop", "orders");
         lab.until_bound("shop");
         lab.delete_with(
             TENANT,
@@ -287,7 +291,7 @@ fn every_propagation_policy_has_the_same_result() {
         );
         lab.until_gone(TENANT, "shop");
         lab.until_reason(DATABASE, "orders", "Released");
-        lab.check();
+        lab.assert_invariants();
     }
 }
 
@@ -296,7 +300,7 @@ fn every_propagation_policy_has_the_same_result() {
 fn two_databases_name_a_deleted_tenant() {
     let lab = Arc::new(Lab::new("ambiguous"));
     lab.instance("main");
-    let shop = lab.claimant("shop", "orders");
+    let shop = lab.tenant_for("shop", "orders");
     for name in ["orders", "goods"] {
         let mut spec = Lab::database_spec(name);
         spec["reclaimPolicy"] = json!("Delete");
@@ -314,7 +318,7 @@ fn two_databases_name_a_deleted_tenant() {
             "nothing that is not clearly its own is deleted"
         );
     }
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -324,7 +328,7 @@ fn only_the_recorded_database_is_deleted() {
     let delete = json!({"spec": {"reclaimPolicy": "Delete"}});
     lab.patch(DATABASE, "orders", &delete).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     let mut spec = Lab::database_spec("goods");
     spec["reclaimPolicy"] = json!("Delete");
@@ -337,14 +341,14 @@ fn only_the_recorded_database_is_deleted() {
     lab.until_gone(DATABASE, "orders");
     let goods = lab.until_reason(DATABASE, "goods", "Released");
     assert_eq!(goods["status"]["release"]["policy"], "Retain", "it was never on record at the Tenant");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_foreign_finalizer_keeps_the_database_releasing() {
     let lab = with_orders("foreign-finalizer");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     let both = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER, "example.com/hold"]}});
     lab.patch(TENANT, "shop", &both).unwrap();
@@ -353,20 +357,20 @@ fn a_foreign_finalizer_keeps_the_database_releasing() {
         tenant["metadata"]["finalizers"] == json!(["example.com/hold"])
     });
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
-    lab.check();
+    lab.assert_invariants();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn failed_release_blocks_tenant_deletion() {
     let lab = with_orders("release-fails");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.proxy.on(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(3));
     let tenant = lab.get(TENANT, "shop");
@@ -375,7 +379,7 @@ fn failed_release_blocks_tenant_deletion() {
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -385,12 +389,13 @@ fn policy_that_blocks_tenant_deletion_is_reported() {
     lab.tenant("shop");
     lab.until_bound("shop");
     let policy = "every object needs the label cost-centre".to_owned();
-    lab.proxy
-        .on(usize::MAX, Fault::Say(403, policy.clone()), |write| point(write) == "RemoveTenantFinalizer");
+    lab.proxy.on_writes(usize::MAX, Fault::Say(403, policy.clone()), |write| {
+        point(write) == "RemoveTenantFinalizer"
+    });
     lab.delete(TENANT, "shop");
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains(&policy), "{text}");
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
-    lab.check();
+    lab.assert_invariants();
 }

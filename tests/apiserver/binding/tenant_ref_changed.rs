@@ -13,7 +13,7 @@ use super::crashes::just_before;
 /// Binds the Tenant `shop` to the Database `orders`, and waits until both have the phase Bound.
 fn bound(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
     lab
@@ -22,8 +22,8 @@ fn bound(id: &str) -> Arc<Lab> {
 /// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the Tenant in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = with_orders(id);
-    lab.proxy.on(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
-    lab.claimant("shop", "orders");
+    lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab
 }
@@ -48,9 +48,9 @@ fn delete_original_tenant(lab: &Lab) {
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop), "it is on record whose it was");
     assert!(message(&database).contains("spec.tenantRef names no tenant"), "{}", message(&database));
-    lab.claimant("thief", "orders");
+    lab.tenant_for("thief", "orders");
     lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
-    lab.check();
+    lab.assert_invariants();
     assert!(tenant_ref(lab).is_null(), "nobody else gets it");
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
 }
@@ -63,7 +63,7 @@ fn restore_and_reopen(lab: &Lab) {
     lab.until_reason(DATABASE, "orders", "Released");
     lab.reopen("orders", record["uid"].as_str().unwrap()).unwrap();
     lab.until_bound("thief");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -74,13 +74,13 @@ fn removed_without_the_webhook() {
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(TENANT, "shop", "Conflict");
     lab.until_reason(DATABASE, "orders", "Conflict");
-    lab.claimant("thief", "orders");
+    lab.tenant_for("thief", "orders");
     lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
-    lab.check();
+    lab.assert_invariants();
     assert!(tenant_ref(&lab).is_null(), "nobody else gets it");
     set_tenant_ref(&lab, &whole);
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Intercepts the write that marks the Tenant `shop` as Bound, and delays it for up to four seconds. Meanwhile, removes the
@@ -92,19 +92,19 @@ fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
             lab.patch_status(DATABASE, "orders", &Value::Null);
         }
         set_tenant_ref(lab, &Value::Null);
-        lab.claimant("thief", "orders");
+        lab.tenant_for("thief", "orders");
         let end = Instant::now() + Duration::from_secs(4);
         while Instant::now() < end && lab.get(TENANT, "thief")["status"]["databaseRef"].is_null() {
             std::thread::sleep(Duration::from_millis(50));
         }
     });
-    let held_up = lab.proxy.on(1, taken_off, |write| point(write) == "CompleteBinding");
-    lab.claimant("shop", "orders");
+    let held_up = lab.proxy.on_writes(1, taken_off, |write| point(write) == "CompleteBinding");
+    lab.tenant_for("shop", "orders");
     wait_until("CompleteBinding was held up", || lab.proxy.hits(held_up) > 0);
     let shop = lab.until(TENANT, "shop", "told", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| !matches!(reason.as_str(), "Binding" | "BindingComplete"))
     });
-    lab.check();
+    lab.assert_invariants();
     assert!(shop["status"]["databaseRef"].is_null() || tenant_ref(&lab).is_null(), "nobody else gets it");
 }
 
@@ -164,14 +164,14 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     lab.delete(TENANT, "shop");
     // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
-    lab.proxy.on(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
+    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
     lab.start();
     wait_until("it is killed", || !lab.is_running());
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Conflict");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -181,13 +181,13 @@ fn cannot_be_moved_to_another_tenant() {
     let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("it is taken") };
     assert_eq!(status.code, 422);
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 /// Moves `spec.tenantRef` to the Tenant `thief` by removing it and setting it again. Asserts that both Tenants report
 /// Conflict.
 fn move_to_another_tenant(lab: &Lab) {
-    let thief = lab.claimant("thief", "orders");
+    let thief = lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     lab.kill();
     lab.proxy.clear();
@@ -203,7 +203,7 @@ fn move_to_another_tenant(lab: &Lab) {
         reported.contains("remove it (needs the verb reopen). Then set it to the right tenant"),
         "{reported}"
     );
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }
 
@@ -215,12 +215,12 @@ fn restore_to_shop(lab: &Lab) {
     lab.reopen("orders", &uid(&thief)).unwrap();
     let removed = |database: &Value| message(database).contains("spec.tenantRef names no tenant");
     lab.until(DATABASE, "orders", "without a tenant", removed);
-    lab.quiet();
+    lab.until_quiet();
     assert!(tenant_ref(lab).is_null(), "in between nobody gets it");
     set_tenant_ref(lab, &identity(lab, &shop));
     lab.until_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
-    lab.check();
+    lab.assert_invariants();
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null());
 }
 
@@ -230,7 +230,7 @@ fn delete_shop_and_reopen(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
-    lab.check();
+    lab.assert_invariants();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop));
     assert!(message(&database).contains("even if it is gone"), "{}", message(&database));
@@ -281,13 +281,13 @@ fn moved_to_a_tenant_that_is_then_deleted() {
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete(TENANT, "thief");
     lab.until_gone(TENANT, "thief");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "what it left is not released");
     let shop = lab.get(TENANT, "shop");
     lab.reopen("orders", &thief).unwrap();
     set_tenant_ref(&lab, &identity(&lab, &shop));
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -300,5 +300,5 @@ fn moved_and_the_database_is_deleted() {
     lab.delete(DATABASE, "orders");
     lab.until_gone(DATABASE, "orders");
     lab.until_reason(TENANT, "thief", "NotAvailable");
-    lab.check();
+    lab.assert_invariants();
 }

@@ -25,7 +25,7 @@ fn while_reads_fail(
     matches: impl Fn(&Request) -> bool + Copy + Send + 'static,
     act: impl Fn(usize),
 ) {
-    let steps = lab.steps();
+    let steps = lab.write_steps();
     let faults = read_errors();
     let last = faults.len();
     // Each fault lasts until the next one is in place, so that no retry gets through in between.
@@ -39,7 +39,7 @@ fn while_reads_fail(
         wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
         // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
-        assert_eq!(lab.steps(), steps, "nothing follows from a read that failed");
+        assert_eq!(lab.write_steps(), steps, "nothing follows from a read that failed");
     }
     lab.proxy.clear();
     act(last);
@@ -54,9 +54,9 @@ fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
 #[ignore = "slow"]
 fn a_tenant_that_cannot_be_read_is_not_gone() {
     let lab = with_orders("unreadable-tenant");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     let shops = |read: &Request| read.resource() == ["postgresqltenants", "shop"];
     // Delete the Tenant while the controller is down. The controller must not move the Database to the phase Released until
     // a read confirms that the Tenant is gone.
@@ -65,16 +65,16 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
     lab.delete(TENANT, "shop");
     while_reads_fail(&lab, shops, |_| lab.restart());
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_database_that_cannot_be_read_is_not_lost() {
     let lab = with_orders("unreadable-database");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
-    lab.quiet();
+    lab.until_quiet();
     let its_database = |read: &Request| read.resource() == ["postgresqldatabases", "orders"];
     // Delete the Database while the controller is down. The controller must not report DatabaseLost until a read confirms
     // that the Database is gone.
@@ -83,16 +83,16 @@ fn a_database_that_cannot_be_read_is_not_lost() {
     lab.delete(DATABASE, "orders");
     while_reads_fail(&lab, its_database, |_| lab.restart());
     lab.until_reason(TENANT, "shop", "DatabaseLost");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_list_that_fails_is_not_empty() {
     let lab = with_orders("failed-list");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
-    lab.quiet();
+    lab.until_quiet();
     let carried = |read: &Request| read.target.contains("fieldSelector=spec.tenantRef.uid");
     while_reads_fail(&lab, carried, |number| {
         if number == 0 {
@@ -102,7 +102,7 @@ fn a_list_that_fails_is_not_empty() {
     });
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
-    lab.quiet();
+    lab.until_quiet();
     let refers = |read: &Request| read.target.contains("fieldSelector=spec.instanceRef.name");
     while_reads_fail(&lab, refers, |number| {
         if number == 0 {
@@ -111,7 +111,7 @@ fn a_list_that_fails_is_not_empty() {
         trigger_reconcile(&lab, INSTANCE, "main", number);
     });
     lab.until_reason(INSTANCE, "main", "DeletionBlocked");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     let lab = Arc::new(Lab::running("unreadable-lease"));
     lab.tenant("shop");
     lab.until_both_bound("shop");
-    lab.quiet();
+    lab.until_quiet();
     let holders: Vec<Value> = lab.claims();
     let claims = |read: &Request| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
     let spec =
@@ -132,13 +132,13 @@ fn a_claim_that_cannot_be_read_is_not_free() {
         trigger_reconcile(&lab, TENANT, "store", number);
     });
     lab.until_reason(TENANT, "store", "Conflict");
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.claims(), holders, "nobody has lost one");
 }
 
 /// Kills the controllers, clears the status of these objects, and starts the controllers again.
 fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
-    lab.pardon();
+    lab.allow_forged_status();
     lab.kill();
     for (kind, name) in objects {
         lab.patch_status(kind, name, &Value::Null);
@@ -150,9 +150,9 @@ fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
 #[ignore = "slow"]
 fn emptied_records_grant_nothing() {
     let lab = with_orders("emptied-records");
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     let bound = lab.until_bound("shop");
-    lab.claimant("thief", "orders");
+    lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     let both = [(TENANT, "shop"), (DATABASE, "orders")];
     for objects in [&both[..1], &both[1..], &both[..]] {
@@ -161,7 +161,7 @@ fn emptied_records_grant_nothing() {
         assert_eq!(again["status"]["databaseRef"], bound["status"]["databaseRef"], "{objects:?}");
         lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
         lab.until_reason(TENANT, "thief", "Conflict");
-        lab.check();
+        lab.assert_invariants();
     }
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
@@ -170,7 +170,7 @@ fn emptied_records_grant_nothing() {
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["policy"], "Retain", "it follows from spec.tenantRef alone");
     lab.until_reason(TENANT, "thief", "NotAvailable");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -179,14 +179,14 @@ fn a_free_database_that_was_emptied_is_verified_again() {
     let lab = with_orders("emptied-free");
     *lab.observer.verified_mut() = Vec::new();
     emptied(&lab, &[(DATABASE, "orders")]);
-    lab.claimant("shop", "orders");
+    lab.tenant_for("shop", "orders");
     lab.until_reason(DATABASE, "orders", "ServerNotObserved");
     lab.until_reason(TENANT, "shop", "NotAvailable");
-    lab.check();
-    lab.verified();
+    lab.assert_invariants();
+    lab.fake_verified();
     trigger_reconcile(&lab, DATABASE, "orders", 0);
     lab.until_bound("shop");
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let asks = |instance: &str| json!({"provision": {"instanceRef": {"name": instance}, "database": "shop", "loginRole": "shop"}});
     lab.create(TENANT, &long, &asks("main"));
     let bound = lab.until_bound(&long);
-    lab.quiet();
+    lab.until_quiet();
     let rules = lab.without_rules_of_tenants();
     let edit = json!({"spec": asks(&"m".repeat(60))});
     lab.patch(TENANT, &long, &edit).unwrap();
@@ -213,7 +213,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
         assert_eq!(invalid["status"]["phase"], phase, "{}", message(&invalid));
         assert_eq!(invalid["status"]["observedGeneration"], invalid["metadata"]["generation"]);
     }
-    lab.check();
+    lab.assert_invariants();
     // With the CRD's validation rules restored, an invalid Tenant cannot be created, but the stored ones can still be
     // updated.
     assert!(lab.would_create(TENANT, &format!("{long}s"), &asks(&"m".repeat(60))).is_err());
@@ -227,7 +227,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let database = bound["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until_reason(DATABASE, database, "Released");
     assert!(ready(&lab.get(DATABASE, database)).is_some());
-    lab.check();
+    lab.assert_invariants();
 }
 
 #[test]
@@ -240,24 +240,24 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     lab.until(DATABASE, &name, "Bound", |database| database["status"]["phase"] == "Bound");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let is_ours = |step: &&String| !step.starts_with("claim-") && !step.starts_with("instance-");
-    let ours = || lab.steps().iter().filter(is_ours).count();
+    let ours = || lab.write_steps().iter().filter(is_ours).count();
     wait_until("both statuses are written", || ours() >= 7);
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(
         ours(),
         7,
         "AddTenantFinalizer to CompleteBinding, and both statuses for the new policy: {:?}",
-        lab.steps()
+        lab.write_steps()
     );
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(lab.own_versions(), 7, "and no version of ours is taken for somebody else's");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
-    lab.check();
+    lab.assert_invariants();
     assert_eq!(
         lab.own_versions(),
         ours(),
         "RecordRelease to DeleteDatabase, and the last finalizer: {:?}",
-        lab.steps()
+        lab.write_steps()
     );
 }

@@ -35,25 +35,25 @@ fn set_condition_times(lab: &Lab, kind: &str, name: &str, time: &str) {
 fn clock_skew_changes_nothing() {
     for (id, time) in [("clock-past", "1970-01-01T00:00:00Z"), ("clock-future", "2999-12-31T23:59:59Z")] {
         let lab = with_orders(id);
-        lab.claimant("shop", "orders");
+        lab.tenant_for("shop", "orders");
         let first = uid(&lab.until_bound("shop"));
         lab.delete(TENANT, "shop");
         lab.until_reason(DATABASE, "orders", "Released");
         lab.tenant("bound");
         let bound = lab.until_both_bound("bound");
-        lab.claimant("waits", "orders");
+        lab.tenant_for("waits", "orders");
         lab.until_reason(TENANT, "waits", "NotAvailable");
-        lab.check();
+        lab.assert_invariants();
         let of_bound = bound["status"]["databaseRef"]["name"].as_str().unwrap();
         for (kind, name) in [(TENANT, "bound"), (TENANT, "waits"), (DATABASE, of_bound), (DATABASE, "orders")]
         {
             set_condition_times(&lab, kind, name, time);
         }
         lab.patch_status(DATABASE, "orders", &json!({"release": {"releasedAt": time}}));
-        lab.check();
+        lab.assert_invariants();
         let before = versions(&lab);
         lab.restart();
-        lab.check();
+        lab.assert_invariants();
         assert_eq!(versions(&lab), before, "nothing is put right, again or for ever");
         // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
         lab.reopen("orders", &first).unwrap();
@@ -61,7 +61,7 @@ fn clock_skew_changes_nothing() {
         lab.delete(TENANT, "bound");
         lab.until_gone(TENANT, "bound");
         lab.until_reason(DATABASE, of_bound, "Released");
-        lab.check();
+        lab.assert_invariants();
     }
 }
 
@@ -80,7 +80,7 @@ fn stored_names_are_stable_across_versions() {
     let lab = Arc::new(Lab::running("stable-names"));
     lab.tenant("shop");
     let tenant = lab.until_both_bound("shop");
-    lab.check();
+    lab.assert_invariants();
     let instance = lab.get(INSTANCE, "main");
     let database = lab.get(DATABASE, &format!("tenant-{}", uid(&tenant)));
     for (object, finalizer) in
@@ -120,7 +120,7 @@ fn rollback_preserves_state_of_a_newer_version() {
         lab.tenant(&format!("shop{number}"));
     }
     let tenants: Vec<Value> = (0..5).map(|number| lab.until_both_bound(&format!("shop{number}"))).collect();
-    lab.check();
+    lab.assert_invariants();
     let later = json!({"type": "Delivered", "status": "True", "reason": "Delivered", "message": "It was tried.",
         "lastTransitionTime": "2026-01-01T00:00:00Z"});
     let add = |kind: &str, name: &str| {
@@ -135,17 +135,17 @@ fn rollback_preserves_state_of_a_newer_version() {
     let database = tenants[0]["status"]["databaseRef"]["name"].as_str().unwrap();
     add(TENANT, "shop0");
     add(DATABASE, database);
-    lab.check();
+    lab.assert_invariants();
     let before = versions(&lab);
     for _ in 0..2 {
-        let next = lab.second();
-        lab.quiet();
+        let next = lab.second_replica();
+        lab.until_quiet();
         lab.kill();
-        lab.quiet();
+        lab.until_quiet();
         lab.start();
-        lab.quiet();
+        lab.until_quiet();
         next.stop();
-        lab.check();
+        lab.assert_invariants();
         assert_eq!(versions(&lab), before, "nothing goes back and forth");
     }
     // When this controller updates the objects, it must keep the newer version's finalizer and condition.
@@ -168,5 +168,5 @@ fn rollback_preserves_state_of_a_newer_version() {
     lab.patch(DATABASE, database, &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(DATABASE, database);
     wait_until("its claims go with it", || lab.claims().len() == 8);
-    lab.check();
+    lab.assert_invariants();
 }

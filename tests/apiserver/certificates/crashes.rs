@@ -27,12 +27,12 @@ fn kill_at_every_write(proxy: &Proxy, place: &Place) -> Arc<AtomicUsize> {
     };
     let count = Arc::new(AtomicUsize::new(0));
     let (first, second) = (count.clone(), count.clone());
-    proxy.on(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
+    proxy.on_writes(usize::MAX, Fault::KillBefore(kill.clone()), move |write| {
         is_persisted(write) && first.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     });
     // Kill the controller again after the retried write is stored. Only retries reach this rule, because the rule above
     // catches every first attempt.
-    proxy.on(usize::MAX, Fault::KillAfter(kill), move |write| {
+    proxy.on_writes(usize::MAX, Fault::KillAfter(kill), move |write| {
         is_persisted(write) && second.load(Ordering::Relaxed).is_multiple_of(2)
     });
     count
@@ -104,7 +104,7 @@ fn two_racing_controllers_create_one_ca() {
     let proxy = setup.proxy("certificates-race");
     // Hold the writes, so that both controllers read the empty CA Secret before either one fills it.
     let gate = Gate::default();
-    proxy.on(usize::MAX, gate.fault(), |write| write.resource() == ["secrets", AUTHORITY]);
+    proxy.on_writes(usize::MAX, gate.fault(), |write| write.resource() == ["secrets", AUTHORITY]);
     setup.apply_configuration();
     setup.start_webhook(&[]);
     let before = setup.writes();

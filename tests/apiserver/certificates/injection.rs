@@ -34,7 +34,7 @@ fn a_new_certificate_waits_for_a_late_bundle_of_the_injection() {
         let writes = proxy.requests_after(begun).into_iter();
         writes.filter(|(_, write)| is_it(write)).map(|(time, _)| time).collect()
     };
-    proxy.on(usize::MAX, Fault::Answer(503), is_injection_bundle);
+    proxy.on_writes(usize::MAX, Fault::Answer(503), is_injection_bundle);
     // Without its key, the CA is replaced.
     setup.patch_secret(AUTHORITY, &json!({"data": {"tls.key": null}}));
     let mut last_refusal = begun;

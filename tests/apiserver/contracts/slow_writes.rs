@@ -22,8 +22,9 @@ fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
         create(&slow, &format!("web-{number}"));
     }
     let proxy = Proxy::start(cluster(), "covenant-controller", &slow);
-    let hanging = proxy
-        .on(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| write.target.contains(&slow));
+    let hanging = proxy.on_writes(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| {
+        write.target.contains(&slow)
+    });
     let _controller = Controller::start_with(cluster(), &proxy.kubeconfig, &other, &["--leader-elect=false"]);
     // Eight workers that wait for their timeouts would not get this far before the test gives up.
     wait_until("all writes hang at once", || proxy.hits(hanging) >= 40);

@@ -15,7 +15,7 @@ const UNKNOWN: &str = "could not check for access that was given by hand";
 fn check(world: &World, database: &str) -> String {
     // Any change of this annotation causes a check. A value that is no OID confirms nothing.
     let version = &world.lab.get(DATABASE, database)["metadata"]["resourceVersion"];
-    world.ask(DATABASE, database, "confirm-database", &format!("none-{version}"));
+    world.annotate(DATABASE, database, "confirm-database", &format!("none-{version}"));
     world.lab.until_idle();
     message(&world.lab.get(DATABASE, database))
 }
@@ -93,7 +93,7 @@ fn a_login_of_the_former_team_is_named_at_each_step_to_the_next_team() {
 
         world.release("shop");
 
-        world.until_says(DATABASE, &database, FRIEND);
+        world.until_message(DATABASE, &database, FRIEND);
         assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database} --dry-run")), FRIEND);
         assert_says(&lab.run_command(&format!("covenant revoke pgdb/{database}")), FRIEND);
         assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), FRIEND);
@@ -139,7 +139,7 @@ fn a_revocation_names_members_of_both_logins_but_no_twin_guest_or_connect_role()
         let mut guest = new_database();
         guest["delivery"] = json!({"database": "shop"});
         world.tenant("reports", &guest);
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         world.until_rotated("shop", "1");
         let database = world.database_of("shop");
         world.sql("postgres", r#"CREATE ROLE "a"" Note: b" IN ROLE shop; CREATE ROLE friend IN ROLE _shop"#);
@@ -167,13 +167,13 @@ fn an_outage_keeps_the_note_of_a_released_database_and_is_not_taken_for_nobody_e
         });
         world.sql("postgres", LET_FRIEND_IN);
         world.release("shop");
-        let before = world.until_says(DATABASE, &shop, FRIEND);
+        let before = world.until_message(DATABASE, &shop, FRIEND);
 
         world.server.stop().unwrap();
         world.restart_with(Vec::new());
         world.release("blog");
 
-        world.until_says(DATABASE, &blog, UNKNOWN);
+        world.until_message(DATABASE, &blog, UNKNOWN);
         assert_eq!(check(world, &shop), before);
         world.server.restart().unwrap();
         lab.until(DATABASE, &blog, "without a note", |database| !message(database).contains("Note:"));

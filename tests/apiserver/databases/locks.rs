@@ -13,7 +13,7 @@ use serde_json::json;
 fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
     on_each("locked-database", |world| {
         let leaked = world.tenant("shop", &new_database());
-        world.lab.quiet();
+        world.lab.until_quiet();
         let before = world.lab.get(TENANT, "shop");
         let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
         let lock =
@@ -31,11 +31,11 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
         world.assert_ready_unchanged(&before);
         world.tenant("neighbour", &new_database());
 
-        world.ask(TENANT, "shop", "revoke", "1");
+        world.annotate(TENANT, "shop", "revoke", "1");
         wait_until("the Secret has a new password", || world.secret("shop") != leaked);
         assert_eq!(world.sessions(), "1", "only the session with the lock is left");
         assert!(!world.logs_in(&leaked));
-        world.until_says(TENANT, "shop", "has locked the database");
+        world.until_message(TENANT, "shop", "has locked the database");
         assert_eq!(waiting(), "1");
 
         drop(lock);
@@ -54,7 +54,7 @@ fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
     // Its workers would wait for the lock too.
     world.sql("postgres", "ALTER SYSTEM SET autovacuum = off; SELECT pg_reload_conf()");
     world.tenant("shop", &new_database());
-    world.lab.quiet();
+    world.lab.until_quiet();
     let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
     let _lock =
         world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
@@ -91,8 +91,8 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
     world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
 
     world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
-    world.ask(TENANT, "shop", "revoke", "1");
-    let message = world.until_says(TENANT, "shop", "ROLLBACK PREPARED");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
     assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
     world.follow_sql("shop", &message, "ROLLBACK PREPARED");
     world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
@@ -100,8 +100,8 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
 
     let database = world.database_of("shop");
     world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
-    world.ask(DATABASE, &database, "rotate", "1");
-    let message = world.until_says(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
     world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
     world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
 }
@@ -111,11 +111,11 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
 fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
     let (world, wire) = wired_world("waiting-revocation");
     world.tenant("shop", &new_database());
-    world.lab.quiet();
+    world.lab.until_quiet();
 
-    let _held = hold(&wire, "NOLOGIN", || world.ask(TENANT, "shop", "revoke", "1"));
+    let _held = hold(&wire, "NOLOGIN", || world.annotate(TENANT, "shop", "revoke", "1"));
 
-    let message = world.until_says(TENANT, "shop", "the revocation is not done");
+    let message = world.until_message(TENANT, "shop", "the revocation is not done");
     assert!(!message.contains("says why"), "{message}");
 }
 
@@ -130,7 +130,7 @@ fn an_instance_that_connects_to_template1_gets_a_note() {
 
     set_database("template1");
 
-    let message = world.until_says(INSTANCE, "main", "spec.endpoint.database is template1");
+    let message = world.until_message(INSTANCE, "main", "spec.endpoint.database is template1");
     assert!(!message.contains("REVOKE"), "{message}");
     world.lab.until_reason(INSTANCE, "main", "Ready");
 

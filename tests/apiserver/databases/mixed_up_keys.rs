@@ -105,8 +105,8 @@ fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
     world.set_admin_secret(&server.administrator_password, &format!("{key}{}", server.authority));
     allow_logins_without_tls(&world);
     world.restart_with(Vec::new());
-    world.until_says(INSTANCE, "main", "includes a private key");
-    world.lab.quiet();
+    world.until_message(INSTANCE, "main", "includes a private key");
+    world.lab.until_quiet();
     assert_eq!(world.secret("shop"), sound);
 
     let commented = |comment: &str| format!("# {comment}\n{}", server.authority);
@@ -117,7 +117,7 @@ fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
     let edit =
         json!({"spec": {"endpoint": {"sslMode": "disable"}, "adminCredentialRef": {"caKey": "password"}}});
     world.lab.patch(INSTANCE, "main", &edit).unwrap();
-    world.until_says(INSTANCE, "main", "teams get an empty ca.crt");
+    world.until_message(INSTANCE, "main", "teams get an empty ca.crt");
     wait_until("the CA is empty", || world.secret("shop")["ca.crt"] == "");
     assert_eq!(world.revoke("shop", "1")["CA"], "<>");
 }
@@ -172,7 +172,7 @@ fn the_drop_of_an_import_does_not_show_a_password_in_its_username() {
     for (username, refusal) in [(PASSWORD, "failed for user [redacted]."), (&uri, "authentication failed.")] {
         edit_imported_login(&world, username, "old");
         let controller = TracedController::start(&world);
-        world.until_says(DATABASE, "old", refusal);
+        world.until_message(DATABASE, "old", refusal);
         assert_never_shown(&world, &controller, PASSWORD);
     }
 }
@@ -184,7 +184,7 @@ fn a_stored_credential_with_swapped_keys_is_not_shown_and_a_revocation_repairs_i
     let secret = world.tenant("shop", &new_database());
     world.kill();
     let swap = json!({"stringData": {"username": secret["password"], "password": "shop"}});
-    world.on_credential("shop", "patch", &["--type=merge", "-p", &swap.to_string()]);
+    world.kubectl_on_credential("shop", "patch", &["--type=merge", "-p", &swap.to_string()]);
 
     let controller = TracedController::start(&world);
 

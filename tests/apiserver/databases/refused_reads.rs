@@ -34,9 +34,9 @@ fn begin_overlap(world: &World, round: &Round<'_>, pods: &[&str]) -> [Value; 2] 
     for pod in pods {
         world.pod(pod, &["uri"]);
     }
-    world.ask(TENANT, "shop", "rotate", &round.number.to_string());
+    world.annotate(TENANT, "shop", "rotate", &round.number.to_string());
     world.until_rotation("shop", "PodsOutdated", pods[0]);
-    world.lab.quiet();
+    world.lab.until_quiet();
     world.kill();
     [old, world.secret("shop")]
 }
@@ -95,7 +95,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
         let leaked = begin_overlap(world, round, &["api"]);
         let _sessions = leaked.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
         let request = round.number.to_string();
-        world.ask(TENANT, "shop", "revoke", &request);
+        world.annotate(TENANT, "shop", "revoke", &request);
         let controller = start_controller(world, round);
         let is_done = || {
             let tenant = world.lab.get(TENANT, "shop");
@@ -123,7 +123,7 @@ fn a_drop_leaves_nothing_behind_when_each_read_is_refused() {
     refuse_each_read(&lab.proxy, |round| {
         world.start_if_killed();
         world.tenant("shop", &rotating_database());
-        lab.quiet();
+        lab.until_quiet();
         world.kill();
         let credential = uid(&lab.get(DATABASE, &world.database_of("shop")));
         let database = world.drop_tenant("shop");

@@ -20,7 +20,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
     lab.proxy.exempt_from_lag();
     let mut former = "shop".to_owned();
     world.tenant(&former, &rotating_database());
-    world.ask(TENANT, &former, "rotate", "1");
+    world.annotate(TENANT, &former, "rotate", "1");
     world.until_rotated(&former, "1");
     let database = world.database_of(&former);
     let spec = json!({"databaseRef": {"name": database}, "rotation": {}});
@@ -35,7 +35,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
             lab.until_reason(TENANT, &next, "NotAvailable");
             // The re-opening ends with the write that binds the Database. The later ones have the phase Bound.
             let seen = AtomicUsize::new(0);
-            let rule = lab.proxy.on(1, fault.clone(), move |write| {
+            let rule = lab.proxy.on_writes(1, fault.clone(), move |write| {
                 let is_of_database =
                     write.target.contains("postgresqldatabases") && write.body["status"]["phase"] != "Bound";
                 (is_of_database || is_credential(write)) && seen.fetch_add(1, Ordering::Relaxed) == position
@@ -72,7 +72,7 @@ fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
 
     let held = lab.until_reason(TENANT, "shop", "Releasing");
     assert!(held["status"]["phase"] == "Releasing" && message(&held).contains("example.com/hold"), "{held}");
-    lab.quiet();
+    lab.until_quiet();
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
     world.sql("postgres", "CREATE ROLE shop LOGIN");
     let mut spec = new_database();
     lab.create(TENANT, "shop", &spec);
-    world.until_says(TENANT, "shop", "must delete this PostgreSQLDatabase too");
+    world.until_message(TENANT, "shop", "must delete this PostgreSQLDatabase too");
 
     let database = world.database_of("shop");
     world.release("shop");
@@ -107,9 +107,9 @@ fn an_available_database_points_to_its_unready_instance() {
 
     set_secret("misspelt");
 
-    world.until_says(DATABASE, "spare", "PostgreSQLInstance \"main\" is not Ready");
+    world.until_message(DATABASE, "spare", "PostgreSQLInstance \"main\" is not Ready");
     let [existing, missing] = ["spare", "absent"].map(|name| {
-        lab.claimant(name, name);
+        lab.tenant_for(name, name);
         let text = message(&lab.until_reason(TENANT, name, "NotAvailable"));
         lab.delete(TENANT, name);
         text.replace(name, "NAME")

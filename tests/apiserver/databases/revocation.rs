@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
     let before = world.secret("shop");
     world.pod(request, &["uri"]);
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "PodsOutdated", request);
     [before, world.secret("shop")]
 }
@@ -27,7 +27,7 @@ fn is_marked_as_revoked(world: &World) -> bool {
 fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
     let world = World::new("expired", *majors().last().unwrap());
     world.tenant("shop", &rotating_database());
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
     let [old, new] = with_two_logins(&world, "2");
     assert!(!is_marked_as_revoked(&world));
@@ -56,7 +56,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
                 if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
             let _sessions =
                 [world.session(&logins[0], "postgres", held), world.session(&logins[1], "shop", "SELECT 1")];
-            world.ask(kind, name, annotation, "1");
+            world.annotate(kind, name, annotation, "1");
             world.lab.until(TENANT, "shop", answer, |tenant| {
                 tenant.pointer(answer).is_some() && ready(tenant).is_some_and(|(status, _)| status == "True")
             });
@@ -85,8 +85,8 @@ fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
     let world = World::new("revoke-closed", *majors().last().unwrap());
     let first = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
-    world.ask(TENANT, "shop", "revoke", "1");
-    world.until_says(TENANT, "shop", "not permitted to log in");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    world.until_message(TENANT, "shop", "not permitted to log in");
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     world.lab.until_reason(TENANT, "shop", "Ready");
@@ -101,7 +101,7 @@ fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
     let _session = world.session(&secret, "shop", "SELECT 1");
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
-    world.ask(DATABASE, &database, "rotate", "1");
+    world.annotate(DATABASE, &database, "rotate", "1");
     world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     assert!(world.sessions() == "0" && !world.logs_in(&secret));
 }

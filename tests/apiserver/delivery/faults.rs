@@ -22,7 +22,7 @@ fn transient_errors_are_distinguished_from_permanent_ones() {
     let team = Team::new("undelivered");
     let login = credential("first");
     let deliver_with = |fault: Fault| {
-        team.proxy.on(1, fault, creates);
+        team.proxy.on_writes(1, fault, creates);
         team.deliver(&login).unwrap_err()
     };
     for transient in [Fault::FailBefore, Fault::Answer(503), Fault::Answer(429)] {
@@ -50,7 +50,7 @@ fn transient_errors_are_distinguished_from_permanent_ones() {
 fn a_lost_answer_does_no_harm() {
     let team = Team::new("lost-answer");
     let login = credential("first");
-    team.proxy.on(1, Fault::LoseReply, creates);
+    team.proxy.on_writes(1, Fault::LoseReply, creates);
     let error = team.deliver(&login).unwrap_err();
     assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
@@ -65,7 +65,7 @@ fn concurrently_created_secret_is_not_overwritten() {
     let theirs = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": super::SECRET, "namespace": namespace}});
     let cluster = cluster();
     let create = Arc::new(move || drop(cluster.create(&theirs)));
-    team.proxy.on(1, Fault::First(create), creates);
+    team.proxy.on_writes(1, Fault::First(create), creates);
     let error = team.deliver(&login).unwrap_err();
     assert!(matches!(error, DeliveryError::Unavailable(_)), "{error:?}");
     let error = team.deliver(&login).unwrap_err();

@@ -129,7 +129,8 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
 fn a_webhook_on_namespaces_does_not_stop_delivery_and_an_outage_is_retried() {
     let team = Team::new("webhook");
     let check = |code, message: &str| {
-        team.proxy.on(1, Fault::Say(code, message.to_owned()), |write| write.target.contains("dryRun"));
+        team.proxy
+            .on_writes(1, Fault::Say(code, message.to_owned()), |write| write.target.contains("dryRun"));
         team.runtime.block_on(check_guard(&team.client))
     };
     assert_eq!(check(400, r#"admission webhook "labels.example.com" denied the request: no owner"#), Ok(()));

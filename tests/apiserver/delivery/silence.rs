@@ -55,9 +55,9 @@ fn password_appears_in_no_error_or_log() {
         let encoded = STANDARD.encode(format!("postgresql://orders:{CANARY}@"));
         for quoted in [CANARY, &encoded] {
             let quote = Fault::Say(403, format!("denied the request: found {quoted}"));
-            team.proxy.on(1, quote.clone(), |write: &Request| write.method == "POST");
+            team.proxy.on_writes(1, quote.clone(), |write: &Request| write.method == "POST");
             outputs.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
-            team.proxy.on(1, quote, |write: &Request| write.method == "POST");
+            team.proxy.on_writes(1, quote, |write: &Request| write.method == "POST");
             let error = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
                 .await
                 .unwrap_err();

@@ -13,11 +13,11 @@ fn a_late_write_and_a_retry_are_waited_for() {
     let is_status =
         |write: &harness::fault::Request| write.resource() == ["postgresqltenants", "shop", "status"];
     // Each of these leaves more than a second without a request.
-    lab.proxy.on(1, Fault::Delay(Duration::from_secs(2)), is_status);
-    let failure = lab.proxy.on(1, Fault::Answer(500), is_status);
+    lab.proxy.on_writes(1, Fault::Delay(Duration::from_secs(2)), is_status);
+    let failure = lab.proxy.on_writes(1, Fault::Answer(500), is_status);
     lab.tenant("shop");
 
-    lab.quiet();
+    lab.until_quiet();
 
     assert_eq!(lab.proxy.hits(failure), 1);
     assert_eq!(lab.get(TENANT, "shop")["status"]["phase"], "Bound");
@@ -28,7 +28,7 @@ fn a_late_write_and_a_retry_are_waited_for() {
 fn unfinished_work_is_named() {
     let lab = Lab::running("busy");
     let gate = Gate::default();
-    lab.proxy.on(usize::MAX, gate.fault(), |write| write.resource() == ["postgresqltenants", "shop"]);
+    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| write.resource() == ["postgresqltenants", "shop"]);
     lab.tenant("shop");
     gate.until_holding();
     assert!(lab.unfinished().contains(&format!("running: Tenant {}/shop", lab.namespace)));

@@ -48,19 +48,19 @@ async fn each_write_fault_behaves_as_documented() {
         ("killed-before", Fault::KillBefore(call.clone()), false),
         ("killed-after", Fault::KillAfter(call.clone()), true),
     ] {
-        let rule = proxy.on(1, fault, posts);
+        let rule = proxy.on_writes(1, fault, posts);
         assert!(create(name).await.is_err(), "{name}");
         assert_eq!((proxy.hits(rule), stored(name).await), (1, arrives), "{name}");
         let again = create(name).await;
         assert_eq!(again.is_err(), arrives, "{name}: only once: {again:?}");
     }
     assert_eq!(calls.load(Ordering::Relaxed), 2);
-    proxy.on(1, Fault::Answer(429), posts);
+    proxy.on_writes(1, Fault::Answer(429), posts);
     let Err(kube::Error::Api(status)) = create("refused").await else { panic!("not refused") };
     assert_eq!((status.code, status.reason.as_str()), (429, "TooManyRequests"));
-    proxy.on(1, Fault::Delay(std::time::Duration::from_millis(1)), posts);
+    proxy.on_writes(1, Fault::Delay(std::time::Duration::from_millis(1)), posts);
     create("delayed").await.unwrap();
-    proxy.on(1, Fault::First(call), posts);
+    proxy.on_writes(1, Fault::First(call), posts);
     create("first").await.unwrap();
     assert_eq!(calls.load(Ordering::Relaxed), 3);
     assert!(proxy.writes().iter().all(|write| write.starts_with("other POST /api/v1/namespaces/")));

@@ -75,7 +75,7 @@ fn a_leader_that_cannot_renew_its_lease_exits() {
 
     // One renewal fails, and the next hangs. No other replica runs, so only the leader's own deadline can stop it.
     for fault in [Fault::Answer(500), proxy.cut_at(Cut::Election)] {
-        proxy.on(1, fault, |write| write.resource() == ["leases", "covenant-controller"]);
+        proxy.on_writes(1, fault, |write| write.resource() == ["leases", "covenant-controller"]);
     }
 
     assert_eq!(cluster().processes().wait(&leader.name, PATIENCE).expect("it ends").code(), Some(1));

@@ -109,7 +109,7 @@ fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
         (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
     world.tenant("shop", &harness::world::team::rotating_database());
     world.pod("api", &["uri"]);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     measured.until_counted(series);
     world.delete_pod("api");
     wait_until("the series is gone", || measured.value(series) == 0);
@@ -138,7 +138,7 @@ fn ca_expiry_and_pending_revocation_have_gauges() {
 fn a_failed_reconcile_is_counted_and_retried() {
     let measured = Measured::new("failures");
     let lab = &measured.world.lab;
-    lab.proxy.on(1, Fault::Say(503, "busy".to_owned()), |write| point(write) == "AddTenantFinalizer");
+    lab.proxy.on_writes(1, Fault::Say(503, "busy".to_owned()), |write| point(write) == "AddTenantFinalizer");
     measured.world.tenant("shop", &new_database());
     assert_eq!(
         measured.value(r#"covenant_reconcile_errors_total{kind="PostgreSQLTenant",class="server"}"#),

@@ -91,7 +91,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
     drop(controller);
     let controller = TracedController::start(world);
     wait_until("the problem is taken over", || controller.answers() && lines(&controller).len() == 1);
-    world.lab.quiet();
+    world.lab.until_quiet();
     assert_eq!(events(world), 6, "the restart has repeated an Event");
     server.restart().unwrap();
     world.lab.patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": "main"}}})).unwrap();
@@ -105,7 +105,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
 fn routine_logins_are_paced_and_find_damage_while_events_hang() {
     let world = &World::new("routine", *majors().last().unwrap());
     let _running = test_logins_often(world);
-    world.lab.proxy.on(usize::MAX, Fault::Delay(PATIENCE), |write| write.target.contains("/events"));
+    world.lab.proxy.on_writes(usize::MAX, Fault::Delay(PATIENCE), |write| write.target.contains("/events"));
     let mut spec = new_database();
     spec["extensions"] = json!(["citext"]);
     let [shop, _] = ["shop", "orders"].map(|name| world.tenant(name, &spec));
@@ -146,7 +146,7 @@ mod nightly {
         }
         flap();
         wait_until("three failures and two recoveries", || events(world) == 5);
-        world.lab.quiet();
+        world.lab.until_quiet();
         let before = world.lab.proxy.writes();
         let begun = Instant::now();
         while begun.elapsed() < Duration::from_secs(20) {

@@ -109,7 +109,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
             let is_it = move |write: &Request| {
                 write.method == method && write.target.contains(path) && !write.target.contains("dryRun")
             };
-            api_proxy.on(1, fault.clone(), is_it)
+            api_proxy.on_writes(1, fault.clone(), is_it)
         });
         run_lifecycle(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
         assert_eq!(rules.map(|rule| api_proxy.hits(rule)), [1; 5], "{word}");

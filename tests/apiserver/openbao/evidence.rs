@@ -30,7 +30,7 @@ fn a_revocation_whose_password_is_not_delivered_stays_not_ready_while_vault_is_s
     let (world, operator) = (&platform.world, platform.operator());
     let leaked = world.tenant("shop", &new_database());
     drop(operator);
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     let reported = world.lab.until_reason(TENANT, "shop", "DeliveryPending");
     world.check_again("shop");
     assert!(world.secret("shop") == leaked && !world.logs_in(&leaked));

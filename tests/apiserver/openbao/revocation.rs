@@ -20,19 +20,19 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
     for (kind, name, round) in [(TENANT, "shop", "first"), (DATABASE, &database, "second")] {
         let before = world.secret("shop");
         world.pod(round, &["uri"]);
-        world.ask(TENANT, "shop", "rotate", round);
+        world.annotate(TENANT, "shop", "rotate", round);
         world.until_rotation("shop", "PodsOutdated", round);
         let logins = [before, world.secret("shop")];
         let _sessions = logins.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
         platform.vault.seal();
-        world.ask(kind, name, "revoke", "leak");
-        let message = world.until_says(TENANT, "shop", HALF_DONE);
+        world.annotate(kind, name, "revoke", "leak");
+        let message = world.until_message(TENANT, "shop", HALF_DONE);
         assert!(message.contains("sealed") && !message.contains("may still work"), "{message}");
         assert_eq!((world.open_logins().as_str(), world.sessions().as_str()), ("", "0"));
         assert_eq!(world.wait_for_shop("0s").code, 1);
         // A revocation that has started must finish, even if the `revoke` annotation is removed and the controller restarts.
         // So after Vault is unsealed, the controller must still set a new password.
-        world.take_back(kind, name, "revoke");
+        world.remove_annotation(kind, name, "revoke");
         world.kill();
         platform.vault.unseal();
         world.start();
@@ -51,11 +51,11 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     let _session = world.session(&leaked, "shop", "SELECT 1");
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     platform.vault.seal();
-    world.ask(DATABASE, &database, "revoke", "leak");
-    world.until_says(DATABASE, &database, HALF_DONE);
+    world.annotate(DATABASE, &database, "revoke", "leak");
+    world.until_message(DATABASE, &database, HALF_DONE);
     assert_eq!(world.sessions(), "0");
     platform.vault.unseal();
-    world.until_says(TENANT, "shop", "not permitted to log in");
+    world.until_message(TENANT, "shop", "not permitted to log in");
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     assert_eq!(world.wait_for_shop("2m").code, 0);

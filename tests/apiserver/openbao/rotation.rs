@@ -18,7 +18,7 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     let (world, operator) = (&platform.world, platform.operator());
     let first = world.tenant("shop", &rotating_database());
     drop(operator);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.lab.until_reason(TENANT, "shop", "DeliveryPending");
     assert!(world.logs_in(&first) && world.open_logins() == "_shop shop");
     let operator = platform.operator();
@@ -28,7 +28,7 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     // Only a running operator reports that the store is broken.
     operator::break_store(&world.lab);
     drop(operator);
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     wait_until("the leaked password is refused", || !world.logs_in(&second));
     world.lab.until_reason(TENANT, "shop", "DeliveryPending");
 }
@@ -47,11 +47,11 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
         crashed.upgrade().inspect(|world| world.kill());
     };
     proxy.fail_after(1, Fault::KillBefore(Arc::new(seal)));
-    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());
     world.start();
     assert!(
-        world.until_says(TENANT, "shop", "refuses the login").contains("sealed") && !world.logs_in(&first)
+        world.until_message(TENANT, "shop", "refuses the login").contains("sealed") && !world.logs_in(&first)
     );
     platform.vault.unseal();
     world.lab.until_reason(TENANT, "shop", "Ready");

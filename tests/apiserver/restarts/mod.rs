@@ -351,7 +351,7 @@ fn one_change_causes_one_restart_despite_crashes() {
         });
         let fault = if is_after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) };
         proxy.clear();
-        let death = proxy.on(1, fault, move |write| {
+        let death = proxy.on_writes(1, fault, move |write| {
             !write.target.contains("dryRun") && write.body.to_string().contains(marker)
         });
         app.set("password", &name);

@@ -127,7 +127,7 @@ fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
     let zone = Gate::default();
     let dry_run = Gate::default();
     proxy.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
-    proxy.on(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
+    proxy.on_writes(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
     let _second = Controller::start_with(
         app.cluster,
         &proxy.kubeconfig,
@@ -245,7 +245,7 @@ fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     let app = Application::with_ledger();
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
-    proxy.on(usize::MAX, denial, |write| write.target.contains("/deployments/"));
+    proxy.on_writes(usize::MAX, denial, |write| write.target.contains("/deployments/"));
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until("Unknown", "NoRecord");
     app.set("password", "second");

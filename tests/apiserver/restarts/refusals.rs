@@ -96,7 +96,7 @@ fn a_restart_waits_until_its_record_is_stored() {
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.touch("1");
-    let conflicts = proxy.on(usize::MAX, Fault::Answer(409), |write| {
+    let conflicts = proxy.on_writes(usize::MAX, Fault::Answer(409), |write| {
         write.body["status"]["workloads"][0]["restart"]["state"] == "Running"
     });
     app.set("password", "second");

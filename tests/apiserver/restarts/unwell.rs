@@ -102,8 +102,9 @@ impl Application {
     fn control_with_policy_against(&self, resource: &'static str) -> (Proxy, Controller) {
         let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
         let denial = "admission webhook \"validation.gatekeeper.sh\" denied the request: frozen";
-        proxy
-            .on(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| write.target.contains(resource));
+        proxy.on_writes(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| {
+            write.target.contains(resource)
+        });
         let controller =
             Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
         self.until("Unknown", "NoRecord");

@@ -93,7 +93,8 @@ fn late_renewal_fails_readiness_and_recovers() {
     setup.until_ready();
     setup.until_strict();
     let bundle = setup.value(AUTHORITY, "ca.crt");
-    let blocked = proxy.on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
+    let blocked =
+        proxy.on_writes(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
     eventually("the webhook says that it has expired", || {
         let (code, text) = setup.health("/readyz")?;
         (code == 503 && text.contains("which is not now")).then_some(())

@@ -22,23 +22,23 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     world.follow_sql("postgres", &after_restart("CredentialRefused"), "ALLOW_CONNECTIONS");
     lab.until_reason(DATABASE, &database, "Bound");
 
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     lab.follow(&after_restart("CredentialLost"), "covenant rotate");
     let secret =
         eventually("a working Secret", || Some(world.secret("shop")).filter(|secret| world.logs_in(secret)));
 
     lab.delete(TENANT, "shop");
-    let released = world.until_says(DATABASE, &database, "To lock the former team out");
+    let released = world.until_message(DATABASE, &database, "To lock the former team out");
     lab.follow(&released, "covenant revoke");
     assert!(!world.logs_in(&secret));
-    let revoked = world.until_says(DATABASE, &database, "was revoked after the release");
+    let revoked = world.until_message(DATABASE, &database, "was revoked after the release");
     lab.follow(&revoked, "covenant reopen");
     lab.until_reason(DATABASE, &database, "Available");
 
     world.server.stop().unwrap();
     lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(DATABASE, &database);
-    lab.follow(&world.until_says(DATABASE, &database, "will not come back"), "abandon");
+    lab.follow(&world.until_message(DATABASE, &database, "will not come back"), "abandon");
     lab.until_gone(DATABASE, &database);
     world.server.restart().unwrap();
     assert_eq!(world.count("shop"), (1, 1));
@@ -52,7 +52,7 @@ fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
     let lab = &world.lab;
     let owner = world.tenant("shop", &new_database());
     let follow_note = |part: &str| {
-        world.follow_sql("postgres", &world.until_says(INSTANCE, "main", part), part);
+        world.follow_sql("postgres", &world.until_message(INSTANCE, "main", part), part);
         lab.until(INSTANCE, "main", "without the note", |instance| !message(instance).contains(part));
     };
 
@@ -69,7 +69,7 @@ fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
     let mut reader = new_database();
     reader["delivery"] = json!({"database": "shop"});
     lab.create(TENANT, "reports", &reader);
-    let refused = world.until_says(TENANT, "reports", "GRANT CONNECT");
+    let refused = world.until_message(TENANT, "reports", "GRANT CONNECT");
     world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
     lab.until_reason(TENANT, "reports", "Ready");
     assert!(world.logs_in(&world.secret("reports")));

@@ -215,7 +215,7 @@ fn follow_each_task(policy: &str) {
     let mut spec = rotating_database();
     spec["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     let mut orders = Orders::new(world, spec);
-    world.ask(TENANT, "orders", "rotate", "1");
+    world.annotate(TENANT, "orders", "rotate", "1");
     let twin = world.until_rotated("orders", "1");
     let mut spec = new_database();
     spec["delivery"] = json!({"database": "orders"});

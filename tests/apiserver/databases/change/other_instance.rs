@@ -19,7 +19,7 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
     world.instance("alias", &world.server);
     lab.until_reason(INSTANCE, "alias", "Ready");
     let mut orders = Orders::new(world, rotating_database());
-    world.ask(TENANT, "orders", "rotate", "1");
+    world.annotate(TENANT, "orders", "rotate", "1");
     world.until_rotated("orders", "1");
     let twin = orders.login();
     assert_eq!(twin["username"], "_orders");

@@ -72,7 +72,7 @@ impl Orders<'_> {
         world.sql("postgres", "CREATE ROLE boss SUPERUSER LOGIN PASSWORD 'secret'");
         let _session =
             world.session(&json!({"username": "boss", "password": "secret"}), "orders", "SELECT 1");
-        lab.quiet();
+        lab.until_quiet();
         let database = lab.get(DATABASE, &name);
         let earlier = self.events_of(&database);
 
@@ -80,7 +80,7 @@ impl Orders<'_> {
         lab.until_reason(DATABASE, &name, "DropBlockedBySessions");
         self.save();
         self.people.follow(&create);
-        let advice = world.until_says(TENANT, "orders", "pg_terminate_backend");
+        let advice = world.until_message(TENANT, "orders", "pg_terminate_backend");
         let (before, _) = advice.split_once("runs: ").unwrap();
         assert!(before.starts_with(WARNING) && before.contains("finishes it for good"), "{advice}");
         for reason in ["LoginClosed", "DropBlockedBySessions", "Conflict"] {
@@ -107,7 +107,7 @@ impl Orders<'_> {
     fn apply_elsewhere_during_an_outage(&mut self) {
         let lab = &self.world.lab;
         let name = self.start_from("Delete");
-        lab.quiet();
+        lab.until_quiet();
         let database = lab.get(DATABASE, &name);
         let earlier = self.events_of(&database);
 

@@ -56,7 +56,7 @@ impl Orders<'_> {
         let [set_policy, _, reopen, _] = steps(MOVE);
         let (lab, before) = (&self.world.lab, self.login());
         let rival = format!("{}/forgotten", self.people.shop);
-        lab.claimant(&rival, &self.world.database_of(&self.name()));
+        lab.tenant_for(&rival, &self.world.database_of(&self.name()));
         assert!(self.people.follow(&set_policy).contains("forgotten"), "step 1 lists it");
 
         // The administrator overlooks it.

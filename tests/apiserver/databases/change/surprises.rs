@@ -101,7 +101,7 @@ fn a_move_that_began_with_a_deletion_is_undone_while_the_drop_waits() {
     orders.delete_by_mistake("Delete");
     let hasty = format!("{}/orders", orders.people.sales);
     world.lab.create(TENANT, &hasty, &orders.spec);
-    world.until_says(TENANT, &hasty, "#move-it-to-another-namespace");
+    world.until_message(TENANT, &hasty, "#move-it-to-another-namespace");
 
     world.lab.delete(TENANT, &hasty);
     orders.undo("Delete");

@@ -30,7 +30,7 @@ fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
 
     world.server.stop().unwrap();
     world.drop_tenant("shop");
-    let waits = world.until_says(DATABASE, &database, "will not come back");
+    let waits = world.until_message(DATABASE, &database, "will not come back");
     assert!(waits.contains(UNDO), "{waits}");
     let retain = lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Retain"}}));
     let refusal = retain.unwrap_err().to_string();

@@ -33,7 +33,7 @@ fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
     lab.create(TENANT, "other", &json!({"provision": names}));
     lab.until_reason(TENANT, "other", "ProvisioningFailed");
     let database = world.database_of("other");
-    let offer = world.until_says(DATABASE, &database, "former-uid");
+    let offer = world.until_message(DATABASE, &database, "former-uid");
     assert!(offer.contains("the former team's password stays valid until it is revoked"), "{offer}");
 
     lab.follow(&offer, "former-uid");
@@ -54,12 +54,12 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, &database, "Released");
     // The recipient names the Database too, and is no rival of itself.
-    lab.claimant("shop", &database);
+    lab.tenant_for("shop", &database);
     let dry_run = format!("hand-back pgdb/{database} --dry-run");
     let alone = admin.output(&dry_run);
     assert!(alone.code == 0 && !alone.out.contains("Also waiting"), "{}{}", alone.out, alone.err);
 
-    lab.claimant("moved", &database);
+    lab.tenant_for("moved", &database);
     let named = format!("left without it: PostgreSQLTenant {}/moved. If", lab.namespace);
     admin.run(&dry_run, 0, &named);
     admin.run("hand-back --all --dry-run", 0, &named);
@@ -91,7 +91,7 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
     };
     assert!(warns(&admin));
 
-    world.ask(DATABASE, &database, "abandon", "true");
+    world.annotate(DATABASE, &database, "abandon", "true");
     assert!(!warns(&admin));
     assert!(warns(&team), "without the Database, the warning must stay");
 
@@ -159,7 +159,7 @@ mod nightly {
         "credentialRef": {"mount": "kubernetes", "path": "old"}});
         lab.create(DATABASE, "old", &spec);
         let message =
-            world.until_says(DATABASE, "old", "Put the right one into Secret covenant-credentials/old");
+            world.until_message(DATABASE, "old", "Put the right one into Secret covenant-credentials/old");
         assert!(
             message.contains("look for a trailing line break") && !message.contains("CANARY"),
             "{message}"
@@ -180,7 +180,7 @@ mod nightly {
         lab.delete(TENANT, "shop");
         lab.until_gone(TENANT, "shop");
         lab.create(TENANT, "shop", &new_database());
-        world.until_says(DATABASE, &database, "cannot be handed back");
+        world.until_message(DATABASE, &database, "cannot be handed back");
 
         for format in ["text", "json"] {
             let report = admin.output(&format!("status pgdb/{database} -o {format}")).out;

@@ -76,7 +76,7 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
         let leaked = world.secret("shop");
         world.kill();
         let first = revoke().until_it_says("to record");
-        world.take_back(kind, name, "revoke");
+        world.remove_annotation(kind, name, "revoke");
         let first = first.until_it_says("written again");
         let second = revoke().until_it_says("to record");
         world.start();
@@ -90,12 +90,12 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
         let in_git = world.lab.get(kind, name)["metadata"]["annotations"][format!("{GROUP}/revoke")].take();
         world.server.stop().unwrap();
         let command = revoke().until_it_says("waits for the new password");
-        world.ask(kind, name, "revoke", in_git.as_str().unwrap());
+        world.annotate(kind, name, "revoke", in_git.as_str().unwrap());
         world.server.restart().unwrap();
         command.finish(0, "no longer works");
         let delivered = world.secret("shop");
         assert_replaced(&world, &leaked);
-        world.lab.quiet();
+        world.lab.until_quiet();
         assert!(world.logs_in(&delivered));
     }
 }
@@ -106,7 +106,7 @@ fn an_unfinished_request_is_reported_and_stays_pending() {
     let (world, tenant, _) = world("commands-pending");
     let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
-    world.lab.quiet();
+    world.lab.until_quiet();
     world.server.stop().unwrap();
     team.run(&format!("rotate {tenant} --timeout 0s"), 1, "still pending");
     team.run(&format!("revoke {tenant} --yes --timeout 1s"), 1, "still pending");

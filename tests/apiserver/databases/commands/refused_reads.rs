@@ -22,7 +22,7 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
         let (target, recipient) = (format!("pgdb/{database}"), format!("{}/{wanted}", lab.namespace));
         let reopen = || covenant(&proxy.kubeconfig, &["reopen", &target, "--for", &recipient, "--yes"], "");
         for tenant in [&wanted, "rival"] {
-            lab.claimant(tenant, &database);
+            lab.tenant_for(tenant, &database);
         }
 
         round.begin();

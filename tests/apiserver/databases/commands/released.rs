@@ -25,7 +25,7 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
     let admin = User::new(&world, "covenant-resource-admin");
     let secret = world.tenant("shop", &new_database());
     world.tenant("blog", &rotating_database());
-    world.ask(TENANT, "blog", "rotate", "1");
+    world.annotate(TENANT, "blog", "rotate", "1");
     let twin = world.until_rotated("blog", "1");
     admin.run(&format!("reopen pgdb/{} --yes", world.database_of("shop")), 1, "Bound, not Released");
     let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
@@ -43,7 +43,7 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
 
     world.kill();
     let command = admin.start("hand-back --all --yes").until_it_says("to accept");
-    world.take_back(DATABASE, &shop, "hand-back");
+    world.remove_annotation(DATABASE, &shop, "hand-back");
     let command = command.until_it_says("written again");
     world.start();
     command.finish(0, &format!("Skipped PostgreSQLDatabase {blog}"));
@@ -62,8 +62,8 @@ fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
     let admin = User::new(&world, "covenant-resource-admin");
     let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
     let database = release(&world, "shop");
-    world.ask(DATABASE, &database, "revoke", "1");
-    world.until_says(DATABASE, &database, "began earlier");
+    world.annotate(DATABASE, &database, "revoke", "1");
+    world.until_message(DATABASE, &database, "began earlier");
 
     let command = admin.start(&format!("reopen pgdb/{database} --yes"));
 
@@ -86,14 +86,14 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     let line = format!("reopen pgdb/{database} --for {}/wanted", lab.namespace);
 
     let question = admin.start_on_terminal(&line).until_it_says("wanted waits for it");
-    lab.claimant("rival", &database);
+    lab.tenant_for("rival", &database);
     question.answer("y").finish(1, "rival would be able to take it");
     assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
     lab.delete(TENANT, "rival");
     lab.until_gone(TENANT, "rival");
 
     let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
-    lab.claimant("rival", &database);
+    lab.tenant_for("rival", &database);
     command.finish(1, "rival has taken it instead of");
 
     // The manual's way back.
@@ -117,7 +117,7 @@ fn handing_on_times_out_while_the_server_is_down() {
     admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
     assert!(!world.logs_in(&leaked));
     world.lab.create(TENANT, "shop", &new_database());
-    world.lab.quiet();
+    world.lab.until_quiet();
 
     world.server.stop().unwrap();
     admin.run(&format!("hand-back pgdb/{shop} --yes --timeout 2s"), 1, "still pending");
@@ -149,7 +149,7 @@ fn handing_on_stops_at_a_conflict() {
         world.lab.until_reason(DATABASE, database, "Released");
     }
     world.lab.create(TENANT, "shop", &new_database());
-    world.until_says(DATABASE, &shop, "covenant hand-back");
+    world.until_message(DATABASE, &shop, "covenant hand-back");
 
     let commands = [format!("hand-back pgdb/{shop} --yes"), format!("reopen pgdb/{blog} --yes")]
         .map(|line| admin.start(&line));
@@ -183,7 +183,7 @@ fn handing_back_all_fails_although_the_last_database_succeeds() {
     for (database, tenant) in &both {
         world.lab.until_reason(DATABASE, database, "Released");
         world.lab.create(TENANT, tenant, &new_database());
-        world.until_says(DATABASE, database, "covenant hand-back");
+        world.until_message(DATABASE, database, "covenant hand-back");
     }
 
     admin.run("hand-back --all --yes", 1, "needs an administrator");

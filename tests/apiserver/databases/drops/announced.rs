@@ -18,7 +18,7 @@ fn the_closing_is_announced_while_the_drop_hangs() {
     world.lab.patch_status(DATABASE, &database, &json!({"observedGeneration": null}));
 
     until_event(&world, &database, "ended its sessions");
-    world.lab.silent();
+    world.lab.until_silent();
     let status = &world.lab.get(DATABASE, &database)["status"];
     assert!(status["observedGeneration"].is_null(), "the Event came only after the statement's timeout");
 }

@@ -21,7 +21,7 @@ fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
     // This is the start of a connection. Only a drop logs in as the owner to the administrator's database.
     let held = hold(&wire, "user\0old\0database\0postgres\0", || world.lab.delete(DATABASE, "old"));
 
-    world.ask(DATABASE, "old", "abandon", "true");
+    world.annotate(DATABASE, "old", "abandon", "true");
     drop(held);
 
     world.lab.until_gone(DATABASE, "old");
@@ -36,7 +36,7 @@ fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
     let database = world.database_of("shop");
     let held = hold(&wire, CLOSE_LOGIN, || drop(world.drop_tenant("shop")));
 
-    world.ask(DATABASE, &database, "abandon", "true");
+    world.annotate(DATABASE, &database, "abandon", "true");
     drop(held);
 
     world.lab.until_gone(DATABASE, &database);
@@ -58,7 +58,7 @@ fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
     // A drop goes on without the credential if that read times out.
     wire.stall(0);
 
-    world.ask(DATABASE, &database, "abandon", "true");
+    world.annotate(DATABASE, &database, "abandon", "true");
     wire.resume();
     gate.open();
 
@@ -94,7 +94,7 @@ fn the_start_of_a_drop_is_not_recorded_after_abandon() {
     world.start();
     gate.until_holding();
 
-    world.ask(DATABASE, "spare", "abandon", "true");
+    world.annotate(DATABASE, "spare", "abandon", "true");
     gate.open();
 
     lab.until_gone(DATABASE, "spare");
@@ -112,7 +112,7 @@ fn a_credential_that_vanishes_during_the_creation_drops_nothing() {
     let held = hold(&wire, "CREATE DATABASE", || drop(world.lab.create(TENANT, "shop", &new_database())));
     world.lab.until_bound("shop");
 
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
 
     resume_without(&world, &world.database_of("shop"), held, CLOSE_LOGIN);
     assert_eq!(world.count("shop"), (1, 1));

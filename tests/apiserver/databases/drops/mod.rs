@@ -24,7 +24,7 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
     let mut spec = rotating_database();
     spec["rotation"]["minOverlap"] = "1h".into();
     let owner = world.tenant("shop", &spec);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "OverlapRunning", "");
     let twin = world.secret("shop");
     let grants =
@@ -90,7 +90,7 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
     // Make the controller forget that it has verified this database, as after an incomplete restore. That fact is recorded
     // in the stored credential and in `status.identity`, so delete both.
     world.kill();
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     lab.patch_status(DATABASE, &database, &json!({"identity": null}));
 
     let (cluster, credential) = (lab.cluster(), uid(&lab.get(DATABASE, &database)));
@@ -98,11 +98,11 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
         move || drop(cluster.kubectl(&["delete", "secret", &credential, "-n", "covenant-credentials"]));
     let records_identity =
         |write: &Request| write.body["metadata"]["annotations"][DATABASE_OID_ANNOTATION].is_string();
-    let rule = lab.proxy.on(1, Fault::First(Arc::new(delete)), records_identity);
-    world.ask(TENANT, "shop", "revoke", "1");
+    let rule = lab.proxy.on_writes(1, Fault::First(Arc::new(delete)), records_identity);
+    world.annotate(TENANT, "shop", "revoke", "1");
     world.start();
     wait_until("the credential is deleted", || lab.proxy.hits(rule) == 1);
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(world.sql("shop", "TABLE precious"), "7");
 }
 
@@ -114,11 +114,11 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     let (release, held) = std::sync::mpsc::channel();
     wire.hold("CREATE DATABASE", held);
     lab.create(TENANT, "shop", &new_database());
-    wait_until("the statement is held", || wire.is_over());
+    wait_until("the statement is held", || wire.has_matched());
     lab.until_reason(TENANT, "shop", "BindingComplete");
     // Act as a new leader that does not know about the delayed `CREATE DATABASE`. Delete the stored credential, the Tenant
     // and the Database object, but drop nothing in PostgreSQL.
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     let database = world.drop_tenant("shop");
     lab.until_gone(TENANT, "shop");
     lab.delete(DATABASE, &database);

@@ -34,9 +34,9 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     lab.until_reason(DATABASE, "moved", "Conflict");
 
     lab.delete_namespace(&lab.namespace);
-    let waiting = world.until_says(DATABASE, &alone, "429");
+    let waiting = world.until_message(DATABASE, &alone, "429");
     assert!(waiting.starts_with(WARNING) && waiting.contains("abandon"), "{waiting}");
-    world.ask(DATABASE, &alone, "revoke", "1");
+    world.annotate(DATABASE, &alone, "revoke", "1");
     lab.until(DATABASE, &alone, "revoked", |database| database["status"]["revocation"] == "1");
     assert!(!world.logs_in(&leaked));
     assert_eq!(world.count("alone"), (1, 1));
@@ -46,7 +46,7 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     without_instance(world, "alias", || {
         lab.proxy.clear();
         lab.until_gone(DATABASE, &alone);
-        let waiting = world.until_says(DATABASE, &database, "\"alias\"");
+        let waiting = world.until_message(DATABASE, &database, "\"alias\"");
         for part in [WARNING, "Repair that Instance", "even with reclaimPolicy Retain", "abandon=true"] {
             assert!(waiting.contains(part), "{waiting}");
         }
@@ -74,17 +74,17 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
     import(world, "moved", "alias", &leaked);
     // The new password cannot be stored, so the revocation stays owed after the drop is spared.
     let credential = uid(&lab.get(DATABASE, &database));
-    lab.proxy.on(usize::MAX, Fault::Answer(500), move |write| {
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(500), move |write| {
         is_credential(write) && write.target.contains(&credential)
     });
     without_instance(world, "main", || {
         lab.delete(TENANT, "shop");
         lab.until(DATABASE, &database, "deleted", |database| database["status"]["phase"] == "Deleting");
-        world.ask(DATABASE, &database, "revoke", "1");
+        world.annotate(DATABASE, &database, "revoke", "1");
         assert!(world.logs_in(&leaked) && world.logs_in(&guest));
     });
 
-    let waiting = world.until_says(DATABASE, &database, "The deletion waits for the revocation");
+    let waiting = world.until_message(DATABASE, &database, "The deletion waits for the revocation");
     assert!(waiting.starts_with("The data is kept"), "{waiting}");
     lab.proxy.clear();
 
@@ -109,7 +109,7 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     // A foreign finalizer keeps the last status in view.
     let finalizers = json!([lab.get(DATABASE, &database)["metadata"]["finalizers"][0], "example.com/hold"]);
     lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": finalizers}})).unwrap();
-    lab.quiet();
+    lab.until_quiet();
 
     // Each controller gets one write further than the last, until one finishes the deletion.
     let is_released =
@@ -120,7 +120,7 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     for passing in [0, 1, 1, 1, 1, 1, 1, 2, usize::MAX] {
         let seen = AtomicUsize::new(0);
         let name = database.clone();
-        let rule = lab.proxy.on(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
+        let rule = lab.proxy.on_writes(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
             write.target.contains(&name) && seen.fetch_add(1, Ordering::Relaxed) == passing
         });
         world.start();

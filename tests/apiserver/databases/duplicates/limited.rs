@@ -10,7 +10,7 @@ fn servers_are_compared_although_idle_sessions_use_up_the_limit() {
     let world = &world("duplicate-limit");
     world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
     let (database, login) = original(world, "shop", "Retain");
-    world.lab.quiet();
+    world.lab.until_quiet();
 
     import(world, "again", "alias", &login);
 

@@ -50,7 +50,7 @@ fn without_instance(world: &World, instance: &str, work: impl FnOnce()) {
             .unwrap();
     };
     set_secret("misspelt");
-    world.until_says(INSTANCE, instance, "misspelt");
+    world.until_message(INSTANCE, instance, "misspelt");
     work();
     set_secret(instance);
     world.lab.until_reason(INSTANCE, instance, "Ready");
@@ -204,7 +204,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
         spec["instanceRef"]["name"] = "alias".into();
         spec["reclaimPolicy"] = "Delete".into();
         lab.create(DATABASE, &taken, &spec);
-        world.ask(DATABASE, &taken, "former-uid", &former);
+        world.annotate(DATABASE, &taken, "former-uid", &former);
         lab.until_reason(DATABASE, &taken, "Available");
 
         lab.delete(DATABASE, dropped);

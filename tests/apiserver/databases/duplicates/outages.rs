@@ -36,9 +36,9 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     world.restart_with(Vec::new());
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     // An Instance is not inspected while it lacks its finalizer, so only `alias` learns that the server is back.
-    let refusal = lab
-        .proxy
-        .on(usize::MAX, Fault::Answer(500), |write| write.resource() == ["postgresqlinstances", "main"]);
+    let refusal = lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| {
+        write.resource() == ["postgresqlinstances", "main"]
+    });
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
     wait_until("the finalizer is refused", || lab.proxy.hits(refusal) > 0);
     import(world, "second", "alias", &login);

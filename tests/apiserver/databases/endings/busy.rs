@@ -66,17 +66,17 @@ fn hanging_drops_hold_up_no_revocation() {
         assert_eq!(world.sessions(), "0");
 
         lab.patch(DATABASE, &world.database_of("shop"), &json!({"spec": {"connectionLimit": 20}})).unwrap();
-        lab.silent();
+        lab.until_silent();
         world.revoke("shop", "behind-its-own-check");
 
-        lab.proxy.on(usize::MAX, Fault::Delay(Duration::from_millis(1200)), is_credential);
+        lab.proxy.on_writes(usize::MAX, Fault::Delay(Duration::from_millis(1200)), is_credential);
         world.revoke("shop", "slow-store");
         lab.proxy.clear();
 
         // A revocation is no way past the queue for other work.
         lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["citext"]}})).unwrap();
         world.revoke("shop", "with-other-work");
-        lab.silent();
+        lab.until_silent();
         assert_eq!(world.sql("shop", "SELECT count(*) FROM pg_extension WHERE extname = 'citext'"), "0");
     });
     world.until_usable("shop");
@@ -91,7 +91,7 @@ fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
     spec["rotation"] = json!({"minOverlap": "1h"});
     let old = world.tenant("shop", &spec);
     let [guest] = guests(&world, ["reports"]);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "OverlapRunning", "");
     let rotated = Instant::now();
 
@@ -156,7 +156,7 @@ fn the_checks_after_a_restart_hold_up_no_revocation() {
 
     while_held(&world, "wait_event = 'PgSleep'", || {
         gate.open();
-        world.lab.silent();
+        world.lab.until_silent();
         world.revoke("shop", "1");
         world.lab.until_reason(TENANT, "shop", "Ready");
     });

@@ -13,7 +13,7 @@ fn start_copy(world: &World) -> PostgreSql {
     let copy = world.server.start_copy(Options { settings: SMALL.to_owned(), tls: false }).unwrap();
     world.server.restart().unwrap();
     world.start();
-    world.lab.quiet();
+    world.lab.until_quiet();
     copy
 }
 
@@ -25,7 +25,7 @@ fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
     let copy = start_copy(&world);
     wire.redirect(copy.port);
 
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
 
     assert!(log_in(&world, &copy, &until_revoked(&world, "1")).is_ok());
     assert!(log_in(&world, &copy, &leaked).is_err());
@@ -41,14 +41,14 @@ fn a_revocation_that_has_missed_a_full_server_behind_a_proxy_is_reported_and_can
     let sessions = fill(&world, &copy, &leaked);
     wire.redirect(copy.port);
 
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
 
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     for session in sessions {
         world.lab.block_on(session.close());
     }
     inspect(&world);
-    world.ask(TENANT, "shop", "revoke", "2");
+    world.annotate(TENANT, "shop", "revoke", "2");
     assert!(log_in(&world, &copy, &until_revoked(&world, "2")).is_ok());
     assert!(log_in(&world, &copy, &leaked).is_err());
 }

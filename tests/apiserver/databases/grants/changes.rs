@@ -79,7 +79,7 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
 
     grant(world, &[]);
     until_ended(world, "reports", &reader);
-    follow(world.until_says(TENANT, "orders", r#"REVOKE "orders-readers""#));
+    follow(world.until_message(TENANT, "orders", r#"REVOKE "orders-readers""#));
     assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");
 }
 
@@ -89,7 +89,7 @@ fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
     on_each("grant-setting", |world| {
         let (_, reader) = owner_and_reader(world);
         world.sql_as(&reader, "ALTER ROLE CURRENT_USER IN DATABASE orders SET search_path = app");
-        world.ask(TENANT, "reports", "rotate", "1");
+        world.annotate(TENANT, "reports", "rotate", "1");
         let blocked = rotation(&world.until_rotation("reports", "RotationBlocked", "An administrator runs"));
         world
             .sql_as(&world.administrator(), advice::sql(blocked["message"].as_str().unwrap(), "search_path"));

@@ -81,12 +81,12 @@ fn what_keeps_a_connect_role_out_is_only_a_note() {
     assert!(name("public").is_err() && name("PUBLIC").is_err());
     for role in ["administrator", "orders-readers", "orders"] {
         name(role).unwrap();
-        world.until_says(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets nothing"));
+        world.until_message(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets nothing"));
     }
     world.tenant("open", &new_database());
     assert!(!may_connect(world, "orders", "open"));
     name(ODD).unwrap();
-    world.until_says(INSTANCE, "main", "does not exist");
+    world.until_message(INSTANCE, "main", "does not exist");
     world.tenant("busy", &new_database());
 
     world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
@@ -94,7 +94,7 @@ fn what_keeps_a_connect_role_out_is_only_a_note() {
     let lock = world.session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
     world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
     let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
-        let note = world.until_says(TENANT, tenant, "is not admitted yet");
+        let note = world.until_message(TENANT, tenant, "is not admitted yet");
         assert_eq!(ready(&world.lab.get(TENANT, tenant)).unwrap().1, "Ready");
         assert!(!may_connect(world, ODD, tenant));
         note

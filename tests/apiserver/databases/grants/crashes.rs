@@ -39,7 +39,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
                         wire.fail(statement, fault.clone());
                     }
                     work();
-                    assert!(wire.is_over(), "statement {stage} of {statements:?} was never sent");
+                    assert!(wire.has_matched(), "statement {stage} of {statements:?} was never sent");
                 };
                 interrupted(0, &|| {
                     grant(&world, &[READER]);

@@ -23,9 +23,9 @@ fn reopen(world: &World, tenant: &str) -> String {
 }
 
 fn hand_back(world: &World, tenant: &str, database: &str) {
-    world.until_says(TENANT, tenant, "hand-back");
-    world.until_says(DATABASE, database, "hand-back");
-    world.ask(DATABASE, database, "hand-back", "now");
+    world.until_message(TENANT, tenant, "hand-back");
+    world.until_message(DATABASE, database, "hand-back");
+    world.annotate(DATABASE, database, "hand-back", "now");
 }
 
 #[test]
@@ -35,9 +35,9 @@ fn a_grant_follows_its_guest() {
         let lab = &world.lab;
         owner_and_reader(world);
         for tenant in ["orders", "reports"] {
-            world.ask(TENANT, tenant, "revoke", "1");
+            world.annotate(TENANT, tenant, "revoke", "1");
             lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-            world.ask(TENANT, tenant, "rotate", "1");
+            world.annotate(TENANT, tenant, "rotate", "1");
             world.until_rotated(tenant, "1");
         }
         let twin = world.secret("reports");
@@ -72,7 +72,7 @@ fn a_grant_follows_its_guest() {
             &json!({"databaseRef": {"name": database}, "delivery": {"database": "orders"}}),
         );
         until_state(world, "reports", "Waiting", "RevocationRequired");
-        let advice = world.until_says(TENANT, "reports", "former team");
+        let advice = world.until_message(TENANT, "reports", "former team");
         assert_out(world, &world.secret("reports"));
         lab.follow(&advice, "revoke");
         assert!(may(world, &until_admitted(world, "reports"), READ) && !world.logs_in(&former));
@@ -105,10 +105,10 @@ fn grants_end_before_a_database_is_handed_on_or_deleted_even_after_an_outage() {
         until_admitted(world, "reports");
         world.server.stop().unwrap();
         // The ending must not need the owner's password.
-        world.on_credential("orders", "delete", &[]);
+        world.kubectl_on_credential("orders", "delete", &[]);
         delete_with_secret(world, "orders");
         lab.delete(DATABASE, &database);
-        world.until_says(DATABASE, &database, "until the grants have ended");
+        world.until_message(DATABASE, &database, "until the grants have ended");
         world.server.restart().unwrap();
         recheck(world);
         lab.until_gone(DATABASE, &database);
@@ -127,7 +127,7 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         guest(world, "worker");
         grant(world, &[READER, ("worker", "ReadWrite")]);
         until_admitted(world, "worker");
-        world.lab.quiet();
+        world.lab.until_quiet();
         let (backup, [orders, reports, worker]) =
             (back_up(world), ["orders", "reports", "worker"].map(|name| world.database_of(name)));
         lose_cluster(world);
@@ -155,7 +155,7 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         );
         world.sql("postgres", &restored);
         recheck(world);
-        world.until_says(TENANT, "orders", r#"("analyst")"#);
+        world.until_message(TENANT, "orders", r#"("analyst")"#);
         assert_out(world, &reader);
         assert!(may(world, &json!({"username": "analyst", "password": "secret"}), READ));
 
@@ -182,7 +182,7 @@ fn a_guests_prepared_transaction_blocks_the_owners_drop() {
         world.sql_as(&reader, &format!("BEGIN; {READ}; PREPARE TRANSACTION 'report'"));
 
         let database = world.drop_tenant("orders");
-        let advice = world.until_says(DATABASE, &database, "ROLLBACK PREPARED 'report'");
+        let advice = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'report'");
         assert_out(world, &reader);
         world.follow_sql("orders", &advice, "ROLLBACK");
         world.lab.until_gone(DATABASE, &database);

@@ -34,7 +34,7 @@ fn create(world: &World, manifest: &str, namespace: &str, part: &str) -> String 
         .kubectl_with_input(&["create", "-n", namespace, "-f-", "-ojsonpath={.metadata.name}"], manifest)
         .success();
     let tenant = format!("{namespace}/{name}");
-    world.until_says(TENANT, &tenant, part);
+    world.until_message(TENANT, &tenant, part);
     tenant
 }
 
@@ -51,7 +51,7 @@ fn key(world: &World, tenant: &str, key: &str) -> String {
 /// Rotates a Tenant's password, and waits until the old login is disabled.
 fn rotate(world: &World, tenant: &str, request: &str) {
     world.lab.patch(TENANT, tenant, &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
-    world.ask(TENANT, tenant, "rotate", request);
+    world.annotate(TENANT, tenant, "rotate", request);
     world.lab.until(TENANT, tenant, "rotated", |tenant| {
         tenant["status"]["login"]["request"] == request
             && harness::world::team::rotation(tenant)["status"] == "True"
@@ -168,7 +168,7 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
             let mut spec = rotating_database();
             spec["delivery"] = json!({"database": "orders"});
             lab.create(TENANT, name, &spec);
-            world.until_says(TENANT, name, NOT_GRANTED);
+            world.until_message(TENANT, name, NOT_GRANTED);
             grant_by_hand(name);
         };
         let assert_reads =

@@ -28,10 +28,10 @@ fn the_statements_in_a_grants_message_remove_its_obstacle() {
         guest(world, "reports");
         grant(world, &[("reports", "ReadWrite")]);
         // The guest can log in, but is not Ready without the grant's privileges.
-        world.until_says(TENANT, "reports", "ALTER SCHEMA public");
+        world.until_message(TENANT, "reports", "ALTER SCHEMA public");
         assert!(!may(world, &world.secret("reports"), READ));
         follow("Waiting", "PublicCanCreate", "ALTER SCHEMA");
-        world.until_says(TENANT, "reports", "scratch");
+        world.until_message(TENANT, "reports", "scratch");
         follow("Waiting", "PublicCanCreate", "REVOKE CREATE");
         let secret = until_admitted(world, "reports");
 

@@ -112,7 +112,7 @@ fn a_writer_cannot_alter_a_table_with_its_second_login() {
         guest(world, "worker");
         grant(world, &[("worker", "ReadWrite")]);
         let first = until_admitted(world, "worker");
-        world.ask(TENANT, "worker", "rotate", "1");
+        world.annotate(TENANT, "worker", "rotate", "1");
         let writer = world.until_rotated("worker", "1");
         assert_ne!(writer["username"], first["username"]);
         world.sql_as(&owner, "CREATE TABLE later (id serial)");

@@ -157,7 +157,7 @@ fn rotate_twice(world: &World, unblock: impl Fn()) {
     use_tables(world, 0);
     for round in 1..=2 {
         let before = world.secret("orders");
-        world.ask(TENANT, "orders", "rotate", &round.to_string());
+        world.annotate(TENANT, "orders", "rotate", &round.to_string());
         if round == 1 {
             unblock();
         }

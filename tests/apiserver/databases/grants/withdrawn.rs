@@ -52,10 +52,9 @@ fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted(
     create_both(&world);
     // The check that admits a role is the first one after the Database's status has named it.
     let gate = Gate::default();
-    world
-        .lab
-        .proxy
-        .on(usize::MAX, gate.fault(), |write| write.body["status"]["guestRoles"] == json!(["reports"]));
+    world.lab.proxy.on_writes(usize::MAX, gate.fault(), |write| {
+        write.body["status"]["guestRoles"] == json!(["reports"])
+    });
     grant(&world, &[READER]);
     gate.until_holding();
     let held = hold(&wire, "orders-readers", || gate.open());

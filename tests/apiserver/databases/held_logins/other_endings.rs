@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::assert_ended_by;
 
 fn rotate(world: &World, request: &str) -> Value {
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotated("shop", request)
 }
 
@@ -22,7 +22,7 @@ fn the_login_of_a_retired_role_does_not_outlive_the_rotation() {
         assert_ended_by(&world, &owner, || rotate(&world, "1"));
 
         // The twin gets LOGIN back only with the rotation after its retirement.
-        world.lab.quiet();
+        world.lab.until_quiet();
         let twin = HeldLogin::start(&world.server, &world.secret("shop"));
         assert_ended_by(&world, &twin, || {
             rotate(&world, "2");

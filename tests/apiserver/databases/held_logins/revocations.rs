@@ -10,7 +10,7 @@ use serde_json::json;
 use super::is_waiting;
 
 fn lock_shop(world: &World) -> Session {
-    world.lab.quiet();
+    world.lab.until_quiet();
     world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other")
 }
 
@@ -26,7 +26,7 @@ fn advance_to_shop(world: &World, login: &HeldLogin) {
 /// Waits only for the Secret, because Covenant cannot test the new password in a locked database.
 fn revoke_behind_lock(world: &World, tenant: &str) {
     let leaked = world.secret(tenant);
-    world.ask(TENANT, tenant, "revoke", "1");
+    world.annotate(TENANT, tenant, "revoke", "1");
     wait_until("the Secret has a new password", || world.secret(tenant)["password"] != leaked["password"]);
 }
 
@@ -40,7 +40,7 @@ fn a_revocation_ends_an_open_session_and_a_password_exchange() {
         let login = HeldLogin::start(&world.server, &leaked);
         let is_revoked = || world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == "1";
 
-        world.ask(TENANT, "shop", "revoke", "1");
+        world.annotate(TENANT, "shop", "revoke", "1");
 
         wait_until("the revocation is done, or waits", || is_revoked() || is_waiting(&world));
         assert_eq!(world.sessions(), "0");
@@ -58,7 +58,7 @@ fn a_revocation_ends_the_logins_of_owner_and_twin_behind_a_lock() {
         let world = World::new(&format!("held-lock-{major}"), major);
         let owner = world.tenant("shop", &rotating_database());
         world.pod("worker", &["uri"]);
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         world.until_rotation("shop", "PodsOutdated", "worker");
         let lock = lock_shop(&world);
         let logins = [owner, world.secret("shop")].map(|secret| HeldLogin::start(&world.server, &secret));
@@ -107,7 +107,7 @@ fn a_revocation_ends_a_login_that_starts_slowly() {
     for major in majors() {
         let world = World::new(&format!("held-start-{major}"), major);
         let leaked = world.tenant("shop", &new_database());
-        world.lab.quiet();
+        world.lab.until_quiet();
         let login = HeldLogin::with_options(&world.server, &leaked, "-c post_auth_delay=100");
         advance_to_shop(&world, &login);
 

@@ -84,13 +84,25 @@ impl Faults {
             plan.record(write);
             plan.refuses(write)
         });
-        proxy.on(usize::MAX, Fault::Say(403, "an admission policy denied the request".to_owned()), refusal);
-        proxy.on(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
+        proxy.on_writes(
+            usize::MAX,
+            Fault::Say(403, "an admission policy denied the request".to_owned()),
+            refusal,
+        );
+        proxy.on_writes(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
         proxy.on_reads(usize::MAX, Fault::Answer(503), rule(Plan::fails_in_store));
         let world = Arc::downgrade(world);
         let kill = Arc::new(move || drop(world.upgrade().inspect(|world| world.kill())));
-        proxy.on(usize::MAX, Fault::KillBefore(kill.clone()), rule(|plan, write| plan.crashes(write, false)));
-        proxy.on(usize::MAX, Fault::KillAfter(kill.clone()), rule(|plan, write| plan.crashes(write, true)));
+        proxy.on_writes(
+            usize::MAX,
+            Fault::KillBefore(kill.clone()),
+            rule(|plan, write| plan.crashes(write, false)),
+        );
+        proxy.on_writes(
+            usize::MAX,
+            Fault::KillAfter(kill.clone()),
+            rule(|plan, write| plan.crashes(write, true)),
+        );
         Self { plan, kill }
     }
 

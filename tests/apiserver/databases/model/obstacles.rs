@@ -43,7 +43,7 @@ impl Run<'_> {
             }
             Outage::Privilege => self.sql(&format!("ALTER ROLE {} NOCREATEDB", world.server.administrator)),
             Outage::Controller => world.kill(),
-            Outage::Webhook => self.webhook_outage = Some(world.lab.admission_away(Narrowing::Shipped)),
+            Outage::Webhook => self.webhook_outage = Some(world.lab.webhook_outage(Narrowing::Shipped)),
             Outage::DeletionsRefused => self.faults.plan().refuses_deletions = true,
             Outage::InstanceDeleted => world.lab.delete(INSTANCE, "main"),
             Outage::InstanceReplaced => {

@@ -93,7 +93,7 @@ impl Run<'_> {
 
     pub fn annotate_partner(&self, annotation: &str, value: &str) {
         if let Some(partner) = &self.partner {
-            self.world.ask(DATABASE, &partner.database, annotation, value);
+            self.world.annotate(DATABASE, &partner.database, annotation, value);
         }
     }
 

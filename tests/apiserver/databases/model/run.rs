@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use harness::Finished as _;
-use harness::lab::AdmissionAway;
+use harness::lab::WebhookOutage;
 use harness::world::backup::CREDENTIALS;
 use harness::world::held_login::HeldLogin;
 use harness::world::standby::Standby;
@@ -58,7 +58,7 @@ pub struct Run<'a> {
     pub full_server: Option<FullServer>,
     /// The login that began just before the current step.
     pub held_login: Option<HeldLogin>,
-    pub webhook_outage: Option<AdmissionAway<'a>>,
+    pub webhook_outage: Option<WebhookOutage<'a>>,
     pub clients: Clients,
     pub faults: Faults,
     /// The proxy through which the controller reaches the server. The test's own clients connect directly.

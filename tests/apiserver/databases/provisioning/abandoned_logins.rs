@@ -15,7 +15,7 @@ CREATE EVENT TRIGGER hang ON login EXECUTE FUNCTION hang()";
 fn world(id: &str) -> World {
     let world = World::new(id, *MAJORS.end());
     world.tenant("shop", &new_database());
-    world.lab.quiet();
+    world.lab.until_quiet();
     world
 }
 

@@ -16,7 +16,7 @@ fn world_with(id: &str, settings: &str) -> (World, Wire) {
     let server = postgresql::start_without_tls(*majors().last().unwrap(), settings);
     let world = World::inspected_every(Duration::from_hours(1), id, server);
     let wire = wired_instance(&world);
-    world.lab.quiet();
+    world.lab.until_quiet();
     (world, wire)
 }
 
@@ -27,7 +27,7 @@ fn hold_neighbour(world: &World, wire: &Wire, statement: &str) -> Sender<()> {
     let mut spec = new_database();
     spec["extensions"] = json!(["citext"]);
     world.lab.create(TENANT, "neighbour", &spec);
-    wait_until("the statement is held", || wire.is_over());
+    wait_until("the statement is held", || wire.has_matched());
     release
 }
 
@@ -61,7 +61,7 @@ fn no_idle_session_outlasts_an_inspection() {
     world.tenant("shop", &new_database());
     drop(held);
     world.lab.until_reason(TENANT, "neighbour", "Ready");
-    world.lab.quiet();
+    world.lab.until_quiet();
     let sessions = admin_sessions(&world);
     assert_eq!(sessions.len(), 2);
 
@@ -81,7 +81,7 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
     let held = hold_neighbour(&world, &wire, "CREATE EXTENSION");
     let neighbour = world.lab.get(TENANT, "neighbour");
 
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
 
     // The administrator keeps its last session, so the new password is delivered now, and tested later.
     world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
@@ -106,7 +106,7 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
 fn a_connection_limit_does_not_cost_the_administrator_its_only_session() {
     let (world, _wire) = world_with("only-session", "");
     world.tenant("shop", &new_database());
-    world.lab.quiet();
+    world.lab.until_quiet();
     let ready = world.lab.get(TENANT, "shop");
     let sessions = admin_sessions(&world);
     assert_eq!(sessions.len(), 1);

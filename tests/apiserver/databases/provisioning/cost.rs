@@ -33,15 +33,15 @@ fn the_echo_of_a_delivery_causes_no_read() {
     lab.proxy.hold("secrets");
     let reads = reads_of_secret(SECRET);
     world.tenant("shop", &new_database());
-    lab.quiet();
+    lab.until_quiet();
     let without_echo = lab.proxy.hits(reads);
     lab.proxy.release("secrets");
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(lab.proxy.hits(reads), without_echo);
 
     let reads = reads_of_secret("main-next-postgresql");
     world.tenant("next", &new_database());
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(lab.proxy.hits(reads), without_echo);
 }
 
@@ -51,7 +51,7 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
     let world = world("early-edit");
     let (lab, cluster) = (&world.lab, world.lab.cluster());
     let delivered = world.tenant("shop", &new_database());
-    lab.quiet();
+    lab.until_quiet();
     // This delivery has read the Secret and found it in order by the time that the gate is opened.
     let gate = Gate::default();
     let is_read = |read: &Request| read.resource() == ["secrets", SECRET];
@@ -68,7 +68,7 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
     wait_until("the edit is seen", || lab.has_seen_every_change());
     gate.open();
 
-    lab.quiet();
+    lab.until_quiet();
     assert!(world.secret("shop") == delivered);
 }
 
@@ -78,13 +78,13 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
     let world = world("edit-and-echo");
     let lab = &world.lab;
     let delivered = world.tenant("shop", &new_database());
-    lab.quiet();
+    lab.until_quiet();
     let edit = || {
         lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}))
     };
     // The repair of the first edit is stored, but its delivery has not ended when the second edit arrives.
     let gate = Gate::default();
-    lab.proxy.on(1, gate.fault_after_the_answer(), |write| write.resource() == ["secrets", SECRET]);
+    lab.proxy.on_writes(1, gate.fault_after_the_answer(), |write| write.resource() == ["secrets", SECRET]);
     edit();
     gate.until_holding();
 
@@ -92,7 +92,7 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
     wait_until("the edit is seen", || lab.has_seen_every_change());
     gate.open();
 
-    lab.quiet();
+    lab.until_quiet();
     assert!(world.secret("shop") == delivered, "the edit was taken for an echo");
 }
 

@@ -104,7 +104,7 @@ fn lifecycle_survives_a_crash_at_any_statement() {
             ] {
                 wire.fail(statement, fault);
                 run_lifecycle(&world, &format!("{statement}, {word}, on PostgreSQL {major}"), Leaders::One);
-                assert!(wire.is_over(), "{statement} was never sent");
+                assert!(wire.has_matched(), "{statement} was never sent");
             }
         }
     }
@@ -122,7 +122,7 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
             ("reply lost", fault::Fault::LoseReply),
         ] {
             let is_it = move |write: &Request| write.method == method && names(write, path);
-            let rule = world.lab.proxy.on(1, fault, is_it);
+            let rule = world.lab.proxy.on_writes(1, fault, is_it);
             run_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
             assert_eq!(world.lab.proxy.hits(rule), 1, "{method} {path} was never sent");
         }
@@ -142,7 +142,7 @@ fn names(write: &Request, part: &str) -> bool {
 fn a_second_leader_does_no_harm() {
     for major in majors() {
         let (world, _wire) = wired_world_on(&format!("two-leaders-{major}"), major);
-        let _second = world.second();
+        let _second = world.second_replica();
         for round in 0..3 {
             run_lifecycle(
                 &world,

@@ -21,7 +21,7 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
                     .psql_as(text("username"), text("password"), database, "TABLE orders")
                     .is_success()
             );
-            let note = world.until_says(TENANT, tenant, count);
+            let note = world.until_message(TENANT, tenant, count);
             world.follow_sql(database, &note, statement);
             world.sql_as(&secret, "INSERT INTO orders DEFAULT VALUES");
             world.restart_with(Vec::new());
@@ -41,9 +41,9 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
         follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
 
         world.tenant("shop", &rotating_database());
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
-        world.ask(TENANT, "shop", "rotate", "2");
+        world.annotate(TENANT, "shop", "rotate", "2");
         world.until_rotated("shop", "2");
         follow_note("shop", "shop", "of \"_shop\" (1 in all)", "REASSIGN OWNED");
     });

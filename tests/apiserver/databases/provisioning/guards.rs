@@ -17,7 +17,7 @@ fn a_role_that_is_replaced_during_a_take_over_is_not_marked() {
     lab.patch(DATABASE, "former", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "former");
     lab.database("shop");
-    world.ask(DATABASE, "shop", "former-uid", &former);
+    world.annotate(DATABASE, "shop", "former-uid", &former);
     let held = hold(&wire, "COMMENT ON ROLE", || world.start());
 
     world.sql(

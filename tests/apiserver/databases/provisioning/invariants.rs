@@ -180,7 +180,7 @@ fn replaced_server_blocks_all_writes() {
         let changed = world.lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
         assert!(message(&changed).contains("pg_upgrade"), "{}", message(&changed));
         world.lab.create(TENANT, "cart", &new_database());
-        world.lab.quiet();
+        world.lab.until_quiet();
         let roles = "SELECT count(*) FROM pg_roles WHERE rolname IN ('shop', 'cart')";
         assert_eq!(other.psql("postgres", roles).success().trim(), "0");
         world.lab.follow(&message(&changed), "confirmed-system-identifier");
@@ -243,7 +243,7 @@ fn a_rotation_delivers_a_verified_password() {
         // Restarting the controller must not repeat the completed rotation.
         world.kill();
         world.start();
-        world.lab.quiet();
+        world.lab.until_quiet();
         assert_eq!(world.secret("shop"), after);
         // After its Tenant is deleted, a database keeps its password until a rotation is requested.
         let database = world.database_of("shop");

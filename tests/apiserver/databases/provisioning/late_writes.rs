@@ -19,7 +19,7 @@ fn kind(write: &Request) -> String {
 
 /// Replaces the controller, and returns all writes so far.
 fn change_leader(world: &World) -> Vec<Request> {
-    world.lab.quiet();
+    world.lab.until_quiet();
     let mut writes = world.lab.proxy.requests();
     writes.retain(|write| !write.target.contains("dryRun") && write.resource()[0] != "events");
     world.restart_with(Vec::new());
@@ -43,7 +43,7 @@ fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
             Err(error) => panic!("{write}: {error}"),
         }
     }
-    lab.quiet();
+    lab.until_quiet();
     stored
 }
 

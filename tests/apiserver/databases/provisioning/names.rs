@@ -17,7 +17,7 @@ fn a_renamed_database_is_reported_with_its_new_name() {
             world.start();
         };
         change("ALTER DATABASE shop RENAME TO shop_old");
-        let message = world.until_says(TENANT, "shop", r#"renamed to "shop_old""#);
+        let message = world.until_message(TENANT, "shop", r#"renamed to "shop_old""#);
         assert!(!message.contains("backup"), "{message}");
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         world.follow_sql("postgres", &message, "RENAME TO");
@@ -26,7 +26,7 @@ fn a_renamed_database_is_reported_with_its_new_name() {
 
         // Another database of the same owner is not the recorded one.
         change("CREATE DATABASE copy OWNER shop; DROP DATABASE shop WITH (FORCE)");
-        assert!(!world.until_says(TENANT, "shop", "it was dropped").contains("copy"));
+        assert!(!world.until_message(TENANT, "shop", "it was dropped").contains("copy"));
     });
 }
 
@@ -61,7 +61,7 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
             let spec = json!({"spec": {"connectRole": "monitoring", "endpoint": {"database": database}}});
             lab.patch(INSTANCE, "main", &spec).unwrap();
             world.restart_with(Vec::new());
-            world.ask(TENANT, "shop", "revoke", database);
+            world.annotate(TENANT, "shop", "revoke", database);
             wait_until("a new password", || world.secret("shop") != leaked);
             assert!(!world.logs_in(&leaked));
             lab.until_reason(INSTANCE, "main", "Ready");

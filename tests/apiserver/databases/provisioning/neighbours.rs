@@ -18,11 +18,11 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
                 "BEGIN; ALTER ROLE {team} PASSWORD 'mine'; ALTER DATABASE {team} CONNECTION LIMIT 50"
             );
             let session = world.session(&secret, "postgres", &held);
-            world.ask(DATABASE, &world.database_of(team), "rotate", "1");
+            world.annotate(DATABASE, &world.database_of(team), "rotate", "1");
             (team, secret, session)
         });
         for (team, secret, _) in &teams {
-            world.until_says(DATABASE, &world.database_of(team), "an open or prepared transaction");
+            world.until_message(DATABASE, &world.database_of(team), "an open or prepared transaction");
             assert!(ready(&world.lab.get(TENANT, team)).unwrap().1 == "Ready" && world.logs_in(secret));
         }
         assert!(world.logs_in(&world.tenant("shop", &new_database())));
@@ -38,7 +38,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 fn an_import_that_is_open_to_all_roles_has_a_note() {
     let world = World::new("public", *majors().last().unwrap());
     import(&world);
-    let message = world.until_says(DATABASE, "old", "Every role of the server may connect");
+    let message = world.until_message(DATABASE, "old", "Every role of the server may connect");
     world.follow_sql("postgres", &message, "REVOKE");
     world.lab.patch(DATABASE, "old", &json!({"spec": {"reclaimPolicy": "Retain"}})).unwrap();
     world.lab.until(DATABASE, "old", "without the note", |database| {
@@ -75,7 +75,7 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
         (world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t").then_some(())
     });
     let database = world.drop_tenant("cdc");
-    world.until_says(DATABASE, &database, "stop the reader of the replication slot 'reader'");
+    world.until_message(DATABASE, &database, "stop the reader of the replication slot 'reader'");
     reader.kill().unwrap();
     reader.wait().unwrap();
     world.lab.until_gone(DATABASE, &database);
@@ -85,7 +85,7 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
         "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'it''s left'",
     );
     let (database, rollback) = (world.drop_tenant("xa"), "ROLLBACK PREPARED 'it''s left'");
-    world.until_says(DATABASE, &database, rollback);
+    world.until_message(DATABASE, &database, rollback);
     world.sql("xa", rollback);
     world.lab.until_gone(DATABASE, &database);
 }
@@ -99,9 +99,9 @@ mod nightly {
         let world = World::inspected_often("template", *majors().last().unwrap());
         let first = world.tenant("first", &new_database());
         let session = world.session(&first, "template1", "SELECT 1");
-        let note = world.until_says(INSTANCE, "main", "template1 has sessions, now from \"first\"");
+        let note = world.until_message(INSTANCE, "main", "template1 has sessions, now from \"first\"");
         world.lab.create(TENANT, "shop", &new_database());
-        world.until_says(TENANT, "shop", "There is 1 other session using the database");
+        world.until_message(TENANT, "shop", "There is 1 other session using the database");
         drop(session);
         world.follow_sql("postgres", &note, "REVOKE");
         assert!(

@@ -40,7 +40,7 @@ fn a_slow_api_server_causes_no_further_checks() {
         proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
     // Stop after the first check has been reported.
     let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
-    let report = proxy.on(1, proxy.cut_at(Cut::Everything), is_report);
+    let report = proxy.on_writes(1, proxy.cut_at(Cut::Everything), is_report);
     world.lab.create(TENANT, "shop", &new_database());
     wait_until("the first check is reported", || proxy.hits(report) > 0);
     assert_eq!(proxy.hits(checks), 1);

@@ -61,7 +61,7 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     let mut spec = rotating_database();
     spec["delivery"] = json!({"database": "orders", "keys": {"name": "${database}"}});
     lab.create(TENANT, "reports", &spec);
-    world.until_says(TENANT, "reports", "does not exist on this server");
+    world.until_message(TENANT, "reports", "does not exist on this server");
     let first = world.secret("reports");
     assert_eq!((&first["database"], &first["name"]), (&json!("orders"), &json!("orders")));
     for key in ["uri", "jdbc-url"] {
@@ -69,14 +69,14 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     }
 
     world.tenant("orders", &new_database());
-    world.ask(TENANT, "reports", "rotate", "1");
+    world.annotate(TENANT, "reports", "rotate", "1");
     assert_eq!(world.until_rotated("reports", "1")["username"], "_reports");
-    world.ask(TENANT, "reports", "revoke", "1");
+    world.annotate(TENANT, "reports", "revoke", "1");
     lab.until(TENANT, "reports", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-    world.until_says(TENANT, "reports", r#"GRANT CONNECT ON DATABASE "orders" TO "reports";"#);
+    world.until_message(TENANT, "reports", r#"GRANT CONNECT ON DATABASE "orders" TO "reports";"#);
     // A restart of the controller forgets the refusal. The Tenant must not be Ready meanwhile.
     world.restart_with(Vec::new());
-    lab.quiet();
+    lab.until_quiet();
     assert!(!lab.phases_of("reports").contains(&"Ready".to_owned()));
 
     lab.patch(TENANT, "reports", &json!({"spec": {"delivery": {"database": null}}})).unwrap();
@@ -106,7 +106,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
     create("en_UK.UTF-8");
     lab.until_reason(TENANT, "shop", "ProvisioningFailed");
     recreate("C");
-    lab.follow(&world.until_says(TENANT, "shop", "never became ready"), "delete pgdb");
+    lab.follow(&world.until_message(TENANT, "shop", "never became ready"), "delete pgdb");
     lab.until_reason(TENANT, "shop", "Ready");
 
     let status = || {
@@ -127,7 +127,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
 
     // This Database may have data, so nobody is told to delete it.
     recreate("POSIX");
-    let advice = world.until_says(TENANT, "shop", "ask for the same database");
+    let advice = world.until_message(TENANT, "shop", "ask for the same database");
     assert!(!advice.contains("delete"), "{advice}");
 }
 
@@ -168,7 +168,7 @@ mod nightly {
         lab.until_reason(DATABASE, &world.drop_tenant("shop"), "DropBlocked");
         lab.until_gone(TENANT, "shop");
         lab.create(TENANT, "shop", &new_database());
-        let blocked = world.until_says(TENANT, "shop", "of a former tenant of this name is gone");
+        let blocked = world.until_message(TENANT, "shop", "of a former tenant of this name is gone");
         assert!(blocked.contains("leftover"), "{blocked}");
         world.sql("postgres", "DROP DATABASE leftover");
         lab.until_reason(TENANT, "shop", "Ready");

@@ -15,12 +15,12 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
     let world = world("two-writes");
     let lab = &world.lab;
     let old = world.tenant("shop", &new_database());
-    lab.proxy.on(usize::MAX, Fault::Answer(503), |write| {
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(503), |write| {
         let is_delivery = write.resource() == ["secrets", SECRET] && !write.target.contains("dryRun");
         is_delivery || (write.body["kind"] == DATABASE && write.body["status"]["rotation"] == "1")
     });
 
-    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
 
     let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
     assert!(world.secret("shop") == old && !world.logs_in(&old));
@@ -37,11 +37,11 @@ fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     // The replacement of a lost credential is stored first, and the lock keeps it from the server.
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     let lock =
         world.session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50");
-    world.ask(DATABASE, &database, "rotate", "1");
-    world.until_says(DATABASE, &database, "transaction");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    world.until_message(DATABASE, &database, "transaction");
     // A new controller does not know which login was delivered last.
     world.kill();
     lab.cluster().kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace]).success();

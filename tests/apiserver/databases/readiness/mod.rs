@@ -37,7 +37,7 @@ fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
     let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
     let delivers = |write: &Request, value: &str| write.body["metadata"]["labels"]["edit"] == value;
     let edit_again = move || drop(cluster.patch(TENANT, &namespace, "shop", &edit("second")));
-    lab.proxy.on(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
+    lab.proxy.on_writes(1, Fault::First(Arc::new(edit_again)), move |write| delivers(write, "first"));
     lab.patch(TENANT, "shop", &edit("first")).unwrap();
     lab.until(TENANT, "shop", "both edits are observed", |found| found["status"]["observedGeneration"] == 3);
 
@@ -52,13 +52,13 @@ fn logins_are_verified_when_the_server_has_restarted() {
     let world = world("restored");
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
     world.rotate("shop", "1");
-    world.lab.quiet();
+    world.lab.until_quiet();
     // Restore the old password and restart PostgreSQL, as a restore from a backup would. The controller must notice the
     // restart and test the login again, although it never saw the server down.
     world.sql("postgres", &format!("ALTER ROLE shop PASSWORD '{verifier}'"));
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     until_usable(&world);
 }
 
@@ -69,9 +69,9 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     let is_second = |write: &Request| {
         write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
     };
-    world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_second);
-    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
-    world.until_says(TENANT, "shop", "refuses the login in the delivered Secret");
+    world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_second);
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.until_message(TENANT, "shop", "refuses the login in the delivered Secret");
     world.lab.proxy.clear();
     until_usable(&world);
 }
@@ -83,10 +83,10 @@ fn no_password_is_replaced_while_delivery_is_refused() {
     let (first, database) = (world.secret("shop"), world.database_of("shop"));
     world.kill();
     let is_guard = |write: &Request| write.target.starts_with("/api/v1/namespaces?");
-    world.lab.proxy.on(usize::MAX, Fault::Answer(403), is_guard);
-    world.ask(DATABASE, &database, "rotate", "1");
+    world.lab.proxy.on_writes(usize::MAX, Fault::Answer(403), is_guard);
+    world.annotate(DATABASE, &database, "rotate", "1");
     world.start();
-    world.until_says(DATABASE, &database, "the old password stays valid");
+    world.until_message(DATABASE, &database, "the old password stays valid");
     assert!(world.logs_in(&first));
     world.lab.proxy.clear();
     world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
@@ -97,7 +97,7 @@ fn no_password_is_replaced_while_delivery_is_refused() {
 #[ignore = "slow"]
 fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     let world = world("both-gone");
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     world.kill();
     world.start();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
@@ -120,10 +120,10 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     world.sql("postgres", "DROP DATABASE shop; DROP ROLE shop");
     world.lab.until_reason(TENANT, "shop", "DatabaseLost");
     world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
-    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    let message = world.until_message(TENANT, "shop", "COMMENT ON ROLE");
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
     world.follow_sql("postgres", &message, "COMMENT ON ROLE");
-    world.lab.follow(&world.until_says(TENANT, "shop", "To set a new one"), "covenant revoke");
+    world.lab.follow(&world.until_message(TENANT, "shop", "To set a new one"), "covenant revoke");
     until_usable(&world);
 }
 
@@ -132,7 +132,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
 fn world_on_twin(id: &str) -> World {
     let world = world(id);
     world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
     world
 }
@@ -141,12 +141,12 @@ fn world_on_twin(id: &str) -> World {
 #[ignore = "slow"]
 fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
     let world = world_on_twin("restored-twin");
-    world.ask(TENANT, "shop", "rotate", "2");
+    world.annotate(TENANT, "shop", "rotate", "2");
     world.until_rotated("shop", "2");
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD NULL; ALTER ROLE _shop LOGIN PASSWORD 'earlier'");
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     until_usable(&world);
     assert_eq!(world.open_logins(), "shop");
 }
@@ -158,14 +158,14 @@ fn twin_works_again_once_its_recreated_owner_has_the_marker() {
     let again =
         "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
     world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
-    let message = world.until_says(TENANT, "shop", "COMMENT ON ROLE");
+    let message = world.until_message(TENANT, "shop", "COMMENT ON ROLE");
     world.follow_sql("postgres", &message, "COMMENT ON ROLE");
     world.lab.until_reason(TENANT, "shop", "Ready");
     world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
 
     world.sql("postgres", "DROP ROLE _shop");
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     until_usable(&world);
 }
 
@@ -185,7 +185,7 @@ fn an_expired_ca_ends_readiness() {
         world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": ca.cert_pem()}));
         let by_name = json!({"spec": {"endpoint": {"hostaddr": null, "addressPolicy": "Resolve"}}});
         world.lab.patch(INSTANCE, "main", &by_name).unwrap();
-        world.until_says(
+        world.until_message(
             INSTANCE,
             "main",
             if reason == "Ready" { "valid only until" } else { "has expired" },
@@ -228,10 +228,10 @@ fn an_owner_that_acts_as_another_role_stays_ready() {
     let world = world("set-role");
     world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
     // Delete the controller's own copy of the password, so that it has to test the login from the Tenant's Secret instead.
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     world.kill();
     world.start();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
-    world.lab.quiet();
+    world.lab.until_quiet();
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");
 }

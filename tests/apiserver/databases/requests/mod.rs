@@ -28,11 +28,11 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
     ] {
         let leaked = world.secret("shop");
         world.server.stop().unwrap();
-        world.ask(kind, name, annotation, "leak");
+        world.annotate(kind, name, annotation, "leak");
         world.until_recorded(kind, name, annotation, "leak");
         match in_git {
-            Some(value) => world.ask(kind, name, annotation, value),
-            None => world.take_back(kind, name, annotation),
+            Some(value) => world.annotate(kind, name, annotation, value),
+            None => world.remove_annotation(kind, name, annotation),
         }
         world.kill();
         let output = world.wait_for_shop("0s");
@@ -51,12 +51,12 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
 fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     let world = world("fleeting");
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    world.lab.quiet();
+    world.lab.until_quiet();
     let is_record = |write: &Request| write.target.contains("/postgresqldatabases/");
-    let rule = world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_record);
-    world.ask(DATABASE, &database, "revoke", "leak");
+    let rule = world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_record);
+    world.annotate(DATABASE, &database, "revoke", "leak");
     wait_until("the record fails", || world.lab.proxy.hits(rule) > 0);
-    world.take_back(DATABASE, &database, "revoke");
+    world.remove_annotation(DATABASE, &database, "revoke");
     world.lab.proxy.clear();
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
@@ -68,7 +68,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let world = world("vanished");
     let secret = world.tenant("shop", &new_database());
     world.kill();
-    world.ask(TENANT, "shop", "revoke", "leak");
+    world.annotate(TENANT, "shop", "revoke", "leak");
     // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
     // reads the Database: by then it has already read the Tenant.
     let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
@@ -76,7 +76,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let output = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| world.wait_for_shop("2m"));
         wait_until("the command has seen the request", || world.lab.proxy.hits(rule) == 1);
-        world.take_back(TENANT, "shop", "revoke");
+        world.remove_annotation(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });
     assert!(output.code == 1 && output.err.contains("disappeared before it was handled"), "{}", output.err);
@@ -89,7 +89,7 @@ fn a_revocation_outlives_the_tenant_that_asked_for_it() {
     let world = world("outlived");
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.server.stop().unwrap();
-    world.ask(TENANT, "shop", "revoke", "leak");
+    world.annotate(TENANT, "shop", "revoke", "leak");
     let uid = world.release("shop");
     world.server.restart().unwrap();
     world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == uid);
@@ -106,7 +106,7 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     // Rotate from the role `shop` to `_shop` and back, which leaves `_shop` unused. The loop below then gives the Database
     // to new Tenants that do not use rotation.
     for request in ["1", "2"] {
-        world.ask(TENANT, tenant, "rotate", request);
+        world.annotate(TENANT, tenant, "rotate", request);
         world.until_rotated(tenant, request);
     }
     assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
@@ -157,10 +157,10 @@ fn a_hand_back_replays_no_request_and_blocks_no_value() {
         world.release("shop");
         world.lab.create(TENANT, "shop", &new_database());
         if is_in_manifest {
-            world.ask(TENANT, "shop", "revoke", "1");
+            world.annotate(TENANT, "shop", "revoke", "1");
         }
-        world.until_says(DATABASE, &database, "hand-back");
-        world.ask(DATABASE, &database, "hand-back", "now");
+        world.until_message(DATABASE, &database, "hand-back");
+        world.annotate(DATABASE, &database, "hand-back", "now");
         world.lab.until_reason(DATABASE, &database, "Bound");
         assert_eq!(world.wait_for_shop("2m").code, 0);
         assert!(world.secret("shop") == secret && world.logs_in(&secret));
@@ -184,9 +184,11 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
     set_key(json!("${hostaddr}"));
     world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
-    world.ask(DATABASE, &database, "rotate", "1");
+    world.annotate(DATABASE, &database, "rotate", "1");
     assert!(
-        world.until_says(DATABASE, &database, "The rotation waits").contains("spec.delivery.keys[ADDRESS]")
+        world
+            .until_message(DATABASE, &database, "The rotation waits")
+            .contains("spec.delivery.keys[ADDRESS]")
     );
     assert!(world.logs_in(&first));
     set_key(Value::Null);
@@ -195,9 +197,11 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
 
     set_key(json!("${hostaddr}"));
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     assert!(
-        world.until_says(TENANT, "shop", "The password was replaced").contains("spec.delivery.keys[ADDRESS]")
+        world
+            .until_message(TENANT, "shop", "The password was replaced")
+            .contains("spec.delivery.keys[ADDRESS]")
     );
     assert!(!world.logs_in(&second));
 }
@@ -209,8 +213,8 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     let world = World::new("forbidden", 14);
     let leaked = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop REPLICATION");
-    world.ask(TENANT, "shop", "revoke", "1");
-    let note = world.until_says(TENANT, "shop", "a superuser runs: ");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    let note = world.until_message(TENANT, "shop", "a superuser runs: ");
     assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
     world.follow_sql("postgres", &note, "NOREPLICATION");
     assert_eq!(world.wait_for_shop("2m").code, 0);

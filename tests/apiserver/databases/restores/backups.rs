@@ -45,8 +45,8 @@ fn the_manual_shows_what_each_step_of_a_restore_prints() {
     let database = world.database_of("orders");
     let backup = back_up(&world);
     let until_offered = || {
-        world.until_says(TENANT, "orders", "covenant hand-back");
-        world.until_says(DATABASE, &database, "covenant hand-back");
+        world.until_message(TENANT, "orders", "covenant hand-back");
+        world.until_message(DATABASE, &database, "covenant hand-back");
     };
 
     lose_cluster(&world);
@@ -78,12 +78,12 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         tenant_with_row(&world, tenant, &spec, "Delete");
     }
     // Leave one answered request of each sort on the objects. None of them may be repeated.
-    world.ask(TENANT, "rotated", "rotate", "1");
+    world.annotate(TENANT, "rotated", "rotate", "1");
     world.until_rotated("rotated", "1");
     world.rotate("reset", "1");
-    world.ask(TENANT, "revoked", "revoke", "1");
+    world.annotate(TENANT, "revoked", "revoke", "1");
     world.lab.until(TENANT, "revoked", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-    world.lab.at_rest();
+    world.lab.until_at_rest();
     let secrets = tenants.map(|tenant| world.secret(tenant));
     let passwords = verifiers(&world);
     let backup = back_up(&world);
@@ -94,7 +94,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         restore(&world, &backup);
         hand_back(&world, &tenants);
         world.lab.run_command(ALL_READY);
-        world.lab.quiet();
+        world.lab.until_quiet();
         assert!(verifiers(&world) == passwords, "a password was changed");
         for (tenant, secret) in tenants.iter().zip(&secrets) {
             assert!(world.secret(tenant) == *secret, "the Secret of {tenant} has changed");
@@ -165,7 +165,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     for (tenant, database, finding) in
         [("changed", changed, "the backed-up login is refused"), ("edited", edited, "no stored OIDs")]
     {
-        lab.follow(&world.until_says(DATABASE, &database, finding), "former-uid");
+        lab.follow(&world.until_message(DATABASE, &database, finding), "former-uid");
         lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "covenant rotate");
         lab.until_reason(TENANT, tenant, "Ready");
         assert_eq!(as_tenant(&world, tenant, "TABLE rows"), tenant);
@@ -183,7 +183,7 @@ fn a_hand_back_on_an_empty_server_creates_nothing() {
     }
     let mut backup = back_up(&world);
     lose_cluster(&world);
-    lab.quiet();
+    lab.until_quiet();
     let seen = tenants.map(|tenant| lab.phases_of(tenant).len());
     let empty = server(*majors().last().unwrap());
     let sql = |database: &str, statements: &str| {
@@ -211,10 +211,10 @@ fn a_hand_back_on_an_empty_server_creates_nothing() {
     sql("postgres", &format!("CREATE ROLE loaded LOGIN; GRANT loaded TO {administrator} WITH ADMIN OPTION"));
     sql("postgres", "CREATE DATABASE loaded OWNER loaded");
     sql("loaded", "SET ROLE loaded; CREATE TABLE rows AS SELECT 'from the dump'");
-    let advice = world.until_says(TENANT, "loaded", "COMMENT ON ROLE");
+    let advice = world.until_message(TENANT, "loaded", "COMMENT ON ROLE");
     sql("postgres", advice.split_at(advice.find("COMMENT ON ROLE").unwrap()).1);
     lab.until_reason(DATABASE, &world.database_of("loaded"), "CredentialLost");
-    world.ask(TENANT, "loaded", "revoke", "1");
+    world.annotate(TENANT, "loaded", "revoke", "1");
     lab.until_reason(TENANT, "loaded", "Ready");
     let secret = world.secret("loaded");
     let rows = empty.psql_as("loaded", secret["password"].as_str().unwrap(), "loaded", "TABLE rows");
@@ -241,7 +241,7 @@ fn a_dropped_database_is_not_created_again_by_a_restore() {
     restore(&world, &backup);
     hand_back(&world, &["shop"]);
     lab.until_reason(TENANT, "shop", "DatabaseLost");
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(world.count("shop"), (0, 0));
 }
 

@@ -90,9 +90,9 @@ fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
     world.start();
 
     until_annotation_is_removed(&world, &database);
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!(lab.get(DATABASE, &database)["status"]["phase"], "Released");
-    world.until_says(TENANT, "shop", &format!("covenant hand-back pgdb/{database}"));
+    world.until_message(TENANT, "shop", &format!("covenant hand-back pgdb/{database}"));
 }
 
 fn ten_tenants_survive_a_restore(with_status: bool) {
@@ -241,7 +241,7 @@ fn a_hand_back_never_adopts_the_role_of_another_database() {
     lose(&world, &backup);
     restore(&world, &backup);
     world.start();
-    lab.follow_without_waiting(&world.until_says(DATABASE, &unused, "covenant hand-back"), "hand-back");
+    lab.follow_without_waiting(&world.until_message(DATABASE, &unused, "covenant hand-back"), "hand-back");
     lab.until_reason(TENANT, "other", "ProvisioningFailed");
     assert_eq!(marker(), before);
 }
@@ -319,7 +319,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
     let lost = message(&lab.until_reason(TENANT, "dumped", "DatabaseLost"));
     assert!(lost.contains("does not exist any more. If an administrator restores it"), "{lost}");
     world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
-    lab.follow(&world.until_says(TENANT, "dumped", "was dropped and created again"), "annotate");
+    lab.follow(&world.until_message(TENANT, "dumped", "was dropped and created again"), "annotate");
     lab.until_reason(DATABASE, "dumped", "Bound");
     lab.until_reason(TENANT, "dumped", "Ready");
 }
@@ -341,7 +341,7 @@ fn former_uid_cannot_take_over_an_existing_database() {
     assert!(first.contains("still exists") && first.contains("choose other names"), "{first}");
     assert!(!first.contains("former-uid"), "{first}");
     lab.cluster().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
-    lab.quiet();
+    lab.until_quiet();
     wait_until("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists"));
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
     assert!(marker.contains(&owner), "{marker}");

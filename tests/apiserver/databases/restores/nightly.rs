@@ -22,7 +22,7 @@ fn create_tenants(world: &World, count: usize) -> Vec<String> {
     for tenant in &tenants {
         world.lab.until_reason(TENANT, tenant, "Ready");
     }
-    world.lab.quiet();
+    world.lab.until_quiet();
     tenants
 }
 
@@ -47,7 +47,7 @@ fn a_restore_needs_no_list_for_each_database() {
         restore(&world, &backup);
         for database in lab.all(DATABASE) {
             let name = database["metadata"]["name"].as_str().unwrap();
-            lab.follow(&world.until_says(DATABASE, name, "covenant hand-back"), "hand-back");
+            lab.follow(&world.until_message(DATABASE, name, "covenant hand-back"), "hand-back");
         }
         for tenant in &tenants {
             lab.until_reason(TENANT, tenant, "Ready");

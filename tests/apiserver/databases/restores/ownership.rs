@@ -21,7 +21,7 @@ fn owner_has_login(world: &World) -> bool {
 /// Rotates `shop` to its twin, and returns its Secret. The last step, which gives the retired owner LOGIN again, may follow
 /// the Tenant's report.
 fn switch_to_twin(world: &World, request: &str) -> Value {
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     let secret = world.until_rotated("shop", request);
     wait_until("the retired owner has LOGIN", || owner_has_login(world));
     secret
@@ -30,7 +30,7 @@ fn switch_to_twin(world: &World, request: &str) -> Value {
 /// Creates a Tenant that uses its twin, and returns its Secret.
 fn on_twin(world: &World, tenant: &str, spec: &Value) -> Value {
     tenant_with_row(world, tenant, spec, "Retain");
-    world.ask(TENANT, tenant, "rotate", "1");
+    world.annotate(TENANT, tenant, "rotate", "1");
     world.until_rotated(tenant, "1")
 }
 
@@ -56,10 +56,10 @@ fn names_were_reused(with_status: bool) {
 
     replace_cluster(&world, &backup, with_status);
     hand_back(&world, &["shop"]);
-    world.until_says(DATABASE, &database, "the OIDs differ from the recorded ones");
+    world.until_message(DATABASE, &database, "the OIDs differ from the recorded ones");
     assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
-    world.ask(DATABASE, &database, "rotate", "1");
-    world.until_says(DATABASE, &database, "the new password is not verified yet");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    world.until_message(DATABASE, &database, "the new password is not verified yet");
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
     until_event(
         &world,
@@ -100,7 +100,7 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     replace_cluster(&world, &backup, false);
     hand_back(&world, &["shop"]);
     for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
-        let warning = world.until_says(kind, name, "another team may have got it");
+        let warning = world.until_message(kind, name, "another team may have got it");
         assert!(warning.contains("covenant revoke") && !warning.contains('…'), "{warning}");
     }
     assert!(world.logs_in(&others) && !world.logs_in(&former));
@@ -112,14 +112,14 @@ fn restored_database_is_revoked(with_status: bool) {
     let (database, leaked) = released(&world, "shop");
     let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
     replace_cluster(&world, &back_up(&world), with_status);
-    world.ask(DATABASE, &database, "revoke", "1");
+    world.annotate(DATABASE, &database, "revoke", "1");
     if with_status {
         lab.follow(
-            &world.until_says(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION),
+            &world.until_message(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION),
             CONFIRMED_INSTANCE_ANNOTATION,
         );
     }
-    let advice = world.until_says(DATABASE, &database, "former-uid");
+    let advice = world.until_message(DATABASE, &database, "former-uid");
     assert!(catalog(&world) == before, "the server was changed");
 
     lab.follow(&advice, "former-uid");
@@ -160,10 +160,10 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         let leaked = switch_to_twin(&world, request);
         let _session = world.session(&leaked, "shop", "SELECT 1");
         world.sql("postgres", accident);
-        world.ask(TENANT, "shop", "revoke", request);
-        world.until_says(DATABASE, &database, "the revocation is not done");
-        let advice = world.until_says(DATABASE, &database, remedy);
-        world.until_says(TENANT, "shop", "the revocation is not done");
+        world.annotate(TENANT, "shop", "revoke", request);
+        world.until_message(DATABASE, &database, "the revocation is not done");
+        let advice = world.until_message(DATABASE, &database, remedy);
+        world.until_message(TENANT, "shop", "the revocation is not done");
         assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
         assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
         assert_eq!(owner_has_login(&world), request == "4", "only what is ours is closed, and at once");
@@ -199,10 +199,10 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
         }
     };
     lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
     lab.proxy.clear();
-    lab.quiet();
+    lab.until_quiet();
     assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
 }
 
@@ -214,7 +214,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
     let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
     let former = uid(&lab.get(DATABASE, &taken));
     replace_cluster(&world, &back_up(&world), false);
-    world.ask(DATABASE, &taken, "former-uid", &former);
+    world.annotate(DATABASE, &taken, "former-uid", &former);
     lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
     for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
         lab.until_reason(DATABASE, database, "Released");
@@ -242,7 +242,7 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
     backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
     replace_cluster(&world, &backup, false);
     lab.create(DATABASE, "orders", &spec);
-    let advice = world.until_says(DATABASE, "orders", "closes both logins and sets a new password");
+    let advice = world.until_message(DATABASE, "orders", "closes both logins and sets a new password");
     assert!(world.logs_in(&before));
 
     lab.follow(&advice, "former-uid");
@@ -263,7 +263,7 @@ fn a_lost_database_starts_empty_after_a_restore_with_status() {
     hand_back(&world, &["shop"]);
     assert!(message(&lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
     // The request for a hand-back also says how to start empty, so wait for more than those words.
-    world.until_says(TENANT, "shop", "To start empty instead, which drops");
+    world.until_message(TENANT, "shop", "To start empty instead, which drops");
 
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
     assert_eq!([world.count("shop"), world.count("_shop")], [(0, 0); 2]);
@@ -278,7 +278,7 @@ fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
     let own = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
     world.sql("postgres", &format!(r#"CREATE ROLE "a""b\c"; COMMENT ON ROLE "a""b\c" IS 'covenant:{own}'"#));
     world.restart_with(Vec::new());
-    world.follow_sql("postgres", &world.until_says(INSTANCE, "main", "GRANT"), "GRANT");
+    world.follow_sql("postgres", &world.until_message(INSTANCE, "main", "GRANT"), "GRANT");
     let is_member = format!(r#"SELECT pg_has_role('{}', 'a"b\c', 'MEMBER')"#, world.server.administrator);
     assert_eq!(world.sql("postgres", &is_member), "t");
 }

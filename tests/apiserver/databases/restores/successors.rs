@@ -30,7 +30,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     // An open transaction locks the comment. Without the record, there is no Secret.
     let lock = world.session(&former, "shop", &format!("BEGIN; {describe}"));
     lab.create(TENANT, "next", &claim(&database));
-    world.until_says(TENANT, "next", "cannot record");
+    world.until_message(TENANT, "next", "cannot record");
     assert!(lab.cluster().find("secret", &lab.namespace, "main-next-postgresql").is_none());
     drop(lock);
     lab.until_reason(TENANT, "next", "Ready");
@@ -99,11 +99,11 @@ fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
     let mut spec = claim(&reopen(&world));
     spec["rotation"] = json!({"minOverlap": "0s"});
     world.tenant("next", &spec);
-    world.until_says(TENANT, "next", note);
+    world.until_message(TENANT, "next", note);
     // The first and the third rotation both retire the owner, but only the first retires the former team's password.
     for request in ["1", "2", "3"] {
         let session = world.session(&world.secret("next"), "shop", "SELECT 1");
-        world.ask(TENANT, "next", "rotate", request);
+        world.annotate(TENANT, "next", "rotate", request);
         let overlapping = message(&world.until_rotation("next", "SessionsOpen", ""));
         assert_eq!([overlapping.contains(note), world.logs_in(&former)], [request == "1"; 2], "{request}");
         drop(session);

@@ -10,7 +10,7 @@ use serde_json::json;
 /// Requests a rotation, waits until it is blocked with `part` in the message, and returns the message. Each new request
 /// makes the controller retry at once.
 fn until_blocked(world: &World, request: &str, part: &str) -> String {
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
 }
 
@@ -67,7 +67,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
 
         // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
         // disabled again.
-        world.ask(TENANT, "shop", "rotate", "");
+        world.annotate(TENANT, "shop", "rotate", "");
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
         harness::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
@@ -144,13 +144,13 @@ fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
     for (tenant, spec, cause) in [("long", long, "63 bytes"), ("old", imported, "imported database")] {
         let secret = world.tenant(tenant, &spec);
         world.until_rotation(tenant, "RotationBlocked", cause);
-        world.ask(TENANT, tenant, "rotate", "1");
-        world.lab.quiet();
+        world.annotate(TENANT, tenant, "rotate", "1");
+        world.lab.until_quiet();
         assert!(world.secret(tenant) == secret && world.logs_in(&secret));
     }
-    world.ask(TENANT, "old", "revoke", "1");
-    world.until_says(TENANT, "old", "have no effect here");
-    world.lab.quiet();
+    world.annotate(TENANT, "old", "revoke", "1");
+    world.until_message(TENANT, "old", "have no effect here");
+    world.lab.until_quiet();
     assert!(world.logs_in(&world.secret("old")));
     assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE starts_with(rolname, '_')"), "0");
 }

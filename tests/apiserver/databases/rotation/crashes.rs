@@ -34,7 +34,7 @@ const STORE_WRITES: usize = 4;
 /// Runs one rotation, restarting the controllers whenever a fault kills them.
 fn rotate(world: &World, case: &str) {
     let before = world.secret("shop");
-    world.ask(TENANT, "shop", "rotate", case);
+    world.annotate(TENANT, "shop", "rotate", case);
     let owner_login = || world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'");
     let is_done = || {
         // The login may fail only if the controller has replaced the Secret since it was read.
@@ -75,7 +75,7 @@ fn rotation_survives_a_crash_at_any_statement() {
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
                 wire.fail_after(skipped, statement, fault.clone());
                 rotate(&world, &format!("{statement} {skipped}, {word}"));
-                assert!(wire.is_over(), "{statement} was never sent");
+                assert!(wire.has_matched(), "{statement} was never sent");
             }
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
             let database = world.drop_tenant("shop");
@@ -108,7 +108,7 @@ fn rotation_survives_a_crash_at_any_write() {
             let is_it = move |write: &Request| {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
             };
-            let rule = world.lab.proxy.on(1, fault, is_it);
+            let rule = world.lab.proxy.on_writes(1, fault, is_it);
             rotate(&world, &format!("{path} {skipped}, {word}"));
             assert_eq!(world.lab.proxy.hits(rule), 1, "{path} {skipped} was never sent");
         }
@@ -121,7 +121,7 @@ fn two_leaders_rotate_once() {
     for major in majors() {
         let (world, _wire) = wired_world_on(&format!("twin-two-{major}"), major);
         world.tenant("shop", &rotating_database());
-        let _second = world.second();
+        let _second = world.second_replica();
         for round in 0..6 {
             rotate(&world, &round.to_string());
         }
@@ -135,16 +135,16 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     world.tenant("shop", &rotating_database());
     let (resume, paused) = std::sync::mpsc::channel();
     wire.hold("NOLOGIN PASSWORD NULL", paused);
-    world.ask(TENANT, "shop", "rotate", "1");
-    wait_until_or("the first leader is about to close the owner", || wire.is_over(), String::new);
-    let _second = world.second();
+    world.annotate(TENANT, "shop", "rotate", "1");
+    wait_until_or("the first leader is about to close the owner", || wire.has_matched(), String::new);
+    let _second = world.second_replica();
     world.until_rotated("shop", "1");
-    world.ask(TENANT, "shop", "rotate", "2");
+    world.annotate(TENANT, "shop", "rotate", "2");
     let owner = world.until_rotated("shop", "2");
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
-    let is_over = || wire.is_over() || world.server.log().contains("idle-in-transaction timeout");
+    let is_over = || wire.has_matched() || world.server.log().contains("idle-in-transaction timeout");
     wait_until("its transaction is rolled back", is_over);
     assert!(owner["username"] == "shop" && world.logs_in(&owner));
 }
@@ -158,14 +158,14 @@ fn a_revocation_is_finished_after_a_crash() {
         for skipped in [0, 1, 2] {
             let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
             wire.fail_after(skipped, "COMMIT", fault.clone());
-            world.ask(TENANT, "shop", "revoke", &case);
+            world.annotate(TENANT, "shop", "revoke", &case);
             let is_done = || {
                 world.start_if_killed();
                 (world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case).then_some(())
             };
             eventually_or(&case, is_done, String::new);
             assert!(
-                wire.is_over() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
+                wire.has_matched() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
                 "{case}"
             );
         }

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 fn overlapping(world: &World) -> Value {
     let old = world.tenant("shop", &rotating_database());
     world.pod("api", &["uri"]);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "PodsOutdated", "api");
     old
 }
@@ -93,7 +93,7 @@ fn access_ends_and_is_reported_while_every_login_to_the_database_hangs() {
         end_overlap(world);
 
         let database = world.database_of("shop");
-        world.ask(DATABASE, &database, "revoke", "1");
+        world.annotate(DATABASE, &database, "revoke", "1");
         world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
         assert_eq!(world.open_logins(), "shop");
     });
@@ -105,7 +105,7 @@ fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
     on_each("deadline-stamp", |world| {
         let old = world.tenant("shop", &rotating_database());
         let webhook = hold_secrets(world, &world.lab.namespace);
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         eventually("the write is held", || held(&webhook).pop_first());
         // Timestamps have whole seconds, and the Pod must be newer than the write's.
         std::thread::sleep(Duration::from_millis(1100));
@@ -131,7 +131,7 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         let leaked = ["one", "two", "three"].map(|name| (name, world.tenant(name, &new_database())));
         let webhook = hold_secrets(world, "covenant-credentials");
         for (name, _) in &leaked {
-            world.ask(TENANT, name, "revoke", "1");
+            world.annotate(TENANT, name, "revoke", "1");
         }
         wait_until("all writes are held", || held(&webhook).len() == leaked.len());
         assert!(!world.server.log().contains("NOLOGIN"), "one revocation has waited for another");

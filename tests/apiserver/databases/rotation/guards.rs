@@ -22,7 +22,7 @@ fn set_overlap(world: &World, time: &str) {
 fn begin_overlap(world: &World) -> Value {
     let old = world.tenant("shop", &rotating_database());
     set_overlap(world, "1h");
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     // The overlap counts from the delivery, once that is stored.
     world
         .lab
@@ -54,7 +54,7 @@ fn a_pod_on_the_second_page_keeps_the_old_login_open() {
             "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app"}]}}));
     }
 
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
 
     assert_rotation_waits(&world, "PodsOutdated");
     assert!(world.logs_in(&old));
@@ -66,7 +66,7 @@ fn pods_that_cannot_be_listed_keep_the_old_login_open() {
     let world = world("unlisted-pods");
     let old = world.tenant("shop", &rotating_database());
     world.pod("worker", &["uri"]);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "PodsOutdated", "");
 
     world.lab.proxy.on_reads(usize::MAX, Fault::Answer(503), |read| read.resource() == ["pods"]);
@@ -82,7 +82,7 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
     let old = begin_overlap(&world);
     // A failover to a standby that has missed the switch leaves the twin like this.
     world.sql("postgres", "ALTER ROLE _shop NOLOGIN PASSWORD NULL");
-    let refusals = world.lab.proxy.on(usize::MAX, Fault::Answer(503), is_credential);
+    let refusals = world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_credential);
 
     set_overlap(&world, "1s");
 
@@ -114,7 +114,7 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
     let stored_password =
         || world.lab.cluster().get("secret", CREDENTIALS, &credential)["data"]["password"].clone();
     let before = stored_password();
-    let held = hold(&wire, "DISCARD ALL", || world.ask(TENANT, "shop", "rotate", "1"));
+    let held = hold(&wire, "DISCARD ALL", || world.annotate(TENANT, "shop", "rotate", "1"));
 
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
     resume(&world, &database, held);
@@ -129,7 +129,7 @@ fn a_team_that_is_locked_out_during_a_rotation_gets_no_other_login() {
     let (world, wire) = wired_world("locked-out");
     world.tenant("shop", &rotating_database());
     // The twin is created after the current login has been tested.
-    let held = hold(&wire, "CREATE ROLE", || world.ask(TENANT, "shop", "rotate", "1"));
+    let held = hold(&wire, "CREATE ROLE", || world.annotate(TENANT, "shop", "rotate", "1"));
 
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     resume(&world, &world.database_of("shop"), held);
@@ -146,9 +146,10 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
     let old = world.tenant("shop", &new_database());
     let _session = world.session(&old, "shop", "SELECT 1");
     let gate = Gate::default();
-    lab.proxy
-        .on(1, gate.fault(), |write| write.resource()[0] == "secrets" && write.target.contains("dryRun"));
-    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    lab.proxy.on_writes(1, gate.fault(), |write| {
+        write.resource()[0] == "secrets" && write.target.contains("dryRun")
+    });
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     gate.until_holding();
 
     let failures =

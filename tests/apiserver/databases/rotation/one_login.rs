@@ -106,7 +106,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
         lab.patch(TENANT, "shop", &edit).unwrap();
     };
     ask(json!("1"));
-    let note = world.until_says(TENANT, "shop", "no effect on a tenant");
+    let note = world.until_message(TENANT, "shop", "no effect on a tenant");
     let mut status = Command::new(binary("covenant"));
     status
         .args(["status", "pgt", "shop", "-n", &lab.namespace])
@@ -130,7 +130,7 @@ fn waiting_ends_when_the_object_is_deleted() {
     let lab = &world.lab;
     lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
-    lab.quiet();
+    lab.until_quiet();
     let is_poll = |read: &Request| read.target.contains("/postgresqltenants/shop");
     let rule = lab.proxy.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
     let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
@@ -149,7 +149,7 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let world = World::new("overtaken", *majors().last().unwrap());
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
-    lab.quiet();
+    lab.until_quiet();
     // Make a rotation happen while the controller is syncing the Tenant's Secret with the old password. To keep that sync
     // running, hold its read of the Secret.
     let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
@@ -209,7 +209,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     let is_delivery = |write: &Request| {
         write.target.contains("/secrets/main-shop-postgresql") && !write.target.contains("dryRun")
     };
-    lab.proxy.on(usize::MAX, Fault::Answer(503), is_delivery);
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
     lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");

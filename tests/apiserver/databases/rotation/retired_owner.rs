@@ -24,7 +24,7 @@ fn owner(world: &World) -> String {
 /// Rotates `shop`, and returns its Secret. The last step, which gives a retired owner LOGIN again, may follow the Tenant's
 /// report.
 fn rotate(world: &World, request: &str) -> Value {
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     let secret = world.until_rotated("shop", request);
     wait_until("the owner has LOGIN", || owner(world).starts_with('t'));
     secret
@@ -44,7 +44,7 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     world.kill();
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD 'set by the team'");
     world.pod("chart", &["password"]);
-    world.ask(TENANT, "shop", "rotate", "2");
+    world.annotate(TENANT, "shop", "rotate", "2");
     world.start();
     world.until_rotation("shop", "RotationBlocked", "chart");
     assert_eq!(owner(&world), "t|f");

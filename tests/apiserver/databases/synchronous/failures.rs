@@ -67,7 +67,7 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
     require_standby(&world.server, "gone");
     wire.lose_cancel_requests(true);
 
-    world.ask(DATABASE, &world.database_of("shop"), "revoke", "1");
+    world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
 
     until_answered(&world, "revocation", "1");
     assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
@@ -83,7 +83,7 @@ fn the_old_login_of_a_rotation_is_closed() {
     on_each("unconfirmed-retire", |world| {
         let old = world.tenant("shop", &rotating_database());
         let session = world.session(&old, "shop", "SELECT 1");
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         world.until_rotation("shop", "SessionsOpen", "");
         require_standby(&world.server, "gone");
 

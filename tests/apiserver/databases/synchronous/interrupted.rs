@@ -16,7 +16,7 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
     require_standby(&world.server, "gone");
     // Unlike a process that crashes, the test's controller would still send one.
     wire.lose_cancel_requests(true);
-    world.ask(DATABASE, &world.database_of("shop"), "revoke", "1");
+    world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
     let orphan = until_waiting(&world);
 
     world.kill();
@@ -39,7 +39,7 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
     let database = world.database_of("shop");
     require_standby(&world.server, "gone");
     wire.lose_cancel_requests(true);
-    world.ask(DATABASE, &database, "rotate", "1");
+    world.annotate(DATABASE, &database, "rotate", "1");
     let pid = until_waiting(&world);
     let (retry, held) = mpsc::channel();
     // Hold the next attempt before its transaction begins. The server would end an idle one, with another error.
@@ -67,7 +67,7 @@ fn a_change_on_a_primary_that_was_replaced_is_repeated_on_the_new_one() {
     standby.stop().unwrap();
     promote(&standby);
     wire.lose_cancel_requests(true);
-    world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     let pid = until_waiting(&world);
 
     // The former primary still runs, and answers that it has committed.

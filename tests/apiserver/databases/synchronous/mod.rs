@@ -86,7 +86,7 @@ fn a_single_login_gets_its_new_password() {
         let _session = world.session(&old, "shop", "SELECT 1");
         require_standby(&world.server, "gone");
 
-        world.ask(DATABASE, &world.database_of("shop"), "rotate", "1");
+        world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
 
         until_answered(world, "rotation", "1");
         assert_replaced(world, &old);
@@ -102,7 +102,7 @@ fn a_switch_of_logins_waits_for_the_standby() {
         let old = world.tenant("shop", &rotating_database());
         require_standby(&world.server, "gone");
 
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
 
         world.until_rotation("shop", "RotationBlocked", "synchronous replication");
         assert_eq!(world.secret("shop"), old);

@@ -49,8 +49,8 @@ fn blocked_login(world: &World, secret: &Value, database: &str) -> HeldLogin {
 
 #[track_caller]
 fn begin_waiting_revocation(world: &World, tenant: &str) {
-    world.ask(TENANT, tenant, "revoke", "1");
-    world.until_says(TENANT, tenant, WAITING);
+    world.annotate(TENANT, tenant, "revoke", "1");
+    world.until_message(TENANT, tenant, WAITING);
 }
 
 fn has_login(world: &World, role: &str) -> bool {

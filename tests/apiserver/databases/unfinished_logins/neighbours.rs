@@ -26,10 +26,10 @@ fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() 
         let _session = world.session(&leaked, "shop", "SELECT 1");
         let stalled = HeldLogin::start(&world.server, &world.administrator());
         for name in others {
-            world.ask(TENANT, name, "revoke", "1");
+            world.annotate(TENANT, name, "revoke", "1");
         }
         for name in others {
-            world.until_says(TENANT, name, WAITING);
+            world.until_message(TENANT, name, WAITING);
         }
 
         begin_waiting_revocation(world, "shop");
@@ -122,7 +122,7 @@ fn a_login_to_a_database_that_the_role_cannot_enter_is_not_awaited() {
         let blog = world.tenant("blog", &new_database());
         // Now no refused signal can show whose the login is.
         world.sql("postgres", "GRANT pg_signal_backend TO shop");
-        world.lab.quiet();
+        world.lab.until_quiet();
         let lock =
             world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE blog RENAME TO other");
         let login = blocked_login(world, &blog, "blog");

@@ -15,7 +15,7 @@ use super::{
 /// Rotates, and returns the new login. The old one stays open until the Pod `worker` is deleted.
 fn begin_overlap(world: &World, request: &str) -> Value {
     world.pod("worker", &["uri"]);
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "PodsOutdated", "worker");
     world.secret("shop")
 }
@@ -45,7 +45,7 @@ fn a_retired_twin_signals_nobody_and_does_not_delay_a_revocation() {
     on_each("retired-twin", |world| {
         set_authentication_timeout(world, NEVER);
         world.tenant("shop", &rotating_database());
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         let twin = world.until_rotated("shop", "1");
         let owner = begin_overlap(world, "2");
         let _lock = lock_lobby(world);
@@ -67,12 +67,12 @@ fn rotate_on_the_database_does_not_open_a_retired_owner_early() {
         set_authentication_timeout(world, NEVER);
         let login = HeldLogin::start(&world.server, &world.tenant("shop", &rotating_database()));
         let database = world.database_of("shop");
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         world.until_rotation("shop", "OverlapRunning", WAITING);
 
-        world.ask(DATABASE, &database, "rotate", "1");
+        world.annotate(DATABASE, &database, "rotate", "1");
 
-        world.until_says(DATABASE, &database, WAITING);
+        world.until_message(DATABASE, &database, WAITING);
         assert!(world.logs_in(&world.secret("shop")));
         assert!(!login.works());
         wait_until("the owner's new password is delivered", || world.secret("shop")["username"] == "shop");
@@ -103,7 +103,7 @@ fn a_revocation_finishes_although_the_twin_is_dropped_during_its_wait() {
         set_authentication_timeout(world, NEVER);
         world.tenant("shop", &rotating_database());
         for request in ["1", "2"] {
-            world.ask(TENANT, "shop", "rotate", request);
+            world.annotate(TENANT, "shop", "rotate", request);
             world.until_rotated("shop", request);
         }
         // The login cannot be signalled, so the wait comes before the passwords are removed.

@@ -104,10 +104,10 @@ fn a_password_that_a_session_sets_just_before_its_end_is_useless() {
     let (world, wire) = wired_world("last-password");
     let mut secret = world.tenant("shop", &new_database());
     let stalled = HeldLogin::start(&world.server, &world.administrator());
-    let held = hold(&wire, "pg_terminate_backend", || world.ask(TENANT, "shop", "revoke", "1"));
+    let held = hold(&wire, "pg_terminate_backend", || world.annotate(TENANT, "shop", "revoke", "1"));
     world.sql("postgres", "SET ROLE shop; ALTER ROLE shop PASSWORD 'mine'");
     drop(held);
-    world.until_says(TENANT, "shop", WAITING);
+    world.until_message(TENANT, "shop", WAITING);
 
     secret["password"] = "mine".into();
     let unlisted = HeldLogin::start(&world.server, &secret);

@@ -63,7 +63,7 @@ impl Succession {
         let fence = Fence::open();
         let leader = self.start_leader(fence.clone());
         request();
-        wait_until(&format!("{text:?} is held"), || self.wire.is_over());
+        wait_until(&format!("{text:?} is held"), || self.wire.has_matched());
         fence.close();
         let before = self.world.sql("postgres", kept);
         release.send(()).unwrap();
@@ -74,7 +74,7 @@ impl Succession {
 
     fn stop_successor(&self) {
         wait_until("no earlier refusal is reported", || !self.reports_refusal());
-        self.world.lab.quiet();
+        self.world.lab.until_quiet();
         self.world.kill();
         until_disconnected(&self.world);
     }
@@ -117,7 +117,7 @@ fn a_former_leader_stops_a_rotation() {
     let succession = Succession::new("lease-rotation");
     let world = &succession.world;
     world.tenant("shop", &rotating_database());
-    let rotate = |request| world.ask(TENANT, "shop", "rotate", request);
+    let rotate = |request| world.annotate(TENANT, "shop", "rotate", request);
 
     succession.lose_lease_before(|| rotate("1"));
     assert!(world.logs_in(&world.until_rotated("shop", "1")));
@@ -136,7 +136,7 @@ fn a_former_leader_stops_a_revocation() {
     let succession = Succession::new("lease-revocation");
     let world = &succession.world;
     let mut leaked = world.tenant("shop", &new_database());
-    let revoke = |request| world.ask(TENANT, "shop", "revoke", request);
+    let revoke = |request| world.annotate(TENANT, "shop", "revoke", request);
     let mut until_revoked = |request: &str| {
         world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
         assert!(!world.logs_in(&leaked));

@@ -48,7 +48,7 @@ impl Race {
         let lab = &self.world.lab;
         let leader = Controller::start_with(lab.cluster(), &lab.proxy.kubeconfig, &lab.namespace, &[]);
         eventually("the statement is held", || {
-            if self.wire.is_over() {
+            if self.wire.has_matched() {
                 return Some(());
             }
             // On a busy machine, a leader may miss its renewals. The kubelet would restart it too.
@@ -137,7 +137,7 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     let race = Race::new("lease-given-up");
     let lab = &race.world.lab;
     let withhold_answer = Fault::KillAfter(Arc::new(|| std::thread::sleep(request::TIME_LIMIT)));
-    lab.proxy.on(1, withhold_answer, |write| {
+    lab.proxy.on_writes(1, withhold_answer, |write| {
         write.resource() == ["leases", ELECTION_LEASE] && write.body["spec"]["holderIdentity"] == ""
     });
     let leader = race.start_leader();
@@ -167,7 +167,7 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
         let backend = PostgresBackend::new(client.clone(), "covenant-system", fence.clone(), store);
         DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
     });
-    wait_until("the statement is held", || race.wire.is_over());
+    wait_until("the statement is held", || race.wire.has_matched());
     fence.close();
     race.release_statement();
 

@@ -66,7 +66,7 @@ impl Replica {
             Way::RenewalsFail => {
                 let renewal =
                     |write: &harness::fault::Request| write.target.contains("/leases/covenant-controller");
-                self.proxy.on(usize::MAX, Fault::Answer(500), renewal);
+                self.proxy.on_writes(usize::MAX, Fault::Answer(500), renewal);
             }
         }
     }
@@ -267,7 +267,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     wait_until("the first leads", || leader.leads());
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
-    leader.proxy.on(1, leader.proxy.cut_at(Cut::Kept), move |write| {
+    leader.proxy.on_writes(1, leader.proxy.cut_at(Cut::Kept), move |write| {
         point(write) == "BindDatabase" && creations.fetch_add(1, Ordering::Relaxed) == 5
     });
     let names = named("kept", 20);

@@ -173,7 +173,7 @@ impl Proxy {
     /// ID, which you can pass to [`hits`](Self::hits).
     ///
     /// If several rules apply to a write, the proxy uses the rule that was added first.
-    pub fn on(
+    pub fn on_writes(
         &self,
         count: usize,
         fault: Fault,
@@ -182,7 +182,7 @@ impl Proxy {
         self.rule(false, count, fault, Box::new(matches))
     }
 
-    /// Like [`on`](Self::on), but for gets and lists.
+    /// Like [`Self::on_writes`], but for gets and lists.
     pub fn on_reads(
         &self,
         count: usize,

@@ -19,8 +19,8 @@ impl Lab {
     }
 
     /// Simulates a webhook outage: registers Covenant's webhooks with an unreachable URL, so that creations are rejected.
-    pub fn admission_away(&self, narrowing: Narrowing) -> AdmissionAway<'_> {
-        let away = AdmissionAway(self);
+    pub fn webhook_outage(&self, narrowing: Narrowing) -> WebhookOutage<'_> {
+        let away = WebhookOutage(self);
         away.asks(narrowing);
         wait_until("admission is asked", || !self.is_admitted());
         away
@@ -60,9 +60,9 @@ pub enum Narrowing {
 }
 
 /// A guard that keeps the unreachable webhooks registered until it is dropped.
-pub struct AdmissionAway<'a>(&'a Lab);
+pub struct WebhookOutage<'a>(&'a Lab);
 
-impl AdmissionAway<'_> {
+impl WebhookOutage<'_> {
     /// Changes which writes are sent to the webhooks.
     pub fn asks(&self, narrowing: Narrowing) {
         let file = shipped("webhook/validating-webhook-configuration.yaml");
@@ -84,7 +84,7 @@ impl AdmissionAway<'_> {
     }
 }
 
-impl Drop for AdmissionAway<'_> {
+impl Drop for WebhookOutage<'_> {
     fn drop(&mut self) {
         let gone = ["delete", "validatingwebhookconfiguration", "covenant", "--ignore-not-found"];
         let _ = self.0.cluster.kubectl(&gone);

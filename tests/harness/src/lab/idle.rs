@@ -14,21 +14,21 @@ const SILENCE: Duration = Duration::from_millis(700);
 impl Lab {
     /// Waits until the controllers are idle, and then send no request for 700 ms.
     #[track_caller]
-    pub fn quiet(&self) {
+    pub fn until_quiet(&self) {
         self.quiet_for(SILENCE);
     }
 
-    /// Like [`Self::quiet`], for a test that fails at any further request. It also outlasts the third retry.
+    /// Like [`Self::until_quiet`], for a test that fails at any further request. It also outlasts the third retry.
     #[track_caller]
-    pub fn at_rest(&self) {
+    pub fn until_at_rest(&self) {
         self.quiet_for(Duration::from_secs(5));
     }
 
     /// Waits only for 700 ms without a request. This is for controllers that cannot become idle, because a server holds them
     /// or a watch is broken on purpose. It proves nothing on a busy machine, so wait for the test's condition first.
     #[track_caller]
-    pub fn silent(&self) {
-        self.silent_for(SILENCE);
+    pub fn until_silent(&self) {
+        self.until_silent_for(SILENCE);
     }
 
     /// Waits until the controllers have seen every change, and no reconcile, short retry or Event is left.
@@ -42,19 +42,19 @@ impl Lab {
     fn quiet_for(&self, time: Duration) {
         // The proxy knows when it keeps something from the controllers. They cannot become idle then.
         if self.proxy.is_holding() {
-            return self.silent_for(time);
+            return self.until_silent_for(time);
         }
         self.until_idle();
         let before = self.requests();
-        self.silent_for(time);
+        self.until_silent_for(time);
         if self.requests() != before {
             self.until_idle();
         }
     }
 
-    /// Like [`Self::silent`], for another length of time.
+    /// Like [`Self::until_silent`], for another length of time.
     #[track_caller]
-    pub fn silent_for(&self, time: Duration) {
+    pub fn until_silent_for(&self, time: Duration) {
         let mut seen = self.requests();
         let mut since = Instant::now();
         wait_until("the controllers send no more requests", || {

@@ -26,7 +26,7 @@ use crate::{Cluster, ClusterGuard, admin_client, eventually, wait_until};
 use controllers::Observer;
 use history::History;
 
-pub use definitions::{AdmissionAway, Narrowing};
+pub use definitions::{Narrowing, WebhookOutage};
 pub use waiting::{message, ready, uid};
 
 pub const GROUP: &str = "database.ayatori.ddupan.top";
@@ -94,7 +94,7 @@ impl Lab {
     }
 
     /// Starts a second replica of the controllers. There is no leader election, so both replicas are active.
-    pub fn second(&self) -> Running {
+    pub fn second_replica(&self) -> Running {
         controllers::start_fake(&self.proxy.kubeconfig, self.observer.clone())
     }
 
@@ -129,7 +129,7 @@ impl Lab {
     }
 
     /// Makes the fake server report every Database as verified on the current Instance `main`.
-    pub fn verified(&self) {
+    pub fn fake_verified(&self) {
         let uid = uid(&self.get(INSTANCE, "main"));
         *self.observer.verified_mut() = vec![uid];
     }
@@ -137,7 +137,7 @@ impl Lab {
     /// Makes the fake server stop reporting Databases as verified, and waits until the status of `database` shows the
     /// change. The wait is needed because the controller only notices at its next poll of the server.
     #[track_caller]
-    pub fn no_longer_verified(&self, database: &str) {
+    pub fn fake_unverified(&self, database: &str) {
         self.observer.verified_mut().clear();
         self.until_reason(DATABASE, database, "ServerNotObserved");
     }
@@ -151,21 +151,21 @@ impl Lab {
     }
 
     /// The controllers' writes so far, in order, as step names such as `BindDatabase`.
-    pub fn steps(&self) -> Vec<String> {
+    pub fn write_steps(&self) -> Vec<String> {
         let points = self.proxy.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
         points.filter(|point| point != "other").collect()
     }
 
     /// Waits until the controllers are idle, then checks all invariants against the recorded object history and requests.
     #[track_caller]
-    pub fn check(&self) {
-        self.quiet();
-        self.check_invariants();
+    pub fn assert_invariants(&self) {
+        self.until_quiet();
+        self.assert_invariants_now();
     }
 
-    /// Like [`Self::check`], for controllers that cannot become idle.
+    /// Like [`Self::assert_invariants`], for controllers that cannot become idle.
     #[track_caller]
-    pub fn check_invariants(&self) {
+    pub fn assert_invariants_now(&self) {
         let living = || [self.all(DATABASE), self.all(TENANT)].concat();
         wait_until("the history is complete", || self.history.ends_with(&living()));
         let requests = self.proxy.requests();
@@ -176,8 +176,8 @@ impl Lab {
 
     /// Checks the invariants, then relaxes them so that the test can forge or clear a Tenant's `status.databaseRef`.
     #[track_caller]
-    pub fn pardon(&self) {
-        self.check();
+    pub fn allow_forged_status(&self) {
+        self.assert_invariants();
         self.history.forges();
     }
 
@@ -225,7 +225,7 @@ impl Drop for Lab {
 /// Starts a test environment with an unbound Database `orders` in phase Available.
 pub fn with_orders(id: &str) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
-    lab.verified();
+    lab.fake_verified();
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "Available");
     lab
@@ -245,6 +245,6 @@ pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
 /// Like [`with_shop`], but relaxes the invariants so that the test can forge or clear the Tenant's `status.databaseRef`.
 pub fn with_bound_shop(id: &str) -> (Arc<Lab>, String) {
     let (lab, name) = with_shop(id);
-    lab.pardon();
+    lab.allow_forged_status();
     (lab, name)
 }

@@ -87,7 +87,7 @@ impl Lab {
     }
 
     /// Creates a Tenant that requests the existing Database named `database`.
-    pub fn claimant(&self, name: &str, database: &str) -> Value {
+    pub fn tenant_for(&self, name: &str, database: &str) -> Value {
         self.create(TENANT, name, &json!({"databaseRef": {"name": database}}))
     }
 

@@ -33,7 +33,7 @@ impl World {
         self.lab.until(DATABASE, &name, "checked", |database| {
             database["status"]["observedGeneration"] == database["metadata"]["generation"]
         });
-        self.lab.quiet();
+        self.lab.until_quiet();
     }
 
     /// Like [`Self::check_again`], first with this controller and then with a new one, which knows only the stored status.
@@ -148,7 +148,7 @@ pub fn assert_refused_password_stays_reported(world: &World, store: &impl Store)
     world.tenant("refused", &new_database());
     world.sql("postgres", "ALTER ROLE refused PASSWORD 'other'");
     assert_reason_outlasts_outages(world, store, "refused", "CredentialRefused");
-    world.ask(TENANT, "refused", "revoke", "1");
+    world.annotate(TENANT, "refused", "revoke", "1");
     world.until_usable("refused");
 }
 

@@ -56,7 +56,7 @@ impl World {
         )
     }
 
-    pub fn take_back(&self, kind: &str, name: &str, annotation: &str) {
+    pub fn remove_annotation(&self, kind: &str, name: &str, annotation: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): null});
         self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
     }
@@ -87,7 +87,7 @@ impl World {
     #[track_caller]
     pub fn revoke(&self, tenant: &str, value: &str) -> Value {
         let before = self.secret(tenant);
-        self.ask(TENANT, tenant, "revoke", value);
+        self.annotate(TENANT, tenant, "revoke", value);
         self.lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == value);
         let after = self.secret(tenant);
         assert!(!self.logs_in(&before) && self.logs_in(&after));

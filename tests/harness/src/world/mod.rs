@@ -105,7 +105,7 @@ impl World {
     pub fn start(&self) {
         // Hold the lock until the controllers have started. Otherwise a concurrent `kill` would find nothing to stop.
         let mut running = self.running();
-        *running = Some(self.second());
+        *running = Some(self.second_replica());
     }
 
     /// Restarts the controllers with these command-line flags, which configure the credential store.
@@ -131,7 +131,7 @@ impl World {
     }
 
     /// Starts another replica of the controllers, without leader election. It runs until the returned value is dropped.
-    pub fn second(&self) -> Running {
+    pub fn second_replica(&self) -> Running {
         controllers::start_with(&self.lab.proxy.kubeconfig, |client| {
             let store = store(&client, &self.flags.lock().unwrap());
             let backend = PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store);

@@ -88,10 +88,10 @@ pub fn claim(database: &str) -> Value {
 /// Waits for the Conflict of a hand-back to `restored`, and returns the Database's message.
 pub fn until_refused(world: &World, database: &str, restored: &str, recorded: &str) -> String {
     let [own, other] = [restored, recorded].map(|name| format!("{}/{name}", world.lab.namespace));
-    world.until_says(DATABASE, database, &other);
+    world.until_message(DATABASE, database, &other);
     let conflict = message(&world.lab.until_reason(DATABASE, database, "Conflict"));
     assert!(conflict.contains(&own) && !conflict.contains('…'), "{conflict}");
-    world.until_says(TENANT, restored, "another PostgreSQLTenant");
+    world.until_message(TENANT, restored, "another PostgreSQLTenant");
     assert!(!world.lab.get(TENANT, restored).to_string().contains(&other), "a team learns of another");
     conflict
 }
@@ -103,18 +103,18 @@ pub fn assert_successor_is_left_alone(world: &World) {
     let backup = back_up(world);
     let database = reopen(world);
     world.tenant("next", &claim(&database));
-    lab.follow(&world.until_says(TENANT, "next", "can still log in"), "covenant revoke");
+    lab.follow(&world.until_message(TENANT, "next", "can still log in"), "covenant revoke");
     let successors = world.secret("next");
     let before = catalog(world);
 
     replace_cluster(world, &backup, true);
     hand_back(world, &["shop"]);
     until_refused(world, &database, "shop", "next");
-    world.ask(DATABASE, &database, "rotate", "1");
-    world.until_says(DATABASE, &database, "the new password is not verified yet");
-    world.ask(TENANT, "shop", "revoke", "1");
-    world.ask(DATABASE, &database, "revoke", "1");
-    world.until_says(DATABASE, &database, "the revocation is not done");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    world.until_message(DATABASE, &database, "the new password is not verified yet");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    world.annotate(DATABASE, &database, "revoke", "1");
+    world.until_message(DATABASE, &database, "the revocation is not done");
     assert!(lab.get(TENANT, "shop")["status"]["binding"].is_null(), "it has got a Secret");
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
     assert!(catalog(world) == before, "the server was changed");

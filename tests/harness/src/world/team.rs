@@ -46,7 +46,7 @@ impl Drop for Session {
 
 impl World {
     /// Sets one of Covenant's annotations, such as `rotate` or `revoke`, on a Tenant or Database.
-    pub fn ask(&self, kind: &str, name: &str, annotation: &str, value: &str) {
+    pub fn annotate(&self, kind: &str, name: &str, annotation: &str, value: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{annotation}"): value});
         self.lab.patch(kind, name, &json!({"metadata": {"annotations": annotations}})).unwrap();
     }
@@ -76,7 +76,7 @@ impl World {
 
     /// Waits until the message of the object's Ready condition contains `part`, and returns the message.
     #[track_caller]
-    pub fn until_says(&self, kind: &str, name: &str, part: &str) -> String {
+    pub fn until_message(&self, kind: &str, name: &str, part: &str) -> String {
         message(&self.lab.until(kind, name, part, |object| message(object).contains(part)))
     }
 
@@ -159,7 +159,7 @@ impl World {
     }
 
     /// Runs `kubectl VERB` on the Secret in `covenant-credentials` in which the controller stores the Tenant's password.
-    pub fn on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
+    pub fn kubectl_on_credential(&self, tenant: &str, verb: &str, arguments: &[&str]) {
         let uid = crate::lab::uid(&self.lab.get(DATABASE, &self.database_of(tenant)));
         self.lab
             .cluster()

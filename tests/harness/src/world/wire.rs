@@ -128,7 +128,7 @@ impl Wire {
     }
 
     /// Whether the statement passed to `fail`, `fail_after` or `hold` has arrived at the proxy.
-    pub fn is_over(&self) -> bool {
+    pub fn has_matched(&self) -> bool {
         lock(&self.plan).is_none()
     }
 }
@@ -159,7 +159,7 @@ fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64,
     });
 }
 
-fn ask(
+fn annotate(
     client: &TcpStream,
     mut server: &TcpStream,
     plan: &Plan,

@@ -65,7 +65,7 @@ pub fn hold<'a>(wire: &'a Wire, statement: &str, start: impl FnOnce()) -> Held<'
     let (release, released) = mpsc::channel();
     wire.hold(statement, released);
     start();
-    wait_until(&format!("{statement:?} is held"), || wire.is_over());
+    wait_until(&format!("{statement:?} is held"), || wire.has_matched());
     // On a slow machine, the controller gives the statement up. Its next attempt must not overtake the test.
     wire.stall(0);
     Held { wire, _release: release }
@@ -88,7 +88,7 @@ pub fn resume_without(world: &World, database: &str, held: Held<'_>, statement: 
     let wire = held.wire;
     wire.fail(statement, Fault::LoseReply);
     resume(world, database, held);
-    assert!(!wire.is_over(), "{statement:?} was sent");
+    assert!(!wire.has_matched(), "{statement:?} was sent");
 }
 
 /// Whether the request is about a stored credential.

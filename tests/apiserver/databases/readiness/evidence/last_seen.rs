@@ -32,8 +32,8 @@ fn restore_without_the_credential(world: &World) {
             world.sql("postgres", statement);
         }
         world.start();
-        world.until_says(TENANT, "shop", old);
-        world.on_credential("shop", "delete", &[]);
+        world.until_message(TENANT, "shop", old);
+        world.kubectl_on_credential("shop", "delete", &[]);
         world.sql("postgres", restore);
         let advice = until_replaced(world, "shop", "DatabaseLost", old, "covenant rotate");
         world.lab.follow(&advice, "covenant rotate");
@@ -55,7 +55,7 @@ fn give_a_grant(world: &World) {
     let mut guest = new_database();
     guest["delivery"] = json!({"database": "shop"});
     world.lab.create(TENANT, "reports", &guest);
-    world.until_says(TENANT, "reports", "spec.grants");
+    world.until_message(TENANT, "reports", "spec.grants");
     world.set_admin_secret("wrong", &world.server.authority);
     // Until its next inspection, the controller still has the working password.
     world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
@@ -76,7 +76,7 @@ fn give_a_grant(world: &World) {
 fn revoke_a_superuser(world: &World) {
     let leaked = world.secret("shop");
     world.sql("postgres", "ALTER ROLE shop SUPERUSER");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     let found = world.lab.until(TENANT, "shop", "blocked", |found| {
         message(found)
             .split_once("the revocation is not done")

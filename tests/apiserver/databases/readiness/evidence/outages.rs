@@ -25,7 +25,7 @@ fn owner_and_guest(world: &World) -> [Value; 2] {
     let mut guest = rotating_database();
     guest["delivery"] = json!({"database": "orders"});
     world.tenant("reports", &guest);
-    world.lab.quiet();
+    world.lab.until_quiet();
     TENANTS.map(|tenant| world.lab.until_reason(TENANT, tenant, "Ready"))
 }
 
@@ -86,7 +86,7 @@ fn two_login_rotations_and_a_new_ca_leave_tenants_ready() {
     let first = owner_and_guest(&world);
     for request in ["1", "2"] {
         for tenant in TENANTS {
-            world.ask(TENANT, tenant, "rotate", request);
+            world.annotate(TENANT, tenant, "rotate", request);
             assert!(world.logs_in(&world.until_rotated(tenant, request)));
         }
     }
@@ -117,7 +117,7 @@ fn two_login_rotations_and_a_new_ca_leave_tenants_ready() {
     server.restart().unwrap();
     trust(&ca.cert_pem());
     until_instance(&world, "True");
-    world.lab.quiet();
+    world.lab.until_quiet();
     for tenant in &first {
         world.assert_ready_unchanged(tenant);
     }

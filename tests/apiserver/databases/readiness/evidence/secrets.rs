@@ -58,13 +58,13 @@ fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
     let world = inspected_world("no-password");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"data": {"password": null}}));
     let reported = lab.until(TENANT, "shop", "not Ready", is_not_ready);
     world.check_across_restart("shop");
     world.assert_never_ready(&reported);
 
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     world.until_usable("shop");
 }
 
@@ -99,11 +99,11 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
     let database = world.database_of("shop");
     let gate = Arc::new(Mutex::new(()));
     let passed = gate.clone();
-    lab.proxy.on(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
+    lab.proxy.on_writes(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
     for (kind, name, request) in [(TENANT, "shop", "revoke"), (DATABASE, &database, "rotate")] {
         let before = world.secret("shop");
         let closed = gate.lock().unwrap();
-        world.ask(kind, name, request, "1");
+        world.annotate(kind, name, request, "1");
         // A slow look at the Secret gives the same reason while the revocation is only requested.
         let reported = lab.until(TENANT, "shop", "the password is replaced", |tenant| {
             ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryPending")
@@ -125,10 +125,10 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     let mut round = 0;
     let mut revoke_quickly = || {
         round += 1;
-        lab.quiet();
+        lab.until_quiet();
         let before = lab.until_reason(TENANT, "shop", "Ready");
         let asked_at = clock::now();
-        world.ask(TENANT, "shop", "revoke", &round.to_string());
+        world.annotate(TENANT, "shop", "revoke", &round.to_string());
         lab.until(TENANT, "shop", "revoked", |tenant| {
             tenant["status"]["login"]["revoked"] == round.to_string().as_str()
         });
@@ -147,8 +147,8 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     }
 
     let before = lab.until_reason(TENANT, "shop", "Ready");
-    let slow = lab.proxy.on(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
-    world.ask(TENANT, "shop", "rotate", "1");
+    let slow = lab.proxy.on_writes(1, Fault::Delay(Duration::from_secs(5)), is_delivery);
+    world.annotate(TENANT, "shop", "rotate", "1");
     assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
     assert_eq!(lab.proxy.hits(slow), 1);
     world.assert_ready_unchanged(&before);
@@ -162,7 +162,7 @@ fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
     let leaked = world.tenant("shop", &rotating_database());
     world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
     lab.until_reason(INSTANCE, "main", "RightsMissing");
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     lab.until(TENANT, "shop", "reported as done", |tenant| {
         let status = &tenant["status"];
         status["login"]["revoked"] == "1"

@@ -45,7 +45,7 @@ fn tenant_in_overlap(world: &World, name: &str) -> [Value; 2] {
     let mut spec = rotating_database();
     spec["rotation"]["minOverlap"] = "1h".into();
     let old = world.tenant(name, &spec);
-    world.ask(TENANT, name, "rotate", "1");
+    world.annotate(TENANT, name, "rotate", "1");
     world.until_rotation(name, "OverlapRunning", "");
     [old, world.secret(name)]
 }

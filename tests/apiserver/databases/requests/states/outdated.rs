@@ -44,11 +44,11 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
     let working = world.secret("shop");
     let database = world.database_of("shop");
     world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
-    world.take_back(DATABASE, &database, "rotate");
+    world.remove_annotation(DATABASE, &database, "rotate");
 
     restore_credential(&world, &backup);
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.lab.quiet();
+    world.lab.until_quiet();
     assert!(world.secret("shop") == working && world.logs_in(&working));
 }
 
@@ -60,13 +60,13 @@ fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
     spec["rotation"]["minOverlap"] = "1h".into();
     world.tenant("shop", &spec);
     let backup = back_up_credential(&world);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "OverlapRunning", "");
     let twin = world.secret("shop");
-    world.take_back(TENANT, "shop", "rotate");
+    world.remove_annotation(TENANT, "shop", "rotate");
 
     restore_credential(&world, &backup);
-    world.lab.quiet();
+    world.lab.until_quiet();
     world.lab.until(TENANT, "shop", "the twin is closed or reported", |tenant| {
         let is_reported = rotation(tenant)["status"] != "True" || message(tenant).contains("_shop");
         is_reported || !password_works(&world, &twin)
@@ -82,7 +82,7 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
     // The first rotation retires the owner, and the second one the twin.
     for request in ["1", "2"] {
         let retired = world.secret("shop");
-        world.ask(TENANT, "shop", "rotate", request);
+        world.annotate(TENANT, "shop", "rotate", request);
         let current = world.until_rotated("shop", request);
         restore_login(&world, &retired);
         until_password_is_refused(&world, &retired, request);
@@ -98,9 +98,9 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     let database = world.database_of("shop");
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
-    world.ask(DATABASE, &database, "revoke", "1");
+    world.annotate(DATABASE, &database, "revoke", "1");
     world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
-    world.lab.quiet();
+    world.lab.until_quiet();
     let revoked = message(&world.lab.get(DATABASE, &database));
 
     restore_login(&world, &leaked);
@@ -119,7 +119,7 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
         .kubectl(&["patch", "pgdb", &database, "--subresource=status", "--type=json", "-p", reword])
         .success();
     world.start();
-    let warning = world.until_says(DATABASE, &database, "an earlier password may work");
+    let warning = world.until_message(DATABASE, &database, "an earlier password may work");
     world.server.restart().unwrap();
     world.lab.follow(&warning, "revoke");
     until_password_is_refused(&world, &leaked, "revoked again");

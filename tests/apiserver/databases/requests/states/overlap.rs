@@ -19,10 +19,10 @@ fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
     world.lab.cluster().wait_for("secret", CREDENTIALS, &name, |stored| {
         stored["metadata"]["annotations"].to_string().contains("PT30S")
     });
-    world.lab.quiet();
+    world.lab.until_quiet();
     world.kill();
     world.lab.delete(TENANT, "released");
-    world.on_credential("lost", "delete", &[]);
+    world.kubectl_on_credential("lost", "delete", &[]);
     world.start();
 
     for (case, [old, new]) in [("released", released), ("lost", lost)] {

@@ -17,7 +17,7 @@ fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, 
     let database = world.database_of(tenant);
     let _guard = prepare(&database, &leaked);
     assert!(password_works(world, &leaked), "{tenant}");
-    world.ask(DATABASE, &database, "revoke", "leak");
+    world.annotate(DATABASE, &database, "revoke", "leak");
     until_password_is_refused(world, &leaked, tenant);
 }
 
@@ -51,7 +51,7 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
     revokes_after(&world, "refused", |_, _| {
         let is_deletion =
             |write: &Request| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
-        let rule = lab.proxy.on(usize::MAX, Fault::Answer(403), is_deletion);
+        let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(403), is_deletion);
         world.drop_tenant("refused");
         wait_until("the deletion is refused", || lab.proxy.hits(rule) > 0);
     });
@@ -62,10 +62,10 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
         lab.create(TENANT, "returned", &new_database());
         lab.until_reason(TENANT, "returned", "Conflict");
         // The new Tenant has no right to the database yet, so its own request can only be named.
-        world.ask(TENANT, "returned", "revoke", "early");
+        world.annotate(TENANT, "returned", "revoke", "early");
         lab.until(TENANT, "returned", "noted", |tenant| message(tenant).contains("requested revocation"));
-        let outage = lab.admission_away(Narrowing::Shipped);
-        world.ask(DATABASE, database, "hand-back", "now");
+        let outage = lab.webhook_outage(Narrowing::Shipped);
+        world.annotate(DATABASE, database, "hand-back", "now");
         outage
     });
 }
@@ -77,7 +77,7 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
     let leaked = world.tenant("unseen", &new_database());
     world.kill();
     world.lab.delete(TENANT, "unseen");
-    world.ask(TENANT, "unseen", "revoke", "leak");
+    world.annotate(TENANT, "unseen", "revoke", "leak");
     world.start();
     until_password_is_refused(&world, &leaked, "before the release");
 
@@ -86,8 +86,8 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
     add_foreign_finalizer(&world, "held");
     world.lab.delete(TENANT, "held");
     world.lab.until_reason(DATABASE, &database, "Releasing");
-    world.lab.quiet();
-    world.ask(TENANT, "held", "revoke", "leak");
+    world.lab.until_quiet();
+    world.annotate(TENANT, "held", "revoke", "leak");
     until_password_is_refused(&world, &leaked, "after the release");
 }
 
@@ -100,7 +100,7 @@ fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
     world.kill();
-    world.ask(DATABASE, &database, "revoke", "leak");
+    world.annotate(DATABASE, &database, "revoke", "leak");
     world.lab.delete(DATABASE, &database);
     world.start();
     world.lab.until_gone(DATABASE, &database);
@@ -118,7 +118,7 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
     world.lab.until_reason(INSTANCE, "main", "DeletionBlocked");
     world.restart_with(Vec::new());
 
-    world.ask(TENANT, "shop", "revoke", "leak");
+    world.annotate(TENANT, "shop", "revoke", "leak");
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "leak");
     assert!(!password_works(&world, &leaked) && world.logs_in(&world.secret("shop")));
 
@@ -146,7 +146,7 @@ fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
     world.instance("main", &world.server);
     world.start();
 
-    world.ask(DATABASE, &database, "revoke", "leak");
+    world.annotate(DATABASE, &database, "revoke", "leak");
     let waiting = lab.until(DATABASE, &database, "the request and its remedy", |database| {
         let message = message(database);
         message.contains("revo") && message.contains("confirmed-instance-uid=")

@@ -14,7 +14,7 @@ const SECRET: &str = "main-shop-postgresql";
 #[track_caller]
 fn rotate_waits_until(world: &World, request: &str, working: &Value, unblock: impl FnOnce()) {
     let database = world.database_of("shop");
-    world.ask(DATABASE, &database, "rotate", request);
+    world.annotate(DATABASE, &database, "rotate", request);
     world.lab.until(DATABASE, &database, "the rotation waits for the Secret", |database| {
         let message = message(database);
         message.contains("rotat") && message.contains(SECRET)
@@ -38,7 +38,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     };
 
     let working = world.tenant("shop", &new_database());
-    lab.proxy.on(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
+    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
     rotate_waits_until(&world, "policy", &working, || lab.proxy.clear());
 
     let working = world.secret("shop");
@@ -70,12 +70,12 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
     let world = world("lost-locked");
     let working = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
-    world.on_credential("shop", "delete", &[]);
+    world.kubectl_on_credential("shop", "delete", &[]);
     let lock = lock_role(&world);
-    world.ask(DATABASE, &database, "rotate", "1");
-    world.until_says(DATABASE, &database, "transaction");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    world.until_message(DATABASE, &database, "transaction");
     world.restart_with(Vec::new());
-    world.lab.quiet();
+    world.lab.until_quiet();
     assert!(world.secret("shop") == working && world.logs_in(&working));
 
     drop(lock);
@@ -90,12 +90,12 @@ fn rotate_does_not_open_a_login_that_was_closed_while_it_waited() {
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     let lock = lock_role(&world);
-    world.ask(DATABASE, &database, "rotate", "1");
-    world.until_says(DATABASE, &database, "transaction");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    world.until_message(DATABASE, &database, "transaction");
     world.kill();
     drop(lock);
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     world.start();
-    world.until_says(TENANT, "shop", "not permitted to log in");
+    world.until_message(TENANT, "shop", "not permitted to log in");
     assert_eq!(world.open_logins(), "");
 }

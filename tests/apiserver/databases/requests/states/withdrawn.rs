@@ -34,15 +34,15 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
         lab.until(DATABASE, database, "deleting", |database| database["status"]["phase"] == "Deleting");
     }
     // The drops must be waiting for a connection by now.
-    lab.silent();
+    lab.until_silent();
     for database in &databases {
-        world.ask(DATABASE, database, "abandon", "true");
+        world.annotate(DATABASE, database, "abandon", "true");
     }
     drop(frozen);
     for database in &databases {
         lab.until_gone(DATABASE, database);
     }
-    lab.quiet();
+    lab.until_quiet();
 
     let mut kept = 0;
     for ((tenant, database), secret) in tenants.iter().zip(&databases).zip(&secrets) {
@@ -75,20 +75,20 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
         let (resume, paused) = std::sync::mpsc::channel();
         wire.hold("CREATE DATABASE", paused);
         lab.create(TENANT, neighbour, &new_database());
-        wait_until("the statement is held", || wire.is_over());
+        wait_until("the statement is held", || wire.has_matched());
         resume
     });
     // The end of an overlap could take the reserve, so a revocation holds that, just before its transaction.
     let (reserve, paused) = std::sync::mpsc::channel();
     wire.hold("NOT pg_is_in_recovery()", paused);
-    world.ask(TENANT, "leaked", "revoke", "1");
-    wait_until("the statement is held", || wire.is_over());
+    world.annotate(TENANT, "leaked", "revoke", "1");
+    wait_until("the statement is held", || wire.has_matched());
     limit_overlap(&world, "extended", "0s");
-    world.ask(TENANT, "cancelled", "rotate", "1");
+    world.annotate(TENANT, "cancelled", "rotate", "1");
     lab.until(TENANT, "cancelled", "recorded", |tenant| {
         !tenant["status"]["pendingRequests"]["rotate"].is_null()
     });
-    lab.silent();
+    lab.until_silent();
     limit_overlap(&world, "extended", "1h");
     lab.patch(TENANT, "cancelled", &json!({"spec": {"rotation": null}})).unwrap();
     drop((holds, reserve));
@@ -97,7 +97,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
         lab.until_reason(TENANT, neighbour, "Ready");
     }
     world.until_rotation("extended", "OverlapRunning", "");
-    lab.quiet();
+    lab.until_quiet();
     assert!(password_works(&world, &old));
     assert!(world.secret("cancelled") == unrotated && world.logs_in(&unrotated));
 }

@@ -28,7 +28,7 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     other.stop().unwrap();
 
     edit(&world, &json!({"port": other.port}));
-    world.until_says(TENANT, "shop", KEPT);
+    world.until_message(TENANT, "shop", KEPT);
     assert!(world.secret("shop") == first);
     world
         .lab
@@ -101,7 +101,7 @@ fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_it
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
-    lab.quiet();
+    lab.until_quiet();
     let proxy = Wire::start(world.server.port);
 
     // This check already knows the edited Instance, but the pool has the earlier endpoint until the inspection ends.

@@ -29,7 +29,7 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     let world = world("reader-admitted");
     let first = reader(&world);
     admit(&world, &BY_NAME);
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     let blocked = until_blocked(&world, "with the user ");
     assert!(world.secret("shop") == first && world.logs_in(&first));
 
@@ -57,7 +57,7 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
         "postgres",
         "GRANT CONNECT ON DATABASE orders TO _shop; REVOKE CONNECT ON DATABASE orders FROM PUBLIC",
     );
-    world.ask(TENANT, "shop", "rotate", "2");
+    world.annotate(TENANT, "shop", "rotate", "2");
     let blocked = until_blocked(&world, "GRANT CONNECT");
     assert!(world.secret("shop") == twin && world.logs_in(&twin));
     world.follow_sql("orders", &blocked, "GRANT CONNECT");
@@ -71,11 +71,11 @@ fn a_reader_rotates_at_a_connection_limit_and_without_any_access() {
     let world = world("reader-exceptions");
     reader(&world);
     world.sql("postgres", "ALTER DATABASE orders CONNECTION LIMIT 0; ALTER DATABASE shop CONNECTION LIMIT 0");
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
 
     admit(&world, &["hostssl shop all"]);
-    world.ask(TENANT, "shop", "rotate", "2");
+    world.annotate(TENANT, "shop", "rotate", "2");
     assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
     world.lab.until_reason(TENANT, "shop", "DatabaseNotAccessible");
     assert_eq!(world.open_logins(), "shop");
@@ -90,7 +90,7 @@ fn a_reader_keeps_its_settings_in_the_delivered_database() {
         world.sql_as(&first, "ALTER ROLE shop SET work_mem = '9MB'");
         let settings = |secret| world.sql_as(secret, "SHOW search_path; SHOW work_mem");
         let before = settings(&first);
-        world.ask(TENANT, "shop", "rotate", "1");
+        world.annotate(TENANT, "shop", "rotate", "1");
         let blocked = until_blocked(world, "search_path");
         assert!(!blocked.contains("ALTER DATABASE"), "{blocked}");
         world.follow_sql("postgres", &blocked, "ALTER ROLE");

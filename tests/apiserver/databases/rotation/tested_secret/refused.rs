@@ -25,10 +25,10 @@ fn until_usable(world: &World) -> Value {
 fn lose_switch(world: &World, request: &str) -> Value {
     let (old, standby) = (until_usable(world), Standby::of(&world.server));
     set_overlap(world, "1h");
-    world.ask(TENANT, "shop", "rotate", request);
+    world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "OverlapRunning", "minOverlap");
     standby.promote(&world.server);
-    world.until_says(TENANT, "shop", "even if no other works");
+    world.until_message(TENANT, "shop", "even if no other works");
     assert!(world.logs_in(&old));
     old
 }
@@ -58,7 +58,7 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
         until_usable(&world);
         assert_eq!(world.open_logins(), "shop");
         for request in ["to-twin", "to-owner"] {
-            world.ask(TENANT, "shop", "rotate", request);
+            world.annotate(TENANT, "shop", "rotate", request);
             world.until_rotated("shop", request);
         }
     }
@@ -76,9 +76,9 @@ fn after_a_lost_switch_an_administrators_lock_out_stays() {
         }
         world.sql("postgres", "ALTER ROLE shop NOLOGIN");
         end_overlap(&world);
-        let advice = world.until_says(TENANT, "shop", "No role has LOGIN");
-        world.ask(TENANT, "shop", "revoke", when);
-        world.until_says(TENANT, "shop", "not permitted to log in");
+        let advice = world.until_message(TENANT, "shop", "No role has LOGIN");
+        world.annotate(TENANT, "shop", "revoke", when);
+        world.until_message(TENANT, "shop", "not permitted to log in");
         assert_eq!(world.open_logins(), "", "{when} the end of the overlap");
         world.follow_sql("postgres", &advice, "ALTER ROLE");
         until_usable(&world);
@@ -91,12 +91,12 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
     let world = world("lost-revocation");
     let leaked = world.tenant("shop", &new_database());
     let standby = Standby::of(&world.server);
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
     standby.promote(&world.server);
     let _intruder = world.session(&leaked, "shop", "SELECT 1");
-    world.until_says(DATABASE, &world.database_of("shop"), "an earlier password may work");
-    world.lab.follow(&world.until_says(TENANT, "shop", "an earlier password may work"), "covenant revoke");
+    world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
+    world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
     until_usable(&world);
     assert!(!world.logs_in(&leaked) && world.sessions() == "0");
 }
@@ -107,7 +107,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     // From PostgreSQL 16 on, REPLICATION is no obstacle.
     let world = World::new("attributes", 14);
     world.tenant("shop", &rotating_database());
-    world.ask(TENANT, "shop", "rotate", "1");
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
     let database = world.database_of("shop");
     for (change, reason, part) in [
@@ -118,9 +118,9 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     ] {
         world.sql("postgres", &format!("ALTER ROLE {change}"));
         check_now(&world);
-        let advice = world.until_says(TENANT, "shop", part);
+        let advice = world.until_message(TENANT, "shop", part);
         world.lab.until_reason(TENANT, "shop", reason);
-        world.until_says(DATABASE, &database, part);
+        world.until_message(DATABASE, &database, part);
         assert!(!advice.contains("covenant "), "{advice}");
         world.follow_sql("postgres", &advice, part);
         check_now(&world);
@@ -129,7 +129,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
             world.lab.until(kind, name, "the advice is gone", |object| !message(object).contains(part));
         }
     }
-    world.ask(TENANT, "shop", "revoke", "1");
+    world.annotate(TENANT, "shop", "revoke", "1");
     world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
     until_usable(&world);
 }
