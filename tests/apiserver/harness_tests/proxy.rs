@@ -17,14 +17,14 @@ use serde_json::json;
 use tokio::task::block_in_place;
 
 /// Starts a fault-injecting proxy for the test's cluster, with a service account that is cluster-admin.
-fn proxy(name: &str) -> Proxy {
+pub(super) fn proxy(name: &str) -> Proxy {
     let account = json!({"name": "proxy", "namespace": "covenant-system"});
     cluster().create(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account}));
     let _ = User::new("system:serviceaccount:covenant-system:proxy").with_cluster_role("cluster-admin");
     Proxy::start(cluster(), "proxy", name)
 }
 
-fn map(name: &str) -> ConfigMap {
+pub(super) fn map(name: &str) -> ConfigMap {
     serde_json::from_value(json!({"metadata": {"name": name}, "data": {"a": "b"}})).unwrap()
 }
 

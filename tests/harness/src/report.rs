@@ -6,20 +6,23 @@
 //! No Secret's value gets here: the proxy records no bodies or headers, and only Covenant's own messages are kept.
 
 use std::cell::RefCell;
-use std::collections::VecDeque;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::thread::{self, ThreadId};
+use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use covenant::controlplane::KUBE_CONTROLLER_MANAGER;
+use covenant::process::clock;
+use jiff::Timestamp;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use crate::Cluster;
 
-/// How many lines of each log are printed.
+/// How many lines of each log are printed, for each [`Class`].
 const LINES: usize = 50;
 
 static LOGS: Mutex<Vec<Log>> = Mutex::new(Vec::new());
@@ -39,9 +42,40 @@ struct Log {
     tail: Option<Tail>,
 }
 
-/// The last lines of a log that is kept in memory, each with its number.
+/// A line displaces only older lines of its own class.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Class {
+    Message,
+    Read,
+    Write,
+    Fault,
+}
+
+struct Line {
+    number: u64,
+    class: Class,
+    text: String,
+    time: Timestamp,
+    /// How long a request took. `None` until it has ended.
+    took: Option<Duration>,
+    /// How many equal requests are folded into this line, and when the first of them arrived.
+    count: usize,
+    since: Timestamp,
+}
+
+impl fmt::Display for Line {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:.3} {}", self.time, self.text)?;
+        if self.count > 1 {
+            write!(formatter, " ({} times since {:.3})", self.count, self.since)?;
+        }
+        self.took.map_or(Ok(()), |took| write!(formatter, " after {} ms", took.as_millis()))
+    }
+}
+
+/// The last lines of a log that is kept in memory.
 #[derive(Clone, Default)]
-pub(crate) struct Tail(Arc<Mutex<VecDeque<(u64, String)>>>);
+pub(crate) struct Tail(Arc<Mutex<Vec<Line>>>);
 
 impl Tail {
     /// The log named `path`. A controller that is restarted continues its log.
@@ -54,22 +88,27 @@ impl Tail {
         })
     }
 
-    /// Adds a line with the current time, and returns its number.
-    pub(crate) fn push(&self, line: &str) -> u64 {
-        let mut lines = lock(&self.0);
-        let number = lines.back().map_or(0, |(last, _)| last + 1);
-        if lines.len() == LINES {
-            lines.pop_front();
-        }
-        lines.push_back((number, format!("{:.3} {line}", covenant::process::clock::now())));
-        number
+    /// Adds a message with the current time.
+    pub(crate) fn push(&self, text: &str) {
+        self.add_line(Class::Message, text.to_owned());
     }
 
-    /// Adds `text` to a line, if that is still kept.
-    pub(crate) fn append(&self, number: u64, text: &str) {
-        if let Some((_, line)) = lock(&self.0).iter_mut().find(|(kept, _)| *kept == number) {
-            line.push_str(text);
+    /// Adds a request when it arrives, so that a request that hangs shows as a line without an answer.
+    pub(crate) fn begin(&self, class: Class, text: String) -> OpenLine {
+        OpenLine { tail: self.clone(), number: self.add_line(class, text), begun: Instant::now() }
+    }
+
+    fn add_line(&self, class: Class, text: String) -> u64 {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        let number = NEXT.fetch_add(1, Ordering::Relaxed);
+        let time = clock::now();
+        let mut lines = lock(&self.0);
+        let is_full = lines.iter().filter(|line| line.class == class).count() >= LINES;
+        if is_full && let Some(oldest) = lines.iter().position(|line| line.class == class) {
+            lines.remove(oldest);
         }
+        lines.push(Line { number, class, text, time, took: None, count: 1, since: time });
+        number
     }
 
     /// Sends the controller's messages on the current thread to this log.
@@ -85,6 +124,35 @@ impl Tail {
                 tracing_subscriber::registry().with(Targets::new().with_targets(own)).with(layer).try_init();
         });
         SINK.set(Some(self.clone()));
+    }
+}
+
+/// The line of a request that is under way. It is folded on drop, which also happens if the sender gives up.
+pub(crate) struct OpenLine {
+    tail: Tail,
+    number: u64,
+    begun: Instant,
+}
+
+impl OpenLine {
+    pub(crate) fn append(&self, text: &str) {
+        if let Some(line) = lock(&self.tail.0).iter_mut().rfind(|line| line.number == self.number) {
+            line.text.push_str(text);
+        }
+    }
+}
+
+impl Drop for OpenLine {
+    fn drop(&mut self) {
+        let mut lines = lock(&self.tail.0);
+        let Some(own) = lines.iter().rposition(|line| line.number == self.number) else { return };
+        let equal = lines.iter().position(|line| line.took.is_some() && line.text == lines[own].text);
+        lines[own].took = Some(self.begun.elapsed());
+        if let Some(equal) = equal {
+            lines[own].count += lines[equal].count;
+            lines[own].since = lines[equal].since;
+            lines.remove(equal);
+        }
     }
 }
 
@@ -141,33 +209,42 @@ fn install_hook() {
 pub fn text() -> String {
     let thread = thread::current();
     let mut report = Vec::new();
-    for log in logs_of(thread.id()) {
+    for log in own_logs() {
         let text = match log.tail {
-            Some(tail) => lock(&tail.0).iter().map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n"),
-            None => String::from_utf8_lossy(&std::fs::read(&log.path).unwrap_or_default()).into_owned(),
+            Some(tail) => lock(&tail.0).iter().map(Line::to_string).collect::<Vec<_>>().join("\n"),
+            None => end_of_file(&log.path),
         };
-        let lines: Vec<_> = text.lines().collect();
-        if lines.is_empty() {
+        if text.is_empty() {
             continue;
         }
         let name = log.path.file_name().unwrap_or_default().display();
         report
             .push(format!("log| --- the end of {name}, in {}\n", thread.name().unwrap_or("a test's thread")));
-        report.extend(
-            lines.iter().skip(lines.len().saturating_sub(LINES)).map(|line| format!("log| {line:.600}\n")),
-        );
+        report.extend(text.lines().map(|line| format!("log| {line:.600}\n")));
     }
     report.concat()
 }
 
-fn logs_of(thread: ThreadId) -> Vec<Log> {
-    let mut clusters = lock(&CLUSTERS).clone();
-    clusters.retain(|(owner, _)| *owner == thread);
+fn end_of_file(path: &Path) -> String {
+    let text = String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();
+    let lines: Vec<_> = text.lines().collect();
+    lines[lines.len().saturating_sub(LINES)..].join("\n")
+}
+
+/// The clusters that the current thread has taken.
+pub(crate) fn own_clusters() -> Vec<&'static Cluster> {
+    let thread = thread::current().id();
+    lock(&CLUSTERS).iter().filter(|(owner, _)| *owner == thread).map(|(_, cluster)| *cluster).collect()
+}
+
+fn own_logs() -> Vec<Log> {
+    let thread = thread::current().id();
+    let clusters = own_clusters();
     let mut logs = lock(&LOGS).clone();
     logs.retain(|log| {
-        log.thread == thread || clusters.iter().any(|(_, cluster)| log.path.starts_with(cluster.folder()))
+        log.thread == thread || clusters.iter().any(|cluster| log.path.starts_with(cluster.folder()))
     });
-    for (_, cluster) in clusters {
+    for cluster in clusters {
         for name in cluster.processes().names() {
             // Other programs, such as Vault, may log a credential.
             if name != KUBE_CONTROLLER_MANAGER && (name.contains("controller") || name.contains("webhook")) {

@@ -144,10 +144,12 @@ impl Rest {
     ) -> T {
         let end = tokio::time::Instant::now() + PATIENCE;
         loop {
-            if let Some(found) = accept(self.get(path).await) {
+            let answer = self.get(path).await;
+            let last = format!("the last answer was {}, with status {}", answer.code, answer.body["status"]);
+            if let Some(found) = accept(answer) {
                 return found;
             }
-            assert!(tokio::time::Instant::now() < end, "{what}: not within {} s", PATIENCE.as_secs());
+            assert!(tokio::time::Instant::now() < end, "{what}: not within {} s; {last}", PATIENCE.as_secs());
             tokio::time::sleep(std::time::Duration::from_millis(50)).await;
         }
     }

@@ -1,6 +1,10 @@
 //! Waits for a condition, so that a test is as quick as the machine allows and still passes on a busy one.
+//!
+//! A wait that times out prints the last status of each object that it has read, or that the object is gone.
 
 use std::time::{Duration, Instant};
+
+use crate::statuses::Statuses;
 
 /// How long a test waits for a condition. It guards against hangs and is not a performance limit.
 pub const PATIENCE: Duration = Duration::from_mins(2);
@@ -41,12 +45,21 @@ pub fn eventually_within<T>(
     instead: impl FnOnce() -> String,
 ) -> T {
     let first_poll = Instant::now();
+    let mut statuses = Statuses::default();
     loop {
         let begun = Instant::now();
-        if let Some(found) = poll() {
+        // Record only in the second half, so that a passing test does not pay for it.
+        let result = if first_poll.elapsed() < limit / 2 { poll() } else { statuses.record(&mut poll) };
+        if let Some(found) = result {
             return found;
         }
-        assert!(first_poll.elapsed() < limit, "{what}: not within {} s{}", limit.as_secs(), instead());
+        assert!(
+            first_poll.elapsed() < limit,
+            "{what}: not within {} s{}{}",
+            limit.as_secs(),
+            instead(),
+            statuses.into_text()
+        );
         // Polls take CPU time from what they wait for. So slow down as the wait gets longer, and sleep at least as long as the
         // poll took.
         let pause = (first_poll.elapsed() / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);

@@ -6,12 +6,13 @@
 
 use std::path::PathBuf;
 use std::slice;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, Finished as _};
+use super::{Cluster, Finished as _, block_on};
 use crate::rest::{APPLY, Answer};
-use crate::{eventually, eventually_or, wait_until};
+use crate::{eventually, statuses, wait_until};
 
 /// A resource from API discovery, in its preferred version.
 #[derive(Clone)]
@@ -57,9 +58,7 @@ impl Cluster {
     /// Waits until an object exists and `holds` accepts it, and returns the object.
     #[track_caller]
     pub fn wait_for(&self, kind: &str, namespace: &str, name: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        let find = || self.find(kind, namespace, name);
-        let status = || format!("; its status is {:#}", find().unwrap_or_default()["status"]);
-        eventually_or(&format!("{kind} {name}"), || find().filter(&holds), status)
+        eventually(&format!("{kind} {name}"), || self.find(kind, namespace, name).filter(&holds))
     }
 
     /// Creates an object, and returns it as stored.
@@ -169,8 +168,25 @@ impl Cluster {
 
     /// Reads an API path, for tests that choose the API version or expect an error.
     pub fn get_path(&self, path: &str) -> Answer {
-        let path = path.to_owned();
-        self.request(async move |rest| rest.get(&path).await)
+        let target = path.to_owned();
+        let answer = self.request(async move |rest| rest.get(&target).await);
+        note(path, &answer);
+        answer
+    }
+
+    /// Lists Covenant's objects for the message of a failed wait. The API server may be stopped or frozen by then.
+    pub(crate) fn note_covenant_objects(&self) {
+        let mut resources = self.resources.lock().unwrap().clone();
+        resources.retain(|it| it.plural.starts_with("postgresql") || it.plural == "secretcontracts");
+        for resource in resources {
+            let rest = self.rest.clone();
+            let path = resource.collection("");
+            let list = async move { rest.get(&path).await };
+            let answer =
+                block_on(async { tokio::time::timeout(Duration::from_secs(5), tokio::spawn(list)).await });
+            let Ok(Ok(answer)) = answer else { return };
+            note(&resource.plural, &answer);
+        }
     }
 
     /// Sends a JSON merge patch to an API path.
@@ -233,6 +249,16 @@ impl Cluster {
         }
         self.resources.lock().unwrap().clone_from(&resources);
         resources
+    }
+}
+
+/// Notes the answer to a get or a list, for the message of a failed wait.
+fn note(title: &str, answer: &Answer) {
+    match (answer.code, answer.body.get("items")) {
+        (200, Some(list)) => statuses::note(title, items(list)),
+        (200, None) => statuses::note(title, slice::from_ref(&answer.body)),
+        (404, _) => statuses::note(title, &[]),
+        _ => {}
     }
 }
 

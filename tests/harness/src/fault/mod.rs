@@ -18,6 +18,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use crate::Cluster;
+use crate::report::Tail;
 use server::Server;
 
 pub use gate::Gate;
@@ -50,6 +51,24 @@ pub enum Fault {
     First(Arc<dyn Fn() + Send + Sync>),
     /// The callback modifies the request body before it is forwarded, as a mutating webhook would.
     Change(Arc<dyn Fn(&mut Value) + Send + Sync>),
+}
+
+impl Fault {
+    fn name(&self) -> &'static str {
+        match self {
+            Self::FailBefore => "FailBefore",
+            Self::LoseReply => "LoseReply",
+            Self::KillBefore(_) => "KillBefore",
+            Self::KillAfter(_) => "KillAfter",
+            Self::Delay(_) => "Delay",
+            Self::Hold(_) => "Hold",
+            Self::HoldAnswer(_) => "HoldAnswer",
+            Self::Answer(_) => "Answer",
+            Self::Say(..) => "Say",
+            Self::First(_) => "First",
+            Self::Change(_) => "Change",
+        }
+    }
 }
 
 /// A network partition between the process under test and the API server. It lasts until [`Proxy::heal`] is called.
@@ -151,6 +170,7 @@ pub struct Proxy {
     cut: watch::Sender<Cut>,
     /// The kubeconfig for the process under test. It points at the proxy, and has the service account's token.
     pub kubeconfig: PathBuf,
+    log: Tail,
     _server: Server,
 }
 
@@ -161,12 +181,13 @@ impl Proxy {
         let plan = Arc::new(Mutex::new(Plan::default()));
         let held = watch::Sender::new(Vec::new());
         let cut = watch::Sender::new(Cut::Nothing);
-        let server = Server::start(cluster, name, plan.clone(), held.subscribe(), cut.subscribe());
+        let log = Tail::named(&cluster.folder().join(format!("{name}.proxy.requests")));
+        let server = Server::start(cluster, log.clone(), plan.clone(), held.subscribe(), cut.subscribe());
         let own = cluster.kubeconfig_of("covenant-system", account);
         let text = std::fs::read_to_string(own).expect("the kubeconfig");
         let kubeconfig = cluster.folder().join(format!("{name}.proxy.kubeconfig"));
         std::fs::write(&kubeconfig, server.rewritten(&text)).expect("a kubeconfig");
-        Self { plan, held, cut, kubeconfig, _server: server }
+        Self { plan, held, cut, kubeconfig, log, _server: server }
     }
 
     /// Adds a rule that injects `fault` into the next `count` writes for which `matches` returns true. Returns the rule's
@@ -268,6 +289,7 @@ impl Proxy {
 
     /// Starts a network partition.
     pub fn cut(&self, cut: Cut) {
+        self.log.push(&format!("injected a partition: {cut:?}"));
         self.cut.send_replace(cut);
     }
 
@@ -278,6 +300,7 @@ impl Proxy {
 
     /// Ends the network partition, and closes the connections that it left hanging.
     pub fn heal(&self) {
+        self.log.push("the partition ends");
         self.cut.send_replace(Cut::Nothing);
     }
 
@@ -292,11 +315,13 @@ impl Proxy {
     /// Pauses the watch events for a resource such as `postgresqldatabases`, so that the controller's cache goes stale. Gets
     /// and lists are not affected.
     pub fn hold(&self, resource: &str) {
+        self.log.push(&format!("injected a pause of the watch of {resource}"));
         self.held.send_modify(|held| held.push(resource.to_owned()));
     }
 
     /// Resumes the watch events of a resource.
     pub fn release(&self, resource: &str) {
+        self.log.push(&format!("the watch of {resource} resumes"));
         self.held.send_modify(|held| held.retain(|known| known != resource));
     }
 }

@@ -3,7 +3,6 @@
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -12,6 +11,7 @@ use futures::StreamExt as _;
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::{Bytes, Incoming};
+use hyper::http::request::Parts;
 use hyper::service::service_fn;
 use hyper::{Method, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -23,9 +23,9 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use super::{Cut, Fault, Plan, Request, is_election, lag};
+use super::{Cut, Fault, Plan, Request, lag};
 use crate::Cluster;
-use crate::report::Tail;
+use crate::report::{Class, OpenLine, Tail};
 
 type Answer = Response<UnsyncBoxBody<Bytes, std::io::Error>>;
 
@@ -52,7 +52,7 @@ pub struct Server {
 impl Server {
     pub fn start(
         cluster: &'static Cluster,
-        name: &str,
+        log: Tail,
         plan: Arc<Mutex<Plan>>,
         held: watch::Receiver<Vec<String>>,
         cut: watch::Receiver<Cut>,
@@ -84,7 +84,6 @@ impl Server {
             config.read_timeout = None;
             kube::Client::try_from(config).unwrap()
         });
-        let log = Tail::named(&cluster.folder().join(format!("{name}.proxy.requests")));
         let shared = Shared { upstream, plan, held, cut, log };
         runtime.spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), shared));
         Self {
@@ -137,27 +136,9 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
 #[error("the test breaks this connection")]
 struct Broken;
 
-/// Logs the request when it arrives, so that one that hangs shows as a line without an answer.
 async fn answer_and_log(request: hyper::Request<Incoming>, shared: Shared) -> Result<Answer, Broken> {
-    // The renewals of the Lease would displace everything else while a test waits. The controller logs those that fail.
-    if is_election(request.uri().path()) {
-        return answer(request, shared).await;
-    }
-    let log = shared.log.clone();
-    let line = log.push(&format!("{} {}", request.method(), request.uri()));
-    let begun = Instant::now();
-    let answer = answer(request, shared).await;
-    let outcome = match &answer {
-        Ok(response) => response.status().as_u16().to_string(),
-        Err(Broken) => "connection broken".to_owned(),
-    };
-    log.append(line, &format!(" → {outcome} after {} ms", begun.elapsed().as_millis()));
-    answer
-}
-
-async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result<Answer, Broken> {
     let (parts, body) = request.into_parts();
-    let mut body = body.collect().await.map_err(|_| Broken)?.to_bytes();
+    let body = body.collect().await.map_err(|_| Broken)?.to_bytes();
     let target = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
     if parts.method != Method::GET
         && lag::applies_to(&target)
@@ -166,7 +147,22 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
         // The request is not recorded yet, so to the test this looks like a controller that gets no CPU.
         tokio::time::sleep(lag::LAG).await;
     }
-    let fault = shared.meet(&parts.method, &target, &body);
+    let (fault, line) = shared.meet(&parts.method, &target, &body);
+    let answer = answer(parts, target, body, fault, shared).await;
+    match &answer {
+        Ok(response) => line.append(&format!(" → {}", response.status().as_u16())),
+        Err(Broken) => line.append(" → connection broken"),
+    }
+    answer
+}
+
+async fn answer(
+    parts: Parts,
+    target: String,
+    mut body: Bytes,
+    fault: Option<Fault>,
+    mut shared: Shared,
+) -> Result<Answer, Broken> {
     match &fault {
         Some(Fault::FailBefore) => return Err(Broken),
         Some(Fault::KillBefore(kill)) => {
@@ -222,14 +218,21 @@ async fn answer(request: hyper::Request<Incoming>, mut shared: Shared) -> Result
 }
 
 impl Shared {
-    /// Records a request, and returns the fault to inject if a rule matches.
-    fn meet(&self, method: &Method, target: &str, body: &[u8]) -> Option<Fault> {
+    /// Records a request. Returns the fault to inject if a rule matches, and the request's line in the log.
+    fn meet(&self, method: &Method, target: &str, body: &[u8]) -> (Option<Fault>, OpenLine) {
         let mut plan = self.plan.lock().unwrap();
-        if *method == Method::GET {
-            return plan.meet_read(target);
-        }
-        let body = serde_json::from_slice(body).unwrap_or_default();
-        plan.meet(&Request { method: method.to_string(), target: target.to_owned(), body })
+        let (fault, class, text) = if *method == Method::GET {
+            (plan.meet_read(target), Class::Read, format!("GET {target}"))
+        } else {
+            let body = serde_json::from_slice(body).unwrap_or_default();
+            let write = Request { method: method.to_string(), target: target.to_owned(), body };
+            (plan.meet(&write), Class::Write, write.to_string())
+        };
+        let line = match &fault {
+            Some(fault) => self.log.begin(Class::Fault, format!("injected {}: {text}", fault.name())),
+            None => self.log.begin(class, text),
+        };
+        (fault, line)
     }
 }
 

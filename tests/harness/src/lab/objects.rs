@@ -6,7 +6,7 @@ use kube::core::{ApiResource, GroupVersionKind};
 use serde_json::{Value, json};
 
 use super::{DATABASE, GROUP, INSTANCE, Lab, TENANT};
-use crate::wait_until;
+use crate::{statuses, wait_until};
 
 impl Lab {
     pub fn api(&self, group: &str, version: &str, kind: &str, namespace: Option<&str>) -> Api<DynamicObject> {
@@ -106,14 +106,21 @@ impl Lab {
     }
 
     pub fn find(&self, kind: &str, name: &str) -> Option<Value> {
-        let (api, name) = self.ours(kind, name);
-        let found = self.block_on(api.get_opt(name)).expect("a read");
-        found.map(|object| serde_json::to_value(object).unwrap())
+        let (api, short_name) = self.ours(kind, name);
+        let found = self.block_on(api.get_opt(short_name)).expect("a read");
+        let found = found.map(|object| serde_json::to_value(object).unwrap());
+        statuses::note(&format!("{kind} {name}"), found.as_slice());
+        found
     }
 
     pub fn all(&self, kind: &str) -> Vec<Value> {
-        let everywhere = self.api(GROUP, "v1alpha1", kind, None);
-        let list = self.block_on(async { everywhere.list(&ListParams::default()).await }).expect("a list");
+        let objects = self.list_with(&self.api(GROUP, "v1alpha1", kind, None), &ListParams::default());
+        statuses::note(kind, &objects);
+        objects
+    }
+
+    fn list_with(&self, api: &Api<DynamicObject>, parameters: &ListParams) -> Vec<Value> {
+        let list = self.block_on(api.list(parameters)).expect("a list");
         list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
     }
 
@@ -140,9 +147,7 @@ impl Lab {
 
     /// Lists the Events in a namespace. Events about cluster-scoped objects are in `default`.
     pub fn events_in(&self, namespace: &str) -> Vec<Value> {
-        let api = self.api("events.k8s.io", "v1", "Event", Some(namespace));
-        let list = self.block_on(async { api.list(&ListParams::default()).await }).expect("a list");
-        list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
+        self.list_with(&self.api("events.k8s.io", "v1", "Event", Some(namespace)), &ListParams::default())
     }
 
     pub fn patch_status(&self, kind: &str, name: &str, status: &Value) -> Value {
@@ -189,11 +194,7 @@ impl Lab {
 
     /// Lists the claim Leases, each of which reserves a database name or a role name for one Database.
     pub fn claims(&self) -> Vec<Value> {
-        let api = self.api("coordination.k8s.io", "v1", "Lease", Some("covenant-system"));
-        let list = self
-            .block_on(api.list(&ListParams::default().labels(&format!("{GROUP}/claim"))))
-            .expect("a list");
-        list.items.into_iter().map(|item| serde_json::to_value(item).unwrap()).collect()
+        self.list_with(&self.leases(), &ListParams::default().labels(&format!("{GROUP}/claim")))
     }
 
     /// Applies a JSON merge patch to a Lease in the controller's namespace.

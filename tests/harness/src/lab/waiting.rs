@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::{DATABASE, Lab, TENANT};
-use crate::{eventually_or, wait_until};
+use crate::{eventually, wait_until};
 
 /// How often a wait reads its object although the watch has shown no change. A test may have broken that watch.
 const READ_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Lab {
-    /// Polls an object until `holds` returns true, and returns the object. On timeout, panics with its last status.
+    /// Polls an object until `holds` returns true, and returns the object.
     #[track_caller]
     pub fn until(&self, kind: &str, name: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let (namespace, short_name) = name.split_once('/').unwrap_or((&self.namespace, name));
@@ -26,8 +26,7 @@ impl Lab {
             last_read = Some(Instant::now());
             self.find(kind, name).filter(&holds)
         };
-        let status = || format!("; its status is {:#}", self.find(kind, name).unwrap_or_default()["status"]);
-        eventually_or(&format!("{kind} {name}: {what}"), poll, status)
+        eventually(&format!("{kind} {name}: {what}"), poll)
     }
 
     /// Waits until the object's Ready condition has this reason.
@@ -65,9 +64,8 @@ impl Lab {
 
     #[track_caller]
     pub fn until_namespace_gone(&self, name: &str) {
-        let api = self.api("", "v1", "Namespace", None);
         wait_until(&format!("namespace {name} is gone"), || {
-            self.block_on(api.get_opt(name)).expect("a read").is_none()
+            self.cluster.find("namespace", "", name).is_none()
         });
     }
 }
