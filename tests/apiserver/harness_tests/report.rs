@@ -23,7 +23,7 @@ use super::proxy::{map, proxy};
 
 #[test]
 fn the_report_has_the_logs_and_requests_of_its_own_test_and_no_password() {
-    let world = World::new("report", majors()[0]);
+    let world = World::builder("report").major(majors()[0]).start();
     let cluster = world.lab.cluster();
     world.tenant("shop", &new_database());
     world.kill();
