@@ -34,7 +34,7 @@ fn assert_no_note(text: &str) {
 #[ignore = "slow"]
 fn only_the_database_says_how_an_imported_login_reaches_its_neighbours() {
     for major in majors() {
-        let world = &World::new(&format!("reach-{major}"), major);
+        let world = &World::builder(&format!("reach-{major}")).major(major).start();
         import(world);
         world.tenant("legacy", &claim("old"));
         let after = |statements: &str| {
@@ -220,7 +220,7 @@ fn reading_who_can_connect_costs_a_new_tenant_one_statement_and_no_login() {
 #[ignore = "slow"]
 fn the_instance_warns_of_an_open_template1_before_postgresql_15() {
     for major in majors() {
-        let world = World::new(&format!("open-template-{major}"), major);
+        let world = World::builder(&format!("open-template-{major}")).major(major).start();
         let note = message(&world.lab.get(INSTANCE, "main"));
         if major >= 15 {
             assert_no_note(&note);

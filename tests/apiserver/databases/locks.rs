@@ -1,11 +1,10 @@
 //! Tests of locks and sessions that Covenant cannot end: it must not add to them, and must name them.
 
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
-use harness::postgresql;
 use harness::wait_until;
 use harness::world::evidence::messages;
-use harness::world::wired::{hold, wired_world};
-use harness::world::{World, majors, new_database, on_each};
+use harness::world::wired::hold;
+use harness::world::{World, new_database, on_each};
 use serde_json::json;
 
 #[test]
@@ -50,7 +49,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
 #[test]
 #[ignore = "slow"]
 fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
-    let world = World::new("locked-restart", *majors().last().unwrap());
+    let world = World::new("locked-restart");
     // Its workers would wait for the lock too.
     world.sql("postgres", "ALTER SYSTEM SET autovacuum = off; SELECT pg_reload_conf()");
     world.tenant("shop", &new_database());
@@ -72,7 +71,7 @@ fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
 #[test]
 #[ignore = "slow"]
 fn logins_are_tested_on_a_server_that_hides_its_locks() {
-    let world = World::new("hidden-locks", *majors().last().unwrap());
+    let world = World::new("hidden-locks");
     world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
 
     assert!(world.logs_in(&world.tenant("shop", &new_database())));
@@ -81,8 +80,8 @@ fn logins_are_tested_on_a_server_that_hides_its_locks() {
 #[test]
 #[ignore = "slow"]
 fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
-    let server = postgresql::start(*majors().last().unwrap(), "max_prepared_transactions = 4");
-    let world = World::without_instance("prepared-role", server);
+    let world =
+        World::builder("prepared-role").settings("max_prepared_transactions = 4").without_instance().start();
     world.instance("main", &world.server);
     let leaked = world.tenant("shop", &new_database());
     let neighbour = world.tenant("blog", &new_database());
@@ -109,7 +108,7 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
-    let (world, wire) = wired_world("waiting-revocation");
+    let (world, wire) = World::builder("waiting-revocation").start_wired();
     world.tenant("shop", &new_database());
     world.lab.until_quiet();
 
@@ -122,7 +121,7 @@ fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
 #[test]
 #[ignore = "slow"]
 fn an_instance_that_connects_to_template1_gets_a_note() {
-    let world = World::new("in-template", *majors().last().unwrap());
+    let world = World::new("in-template");
     let set_database = |name: &str| {
         world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"database": name}}})).unwrap();
     };

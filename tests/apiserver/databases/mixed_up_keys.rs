@@ -48,7 +48,7 @@ fn edit_imported_login(world: &World, username: &str, password: &str) {
 #[test]
 #[ignore = "slow"]
 fn no_choice_of_keys_shows_a_value_of_the_admin_secret() {
-    let world = World::new("admin-keys", majors()[0]);
+    let world = World::builder("admin-keys").major(majors()[0]).start();
     world.kill();
     allow_logins_without_tls(&world);
     world
@@ -95,7 +95,7 @@ fn no_choice_of_keys_shows_a_value_of_the_admin_secret() {
 #[test]
 #[ignore = "slow"]
 fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
-    let world = World::new("withheld-ca", majors()[0]);
+    let world = World::builder("withheld-ca").major(majors()[0]).start();
     let server = &world.server;
     let mut spec = new_database();
     spec["delivery"] = json!({"keys": {"CA": "<${ca.crt}>"}});
@@ -125,7 +125,7 @@ fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
 #[test]
 #[ignore = "slow"]
 fn a_password_that_was_delivered_as_the_ca_is_removed_even_during_an_outage() {
-    let world = World::new("delivered-ca", majors()[0]);
+    let world = World::builder("delivered-ca").major(majors()[0]).start();
     world.tenant("shop", &new_database());
     world.kill();
     world.set_admin_secret("refused", PASSWORD);
@@ -140,7 +140,7 @@ fn a_password_that_was_delivered_as_the_ca_is_removed_even_during_an_outage() {
 #[test]
 #[ignore = "slow"]
 fn a_password_in_the_username_of_an_import_is_neither_shown_nor_delivered() {
-    let world = World::new("import-keys", majors()[0]);
+    let world = World::builder("import-keys").major(majors()[0]).start();
     import(&world);
     let secret = world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
     world.kill();
@@ -163,7 +163,7 @@ fn a_password_in_the_username_of_an_import_is_neither_shown_nor_delivered() {
 #[test]
 #[ignore = "slow"]
 fn the_drop_of_an_import_does_not_show_a_password_in_its_username() {
-    let world = World::new("drop-keys", majors()[0]);
+    let world = World::builder("drop-keys").major(majors()[0]).start();
     import(&world);
     world.kill();
     world.lab.delete(DATABASE, "old");
@@ -180,7 +180,7 @@ fn the_drop_of_an_import_does_not_show_a_password_in_its_username() {
 #[test]
 #[ignore = "slow"]
 fn a_stored_credential_with_swapped_keys_is_not_shown_and_a_revocation_repairs_it() {
-    let world = World::new("stored-keys", majors()[0]);
+    let world = World::builder("stored-keys").major(majors()[0]).start();
     let secret = world.tenant("shop", &new_database());
     world.kill();
     let swap = json!({"stringData": {"username": secret["password"], "password": "shop"}});

@@ -7,7 +7,7 @@ use harness::fault::{Round, refuse_each_read};
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready, uid};
 use harness::wait_until_or;
 use harness::world::World;
-use harness::world::fixtures::{tenant_with_row, world};
+use harness::world::fixtures::tenant_with_row;
 use harness::world::team::{rotating_database, rotation};
 use serde_json::{Value, json};
 
@@ -44,7 +44,7 @@ fn begin_overlap(world: &World, round: &Round<'_>, pods: &[&str]) -> [Value; 2] 
 #[test]
 #[ignore = "slow"]
 fn an_overlap_ends_only_without_its_pods_when_each_read_is_refused() {
-    let world = &world("refused-overlap");
+    let world = &World::new("refused-overlap");
     world.tenant("shop", &rotating_database());
     let condition = || rotation(&world.lab.get(TENANT, "shop"));
     // A blocked rotation is checked again only after 22 seconds, or after an edit.
@@ -88,7 +88,7 @@ fn is_ready(object: &Value) -> bool {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
-    let world = &world("refused-revocation");
+    let world = &World::new("refused-revocation");
     tenant_with_row(world, "shop", &rotating_database(), "Delete");
     let database = world.database_of("shop");
     refuse_each_read(&world.lab.proxy, |round| {
@@ -118,7 +118,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn a_drop_leaves_nothing_behind_when_each_read_is_refused() {
-    let world = &world("refused-drop");
+    let world = &World::new("refused-drop");
     let (lab, cluster) = (&world.lab, world.lab.cluster());
     refuse_each_read(&lab.proxy, |round| {
         world.start_if_killed();

@@ -6,16 +6,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready};
 use harness::wait_until;
-use harness::world::fixtures::world;
-use harness::world::new_database;
 use harness::world::team::rotating_database;
 use harness::world::wired::{is_credential, killer};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
-    let world = Arc::new(world("reopen-matrix"));
+    let world = Arc::new(World::new("reopen-matrix"));
     let lab = &world.lab;
     lab.proxy.exempt_from_lag();
     let mut former = "shop".to_owned();
@@ -62,7 +61,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
 #[test]
 #[ignore = "slow"]
 fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
-    let world = world("held-tenant");
+    let world = World::new("held-tenant");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let finalizers = json!([lab.get(TENANT, "shop")["metadata"]["finalizers"][0], "example.com/hold"]);
@@ -78,7 +77,7 @@ fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
 #[test]
 #[ignore = "slow"]
 fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
-    let world = world("existing-role");
+    let world = World::new("existing-role");
     let lab = &world.lab;
     world.sql("postgres", "CREATE ROLE shop LOGIN");
     let mut spec = new_database();
@@ -97,7 +96,7 @@ fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
 #[test]
 #[ignore = "slow"]
 fn an_available_database_points_to_its_unready_instance() {
-    let world = world("available-unready");
+    let world = World::new("available-unready");
     let lab = &world.lab;
     lab.create(DATABASE, "spare", &Lab::database_spec("spare"));
     let before = message(&lab.until_reason(DATABASE, "spare", "Available"));

@@ -3,7 +3,7 @@
 
 use harness::lab::{DATABASE, TENANT, ready};
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database, on_each};
+use harness::world::{World, new_database, on_each};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
@@ -25,7 +25,7 @@ fn is_marked_as_revoked(world: &World) -> bool {
 #[test]
 #[ignore = "slow"]
 fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
-    let world = World::new("expired", *majors().last().unwrap());
+    let world = World::new("expired");
     world.tenant("shop", &rotating_database());
     world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
@@ -82,7 +82,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
 #[test]
 #[ignore = "slow"]
 fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
-    let world = World::new("revoke-closed", *majors().last().unwrap());
+    let world = World::new("revoke-closed");
     let first = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     world.annotate(TENANT, "shop", "revoke", "1");
@@ -96,7 +96,7 @@ fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
 #[test]
 #[ignore = "slow"]
 fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
-    let world = World::new("former-team", *majors().last().unwrap());
+    let world = World::new("former-team");
     let (secret, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     let _session = world.session(&secret, "shop", "SELECT 1");
     world.lab.delete(TENANT, "shop");

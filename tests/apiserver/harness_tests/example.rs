@@ -5,8 +5,8 @@ use serde_json::json;
 
 #[test]
 fn a_removed_key_is_delivered_again() {
-    // A cluster, a PostgreSQL server as the Instance `main`, and the running controllers.
-    let world = World::new("example", majors()[0]);
+    // A cluster, the oldest PostgreSQL as the Instance `main`, and the running controllers.
+    let world = World::builder("example").major(majors()[0]).start();
     let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
     world.tenant("shop", &new_database());
 

@@ -9,7 +9,7 @@ use covenant::controller::database::backend::PostgresBackend;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, INSTANCE, TENANT, controllers};
 use harness::running::Running;
-use harness::world::{World, majors, new_database, store};
+use harness::world::{World, new_database, store};
 use harness::{Finished as _, eventually, wait_until};
 use prometheus_client::registry::Registry;
 use serde_json::json;
@@ -24,7 +24,7 @@ struct Measured {
 
 impl Measured {
     fn new(id: &str) -> Self {
-        let (world, mut registry) = (World::new(id, *majors().last().unwrap()), Registry::default());
+        let (world, mut registry) = (World::new(id), Registry::default());
         world.kill();
         let running = controllers::start_with(&world.lab.proxy.kubeconfig, |client| {
             let backend =

@@ -10,7 +10,7 @@ use harness::fault::Fault;
 use harness::lab::{INSTANCE, TENANT, controllers};
 use harness::running::Running;
 use harness::world::traced::TracedController;
-use harness::world::{World, majors, new_database, store};
+use harness::world::{World, new_database, store};
 use harness::{PATIENCE, eventually, wait_until, wait_until_or};
 use serde_json::{Value, json};
 
@@ -46,7 +46,7 @@ fn test_logins_often(world: &World) -> Running {
 
 #[test]
 fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
-    let world = &World::new("told", *majors().last().unwrap());
+    let world = &World::new("told");
     let server = &world.server;
     world.kill();
     let controller = TracedController::start(world);
@@ -103,7 +103,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
 #[test]
 #[ignore = "slow"]
 fn routine_logins_are_paced_and_find_damage_while_events_hang() {
-    let world = &World::new("routine", *majors().last().unwrap());
+    let world = &World::new("routine");
     let _running = test_logins_often(world);
     world.lab.proxy.on_writes(usize::MAX, Fault::Delay(PATIENCE), |write| write.target.contains("/events"));
     let mut spec = new_database();
@@ -132,7 +132,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn a_flapping_server_causes_few_writes() {
-        let world = &World::new("flapping", *majors().last().unwrap());
+        let world = &World::new("flapping");
         let _running = test_logins_often(world);
         world.tenant("shop", &new_database());
         let flap = || {

@@ -16,7 +16,7 @@ use harness::installation::shipped;
 use harness::lab::{DATABASE, uid};
 use harness::operator::{self, Operator};
 use harness::vault::{IN_MEMORY, Vault};
-use harness::world::{World, majors};
+use harness::world::World;
 use serde_json::{Value, json};
 
 /// The name of both the ExternalSecret and the Secret of the Tenant `shop`.
@@ -31,7 +31,7 @@ struct Platform {
 
 impl Platform {
     fn new(id: &str) -> Self {
-        let world = Arc::new(World::new(id, *majors().last().unwrap()));
+        let world = Arc::new(World::new(id));
         let vault = Arc::new(Vault::start(world.lab.cluster(), IN_MEMORY));
         world
             .lab

@@ -2,14 +2,13 @@
 
 use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
-use harness::world::fixtures::world;
 use harness::world::{World, new_database};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
-    let world = world("repairs");
+    let world = World::new("repairs");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -48,7 +47,7 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
 #[ignore = "slow"]
 fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
     // PostgreSQL 14 records no collation version for a database.
-    let world = World::inspected_often("notes", 18);
+    let world = World::builder("notes").major(18).inspected_often().start();
     let lab = &world.lab;
     let owner = world.tenant("shop", &new_database());
     let follow_note = |part: &str| {

@@ -11,7 +11,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
 use harness::wait_until;
 use harness::world::people::{People, steps};
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
 const RENAME: &str = "Rename its Secret";
@@ -20,8 +20,8 @@ const START_EMPTY: &str = "Start empty";
 const UNDO: &str = "Undo a deletion";
 
 /// A world whose Instance gives each new Database the `policy`.
-fn world(id: &str, policy: &str) -> World {
-    let world = World::inspected_often(id, *majors().last().unwrap());
+fn world_with_policy(id: &str, policy: &str) -> World {
+    let world = World::builder(id).inspected_often().start();
     world.lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": policy}}})).unwrap();
     add_webhook(world.lab.cluster());
     world
@@ -207,7 +207,7 @@ impl<'a> Orders<'a> {
 
 /// Follows the tasks one after the other, for a Tenant that uses its second login and withholds a table from a guest.
 fn follow_each_task(policy: &str) {
-    let world = &world(&format!("change-{policy}"), policy);
+    let world = &world_with_policy(&format!("change-{policy}"), policy);
     world.sql(
         "template1",
         "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",

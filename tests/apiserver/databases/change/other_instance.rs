@@ -7,14 +7,14 @@ use harness::world::people::steps_of;
 use harness::world::team::rotating_database;
 use serde_json::json;
 
-use super::{Orders, world};
+use super::{Orders, world_with_policy};
 
 const PAGE: &str = include_str!("../../../../docs/postgresql-duplicates.md");
 
 #[test]
 #[ignore = "slow"]
 fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
-    let world = &world("other-instance", "Delete");
+    let world = &world_with_policy("other-instance", "Delete");
     let lab = &world.lab;
     world.instance("alias", &world.server);
     lab.until_reason(INSTANCE, "alias", "Ready");

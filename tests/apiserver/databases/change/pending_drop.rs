@@ -6,7 +6,7 @@ use harness::world::new_database;
 use harness::world::people::{Step, steps};
 use serde_json::{Value, json};
 
-use super::{Orders, UNDO, world};
+use super::{Orders, UNDO, world_with_policy};
 
 const REPAIR: &str = include_str!("../../../../docs/postgresql-repair.md");
 const WARNING: &str = "The data will be dropped; if the deletion was a mistake, follow \
@@ -130,7 +130,7 @@ impl Orders<'_> {
 #[test]
 #[ignore = "slow"]
 fn the_first_advice_after_a_mistaken_deletion_keeps_every_row() {
-    let world = &world("change-mistake", "Delete");
+    let world = &world_with_policy("change-mistake", "Delete");
     let mut orders = Orders::new(world, new_database());
     orders.apply_again_during_a_blocked_drop();
     orders.apply_elsewhere_during_an_outage();

@@ -7,7 +7,7 @@ use harness::world::new_database;
 use harness::world::people::{Step, steps};
 use serde_json::{Value, json};
 
-use super::{MOVE, Orders, START_EMPTY, world};
+use super::{MOVE, Orders, START_EMPTY, world_with_policy};
 
 #[track_caller]
 fn assert_exit(result: &Run, code: i32, part: &str) {
@@ -102,7 +102,7 @@ impl Orders<'_> {
 #[test]
 #[ignore = "slow"]
 fn a_slip_gives_no_secret_to_a_namespace_that_was_not_typed() {
-    let world = &world("change-slips", "Retain");
+    let world = &world_with_policy("change-slips", "Retain");
     let mut orders = Orders::new(world, new_database());
     orders.set_delete_in_the_wrong_namespace();
     orders.check_a_commit_that_sets_delete();

@@ -6,7 +6,7 @@ use harness::world::new_database;
 use harness::world::people::steps;
 use serde_json::json;
 
-use super::{MOVE, Orders, RENAME, START_EMPTY, UNDO, world};
+use super::{MOVE, Orders, RENAME, START_EMPTY, UNDO, world_with_policy};
 
 impl Orders<'_> {
     /// The administrator has not set the policy, and the team pastes its commands all the same.
@@ -52,7 +52,7 @@ impl Orders<'_> {
 #[test]
 #[ignore = "slow"]
 fn the_rows_survive_a_task_that_goes_wrong() {
-    let world = &world("change-wrong", "Delete");
+    let world = &world_with_policy("change-wrong", "Delete");
     let orders = Orders::new(world, new_database());
     orders.skip_the_policy();
     orders.undo_a_started_drop();
@@ -68,7 +68,7 @@ fn the_rows_survive_a_task_that_goes_wrong() {
 #[test]
 #[ignore = "slow"]
 fn what_earlier_attempts_left_behind_does_not_mislead() {
-    let world = &world("change-leftovers", "Retain");
+    let world = &world_with_policy("change-leftovers", "Retain");
     // An earlier Tenant of the same name has left a Released Database.
     let earlier = json!({"instanceRef": {"name": "main"}, "database": "earlier", "loginRole": "earlier"});
     world.tenant("orders", &json!({"provision": earlier}));
@@ -96,7 +96,7 @@ fn what_earlier_attempts_left_behind_does_not_mislead() {
 #[test]
 #[ignore = "slow"]
 fn a_move_that_began_with_a_deletion_is_undone_while_the_drop_waits() {
-    let world = &world("change-hasty", "Delete");
+    let world = &world_with_policy("change-hasty", "Delete");
     let mut orders = Orders::new(world, new_database());
     orders.delete_by_mistake("Delete");
     let hasty = format!("{}/orders", orders.people.sales);
@@ -111,7 +111,7 @@ fn a_move_that_began_with_a_deletion_is_undone_while_the_drop_waits() {
 #[test]
 #[ignore = "slow"]
 fn an_import_is_moved_recovered_and_started_empty() {
-    let world = &world("change-import", "Retain");
+    let world = &world_with_policy("change-import", "Retain");
     world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'of-the-import'");
     world.sql("postgres", "CREATE DATABASE orders OWNER orders");
     world.lab.cluster().apply(

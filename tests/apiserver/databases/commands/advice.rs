@@ -3,7 +3,7 @@
 use harness::Finished as _;
 use harness::advice::shell;
 use harness::lab::{DATABASE, TENANT, message};
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 use super::user::User;
@@ -13,7 +13,7 @@ const UNDO: &str = "docs/postgresql-change.md#undo-a-deletion";
 #[test]
 #[ignore = "slow"]
 fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
-    let world = World::new("own-advice", *majors().last().unwrap());
+    let world = World::new("own-advice");
     let lab = &world.lab;
     let [team, admin] = ["edit", "covenant-resource-admin"].map(|role| User::new(&world, role));
     world.tenant("shop", &new_database());
@@ -49,7 +49,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn a_contract_is_told_of_a_tenant_only_if_that_delivers_its_secret() {
-        let world = World::new("whose-secret", *majors().last().unwrap());
+        let world = World::new("whose-secret");
         let lab = &world.lab;
         let (cluster, namespace) = (lab.cluster(), &lab.namespace);
         let secret = "main-shop-postgresql";

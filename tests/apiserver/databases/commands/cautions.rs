@@ -1,16 +1,12 @@
 //! What the commands and messages say before an administrator takes a step that is hard to undo.
 
 use harness::lab::{DATABASE, TENANT};
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 use super::user::{GROUP, User};
 
 const DROP: &str = "The data will be dropped";
-
-fn world(id: &str) -> World {
-    World::new(id, *majors().last().unwrap())
-}
 
 fn set_policy_delete(world: &World, database: &str) {
     world.lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
@@ -20,7 +16,7 @@ fn set_policy_delete(world: &World, database: &str) {
 #[test]
 #[ignore = "slow"]
 fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
-    let world = world("former-team");
+    let world = World::new("former-team");
     let lab = &world.lab;
     let former = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -46,7 +42,7 @@ fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
-    let world = world("comes-back");
+    let world = World::new("comes-back");
     let lab = &world.lab;
     let admin = User::new(&world, "covenant-resource-admin");
     world.tenant("shop", &new_database());
@@ -75,7 +71,7 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
 #[test]
 #[ignore = "slow"]
 fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
-    let world = world("abandoned");
+    let world = World::new("abandoned");
     let lab = &world.lab;
     let [team, admin] =
         ["covenant-tenant-viewer", "covenant-resource-admin"].map(|role| User::new(&world, role));
@@ -117,7 +113,7 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
 #[test]
 #[ignore = "slow"]
 fn a_database_whose_tenant_lost_its_finalizer_is_handed_back_despite_the_policy_delete() {
-    let world = world("forced");
+    let world = World::new("forced");
     let lab = &world.lab;
     let secret = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -138,12 +134,12 @@ fn a_database_whose_tenant_lost_its_finalizer_is_handed_back_despite_the_policy_
 mod nightly {
     use harness::Finished as _;
 
-    use super::{DATABASE, TENANT, User, json, new_database, world};
+    use super::{DATABASE, TENANT, User, World, json, new_database};
 
     #[test]
     #[ignore = "slow"]
     fn a_refused_import_gets_the_hint_on_line_breaks() {
-        let world = world("line-break");
+        let world = World::new("line-break");
         let lab = &world.lab;
         world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'CANARY'");
         world.sql("postgres", "CREATE DATABASE old OWNER old");
@@ -169,7 +165,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn a_database_that_cannot_be_handed_back_is_not_offered_for_that() {
-        let world = world("never-ready");
+        let world = World::new("never-ready");
         let lab = &world.lab;
         let admin = User::new(&world, "covenant-resource-admin");
         let mut spec = new_database();

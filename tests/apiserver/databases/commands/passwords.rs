@@ -1,14 +1,14 @@
 //! `covenant rotate` and `covenant revoke`.
 
 use harness::lab::{DATABASE, TENANT};
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
 use super::user::{GROUP, User};
 
 /// A world with the Tenant `shop`, and the arguments that name this Tenant and its Database.
-fn world(id: &str) -> (World, String, String) {
-    let world = World::new(id, *majors().last().unwrap());
+fn world_with_shop(id: &str) -> (World, String, String) {
+    let world = World::new(id);
     world.tenant("shop", &new_database());
     let (tenant, database) =
         (format!("pgt/shop -n {}", world.lab.namespace), format!("pgdb/{}", world.database_of("shop")));
@@ -22,7 +22,7 @@ fn assert_replaced(world: &World, old: &Value) {
 
 #[test]
 fn a_team_revokes_and_rotates_its_password() {
-    let (world, tenant, database) = world("commands");
+    let (world, tenant, database) = world_with_shop("commands");
     let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
     team.run(&format!("rotate {tenant}"), 1, "no spec.rotation");
     team.run(&format!("revoke {tenant}"), 2, "--yes");
@@ -64,7 +64,7 @@ fn a_team_revokes_and_rotates_its_password() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
-    let (world, tenant, database) = world("commands-races");
+    let (world, tenant, database) = world_with_shop("commands-races");
     for (kind, name, target, role) in [
         (TENANT, "shop", tenant, "covenant-tenant-editor"),
         (DATABASE, &world.database_of("shop"), database, "covenant-resource-admin"),
@@ -103,7 +103,7 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
 #[test]
 #[ignore = "slow"]
 fn an_unfinished_request_is_reported_and_stays_pending() {
-    let (world, tenant, _) = world("commands-pending");
+    let (world, tenant, _) = world_with_shop("commands-pending");
     let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
     world.lab.until_quiet();
@@ -124,7 +124,7 @@ fn an_unfinished_request_is_reported_and_stays_pending() {
 #[test]
 #[ignore = "slow"]
 fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
-    let world = World::new("commands-import", *majors().last().unwrap());
+    let world = World::new("commands-import");
     world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
     world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");
     world.lab.cluster().apply(

@@ -3,13 +3,12 @@
 use harness::fault::{Proxy, names_a_refusal, refuse_each_read};
 use harness::lab::{DATABASE, TENANT};
 use harness::program::covenant;
-use harness::world::fixtures::world;
-use harness::world::new_database;
+use harness::world::{World, new_database};
 
 #[test]
 #[ignore = "slow"]
 fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
-    let world = world("refused-reopen");
+    let world = World::new("refused-reopen");
     let lab = &world.lab;
     let proxy = Proxy::for_user(lab.cluster(), "covenant-resource-admin");
     let mut owner = "shop".to_owned();

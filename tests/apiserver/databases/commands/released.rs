@@ -5,7 +5,7 @@ use harness::world::backup::{back_up, restore};
 use harness::world::held_login::HeldLogin;
 use harness::world::restores::lose_cluster;
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 use super::user::{GROUP, User};
@@ -21,7 +21,7 @@ fn release(world: &World, tenant: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn an_administrator_hands_databases_back_and_reopens_them() {
-    let world = World::new("commands-released", *majors().last().unwrap());
+    let world = World::new("commands-released");
     let admin = User::new(&world, "covenant-resource-admin");
     let secret = world.tenant("shop", &new_database());
     world.tenant("blog", &rotating_database());
@@ -57,7 +57,7 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
 #[test]
 #[ignore = "slow"]
 fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
-    let world = World::new("commands-held", *majors().last().unwrap());
+    let world = World::new("commands-held");
     world.sql("postgres", "ALTER SYSTEM SET authentication_timeout = '10min'; SELECT pg_reload_conf()");
     let admin = User::new(&world, "covenant-resource-admin");
     let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
@@ -75,7 +75,7 @@ fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
 #[test]
 #[ignore = "slow"]
 fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
-    let world = World::new("commands-rivals", *majors().last().unwrap());
+    let world = World::new("commands-rivals");
     let (lab, admin) = (&world.lab, User::new(&world, "covenant-resource-admin"));
     world.tenant("shop", &new_database());
     let database = release(&world, "shop");
@@ -110,7 +110,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
 #[test]
 #[ignore = "slow"]
 fn handing_on_times_out_while_the_server_is_down() {
-    let world = World::new("commands-down", *majors().last().unwrap());
+    let world = World::new("commands-down");
     let admin = User::new(&world, "covenant-resource-admin");
     let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
     let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
@@ -133,7 +133,7 @@ fn handing_on_times_out_while_the_server_is_down() {
 #[test]
 #[ignore = "slow"]
 fn handing_on_stops_at_a_conflict() {
-    let world = World::new("commands-conflict", *majors().last().unwrap());
+    let world = World::new("commands-conflict");
     let admin = User::new(&world, "covenant-resource-admin");
     let [shop, blog] = ["shop", "blog"].map(|tenant| {
         world.tenant(tenant, &new_database());
@@ -166,7 +166,7 @@ fn handing_on_stops_at_a_conflict() {
 #[test]
 #[ignore = "slow"]
 fn handing_back_all_fails_although_the_last_database_succeeds() {
-    let world = World::new("commands-mixed", *majors().last().unwrap());
+    let world = World::new("commands-mixed");
     let admin = User::new(&world, "covenant-resource-admin");
     let mut both = ["shop", "blog"].map(|tenant| {
         world.tenant(tenant, &new_database());

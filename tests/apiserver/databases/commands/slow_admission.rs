@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::probe::{Probe, Reply};
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
@@ -47,7 +47,7 @@ fn slow_webhooks(world: &World, namespaces: &[&str], delay: Duration, timeouts: 
 }
 
 fn deliver_and_revoke(id: &str, delay: Duration, timeout: u32) {
-    let world = World::new(id, *majors().last().unwrap());
+    let world = World::new(id);
     let namespace = &world.lab.namespace;
     let _webhook = slow_webhooks(&world, &[namespace, "covenant-credentials"], delay, &[timeout]);
     let leaked = world.tenant("shop", &new_database());
@@ -72,7 +72,7 @@ fn a_password_is_delivered_and_revoked_beside_a_slow_webhook() {
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "shown with --nocapture")]
 fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
-    let world = World::new("timeouts", *majors().last().unwrap());
+    let world = World::new("timeouts");
     let lab = &world.lab;
     let provision = |name: &str| {
         let begun = Instant::now();

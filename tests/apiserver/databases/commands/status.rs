@@ -6,7 +6,7 @@ use covenant::process::health::Checks;
 use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT};
 use harness::program::Run;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 use super::user::User;
@@ -24,7 +24,7 @@ fn assert_says(run: &Run, code: i32, parts: &[&str]) {
 
 #[test]
 fn status_describes_a_database_until_it_is_dropped() {
-    let world = World::new("describe", *majors().last().unwrap());
+    let world = World::new("describe");
     let lab = &world.lab;
     let namespace = &lab.namespace;
     let [team, admin] = ["edit", "covenant-resource-admin"].map(|role| User::new(&world, role));
@@ -87,7 +87,7 @@ fn status_describes_a_database_until_it_is_dropped() {
 fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     const LEASE: &str = "covenant-controller";
     const LONG_AGO: &str = "2020-01-01T00:00:00.000000Z";
-    let world = World::new("evidence", *majors().last().unwrap());
+    let world = World::new("evidence");
     let lab = &world.lab;
     let cluster = lab.cluster();
     let team = User::new(&world, "covenant-tenant-viewer");

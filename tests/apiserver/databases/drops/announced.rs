@@ -2,14 +2,14 @@
 
 use harness::lab::DATABASE;
 use harness::world::fixtures::until_event;
-use harness::world::new_database;
-use harness::world::wired::{hold, wired_world};
+use harness::world::wired::hold;
+use harness::world::{World, new_database};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn the_closing_is_announced_while_the_drop_hangs() {
-    let (world, wire) = wired_world("hanging-drop");
+    let (world, wire) = World::builder("hanging-drop").start_wired();
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
 

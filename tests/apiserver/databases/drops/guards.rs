@@ -6,17 +6,17 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use harness::fault::Gate;
 use harness::lab::{DATABASE, Lab, TENANT};
 use harness::wait_until;
-use harness::world::fixtures::{import, world};
-use harness::world::new_database;
+use harness::world::fixtures::import;
 use harness::world::wire::Fault;
-use harness::world::wired::{hold, is_credential, killer, resume_without, wired_world};
+use harness::world::wired::{hold, is_credential, killer, resume_without};
+use harness::world::{World, new_database};
 
 const CLOSE_LOGIN: &str = "NOLOGIN PASSWORD NULL";
 
 #[test]
 #[ignore = "slow"]
 fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
-    let (world, wire) = wired_world("abandon-import");
+    let (world, wire) = World::builder("abandon-import").start_wired();
     import(&world);
     // This is the start of a connection. Only a drop logs in as the owner to the administrator's database.
     let held = hold(&wire, "user\0old\0database\0postgres\0", || world.lab.delete(DATABASE, "old"));
@@ -31,7 +31,7 @@ fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
 #[test]
 #[ignore = "slow"]
 fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
-    let (world, wire) = wired_world("abandon-step");
+    let (world, wire) = World::builder("abandon-step").start_wired();
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     let held = hold(&wire, CLOSE_LOGIN, || drop(world.drop_tenant("shop")));
@@ -46,7 +46,7 @@ fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
 #[test]
 #[ignore = "slow"]
 fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
-    let (world, wire) = wired_world("abandon-resumed");
+    let (world, wire) = World::builder("abandon-resumed").start_wired();
     let secret = world.tenant("shop", &new_database());
     wire.fail(CLOSE_LOGIN, Fault::KillBefore(killer(&Arc::downgrade(&world))));
     let database = world.drop_tenant("shop");
@@ -69,7 +69,7 @@ fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
 #[test]
 #[ignore = "slow"]
 fn the_start_of_a_drop_is_not_recorded_after_abandon() {
-    let world = world("abandon-start");
+    let world = World::new("abandon-start");
     let lab = &world.lab;
     let mut spec = Lab::database_spec("spare");
     spec["reclaimPolicy"] = "Delete".into();
@@ -108,7 +108,7 @@ fn the_start_of_a_drop_is_not_recorded_after_abandon() {
 #[test]
 #[ignore = "slow"]
 fn a_credential_that_vanishes_during_the_creation_drops_nothing() {
-    let (world, wire) = wired_world("vanishes-early");
+    let (world, wire) = World::builder("vanishes-early").start_wired();
     let held = hold(&wire, "CREATE DATABASE", || drop(world.lab.create(TENANT, "shop", &new_database())));
     world.lab.until_bound("shop");
 

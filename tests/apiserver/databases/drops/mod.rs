@@ -11,16 +11,15 @@ use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::statements::statements;
 use harness::wait_until;
-use harness::world::fixtures::{until_event, world};
-use harness::world::new_database;
+use harness::world::fixtures::until_event;
 use harness::world::team::rotating_database;
-use harness::world::wired::wired_world;
+use harness::world::{World, new_database};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
-    let world = world("grants");
+    let world = World::new("grants");
     let mut spec = rotating_database();
     spec["rotation"]["minOverlap"] = "1h".into();
     let owner = world.tenant("shop", &spec);
@@ -60,7 +59,7 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
 #[test]
 #[ignore = "slow"]
 fn database_that_cannot_be_dropped_is_reported() {
-    let world = world("left");
+    let world = World::new("left");
     let lab = &world.lab;
     world.tenant("unmarked", &new_database());
     world.tenant("given", &new_database());
@@ -82,7 +81,7 @@ fn database_that_cannot_be_dropped_is_reported() {
 #[test]
 #[ignore = "slow"]
 fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
-    let world = world("vanishes");
+    let world = World::new("vanishes");
     let lab = &world.lab;
     world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE precious AS SELECT 7");
     let database = world.database_of("shop");
@@ -109,7 +108,7 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
-    let (world, wire) = wired_world("late");
+    let (world, wire) = World::builder("late").start_wired();
     let lab = &world.lab;
     let (release, held) = std::sync::mpsc::channel();
     wire.hold("CREATE DATABASE", held);

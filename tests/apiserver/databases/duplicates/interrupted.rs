@@ -11,7 +11,7 @@ use harness::world::new_database;
 use harness::world::wired::{is_credential, killer};
 use serde_json::json;
 
-use super::{WARNING, assert_has_row, import, original, until_spared, without_instance, world};
+use super::{WARNING, assert_has_row, import, original, until_spared, without_instance, world_with_alias};
 
 fn lists_databases(read: &Request) -> bool {
     read.resource() == ["postgresqldatabases"]
@@ -20,7 +20,7 @@ fn lists_databases(read: &Request) -> bool {
 #[test]
 #[ignore = "slow"]
 fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
-    let world = &world("duplicate-unknown");
+    let world = &world_with_alias("duplicate-unknown");
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Delete");
     let (alone, leaked) = original(world, "alone", "Delete");
@@ -59,7 +59,7 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
 #[test]
 #[ignore = "slow"]
 fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
-    let world = &world("duplicate-owed");
+    let world = &world_with_alias("duplicate-owed");
     let lab = &world.lab;
     world.sql(
         "template1",
@@ -101,7 +101,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
 #[test]
 #[ignore = "slow"]
 fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
-    let world = Arc::new(world("duplicate-crash"));
+    let world = Arc::new(world_with_alias("duplicate-crash"));
     let lab = &world.lab;
     lab.proxy.exempt_from_lag();
     let (database, login) = original(&world, "shop", "Delete");

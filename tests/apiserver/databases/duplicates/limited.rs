@@ -2,12 +2,12 @@
 
 use harness::lab::{DATABASE, message};
 
-use super::{import, original, world};
+use super::{import, original, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
 fn servers_are_compared_although_idle_sessions_use_up_the_limit() {
-    let world = &world("duplicate-limit");
+    let world = &world_with_alias("duplicate-limit");
     world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
     let (database, login) = original(world, "shop", "Retain");
     world.lab.until_quiet();

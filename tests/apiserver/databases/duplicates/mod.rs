@@ -7,15 +7,16 @@ mod servers;
 
 use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
-use harness::world::fixtures::{self, tenant_with_row};
+use harness::world::fixtures::tenant_with_row;
 use harness::world::restores::claim;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
 const WARNING: &str = "The data will be dropped";
 
-fn world(id: &str) -> World {
-    let world = fixtures::world(id);
+/// A world in which the Instances `main` and `alias` lead to the same server.
+fn world_with_alias(id: &str) -> World {
+    let world = World::new(id);
     world.instance("alias", &world.server);
     world.lab.until_reason(INSTANCE, "alias", "Ready");
     world
@@ -92,7 +93,7 @@ fn assert_has_row(world: &World, login: &Value) {
 
 #[test]
 fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
-    let world = &world("duplicate-move");
+    let world = &world_with_alias("duplicate-move");
     let (database, login) = original(world, "shop", "Delete");
     // The drop must find an import that the controller's cache does not have yet.
     world.lab.proxy.hold("postgresqldatabases");
@@ -111,7 +112,7 @@ fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
 #[test]
 #[ignore = "slow"]
 fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
-    let world = &world("duplicate-import");
+    let world = &world_with_alias("duplicate-import");
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Retain");
     let assert_refused = |name: &str| {
@@ -159,7 +160,7 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
 #[test]
 #[ignore = "slow"]
 fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
-    let world = &world("duplicate-existing");
+    let world = &world_with_alias("duplicate-existing");
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Delete");
     duplicate(world, "second", &login);
@@ -187,7 +188,7 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
 #[test]
 #[ignore = "slow"]
 fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
-    let world = &world("duplicate-take-over");
+    let world = &world_with_alias("duplicate-take-over");
     let lab = &world.lab;
     for (name, dropped, kept) in [("one", "one-taken", "one-imported"), ("two", "two-imported", "two-taken")]
     {
@@ -216,7 +217,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
 #[test]
 #[ignore = "slow"]
 fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
-    let world = &world("duplicate-role");
+    let world = &world_with_alias("duplicate-role");
     let (database, login) = original(world, "shop", "Delete");
     let import_owned = |name: &str| {
         world.sql("postgres", &format!("CREATE DATABASE {name} OWNER shop"));

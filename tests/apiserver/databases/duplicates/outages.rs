@@ -5,12 +5,12 @@ use harness::lab::{DATABASE, INSTANCE, ready};
 use harness::wait_until;
 use serde_json::json;
 
-use super::{duplicate, import, original, without_instance, world};
+use super::{duplicate, import, original, without_instance, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
 fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
-    let world = &world("duplicate-edited");
+    let world = &world_with_alias("duplicate-edited");
     let lab = &world.lab;
     let (_, login) = original(world, "shop", "Retain");
     import(world, "second", "alias", &login);
@@ -29,7 +29,7 @@ fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
 #[test]
 #[ignore = "slow"]
 fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_credential() {
-    let world = &world("duplicate-restart");
+    let world = &world_with_alias("duplicate-restart");
     let lab = &world.lab;
     let (_, login) = original(world, "shop", "Retain");
     world.server.stop().unwrap();

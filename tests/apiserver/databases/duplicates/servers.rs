@@ -3,7 +3,6 @@
 use covenant::controlplane::postgresql::{Options, PostgreSql};
 use harness::Finished as _;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
-use harness::world::fixtures::world;
 use harness::world::{World, instance_spec, majors, server};
 use serde_json::json;
 
@@ -28,7 +27,7 @@ fn has_database(server: &PostgreSql, name: &str) -> bool {
 #[test]
 #[ignore = "slow"]
 fn a_clone_and_its_original_drop_independently() {
-    let world = &world("duplicate-clone");
+    let world = &World::new("duplicate-clone");
     let lab = &world.lab;
     let [(_, first), (database, second), (_, third)] =
         ["one", "two", "three"].map(|name| original(world, name, "Delete"));
@@ -62,7 +61,7 @@ fn a_clone_and_its_original_drop_independently() {
 #[test]
 #[ignore = "slow"]
 fn a_clone_whose_endpoint_slips_to_production_drops_nothing_there() {
-    let world = &world("duplicate-slip");
+    let world = &World::new("duplicate-slip");
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Retain");
     let _clone = clone(world);
@@ -83,7 +82,7 @@ fn a_clone_whose_endpoint_slips_to_production_drops_nothing_there() {
 #[test]
 #[ignore = "slow"]
 fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
-    let world = &world("duplicate-unrelated");
+    let world = &World::new("duplicate-unrelated");
     let lab = &world.lab;
     let (database, _) = original(world, "shop", "Delete");
     let other = server(*majors().last().unwrap());
@@ -110,7 +109,7 @@ fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_namesake_on_a_rebuilt_and_unconfirmed_server_holds_up_no_drop() {
-    let world = &world("duplicate-rebuilt");
+    let world = &World::new("duplicate-rebuilt");
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Delete");
     let staging = server(*majors().last().unwrap());

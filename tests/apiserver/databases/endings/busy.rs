@@ -12,7 +12,7 @@ use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{hold_before_connecting, inspect, processes, until_revoked, world_with};
+use super::{hold_before_connecting, inspect, processes, uninspected_world, until_revoked};
 
 /// Waits until two statements satisfy `condition`, and runs `scenario`, which must not wait for their timeout.
 #[track_caller]
@@ -55,7 +55,7 @@ fn beside_hanging_drops(world: &World, scenario: impl FnOnce()) {
 #[test]
 #[ignore = "slow"]
 fn hanging_drops_hold_up_no_revocation() {
-    let (world, _wire) = world_with("busy-revoke", *MAJORS.end(), "");
+    let (world, _wire) = uninspected_world("busy-revoke", *MAJORS.end(), "");
     let lab = &world.lab;
     let leaked = world.tenant("shop", &new_database());
     let _session = world.session(&leaked, "shop", "SELECT 1");
@@ -85,7 +85,7 @@ fn hanging_drops_hold_up_no_revocation() {
 #[test]
 #[ignore = "slow"]
 fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
-    let (world, _wire) = world_with("busy-others", *MAJORS.end(), "");
+    let (world, _wire) = uninspected_world("busy-others", *MAJORS.end(), "");
     let lab = &world.lab;
     let mut spec = new_database();
     spec["rotation"] = json!({"minOverlap": "1h"});
@@ -113,7 +113,7 @@ fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
 #[test]
 #[ignore = "slow"]
 fn without_the_standby_a_new_password_waits_neither_for_new_tenants_nor_for_ending_grants() {
-    let (world, _wire) = world_with("busy-standby", *MAJORS.end(), "");
+    let (world, _wire) = uninspected_world("busy-standby", *MAJORS.end(), "");
     let leaked = world.tenant("shop", &new_database());
     let guests = guests(&world, ["one", "two", "three"]);
     require_standby(&world.server, "gone");
@@ -142,7 +142,7 @@ fn the_checks_after_a_restart_hold_up_no_revocation() {
     const HANG: &str = "
         CREATE FUNCTION hang() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN PERFORM pg_sleep(3600); END$$;
         CREATE EVENT TRIGGER hang ON ddl_command_start EXECUTE FUNCTION hang()";
-    let (world, _wire) = world_with("busy-restart", *MAJORS.end(), "");
+    let (world, _wire) = uninspected_world("busy-restart", *MAJORS.end(), "");
     for team in ["shop", "a", "b"] {
         world.tenant(team, &new_database());
     }

@@ -4,6 +4,7 @@ mod busy;
 mod full;
 mod moved;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::postgresql_instance::effective::SslMode;
@@ -12,21 +13,21 @@ use covenant::controller::database::provision::Endpoint;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::fault::Gate;
 use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
-use harness::postgresql;
 use harness::world::World;
 use harness::world::wire::Wire;
-use harness::world::wired::wired_instance;
 use serde_json::{Value, json};
 
 /// Settings that leave six connections to those who are no superuser.
 const SMALL: &str = "max_connections = 10\nsuperuser_reserved_connections = 4";
 
 /// A world without routine inspections.
-fn world_with(id: &str, major: u32, settings: &str) -> (World, Wire) {
-    let server = postgresql::start_without_tls(major, settings);
-    let world = World::inspected_every(Duration::from_hours(1), &format!("{id}-{major}"), server);
-    let wire = wired_instance(&world);
-    (world, wire)
+fn uninspected_world(id: &str, major: u32, settings: &str) -> (Arc<World>, Wire) {
+    let id = format!("{id}-{major}");
+    World::builder(&id)
+        .major(major)
+        .settings(settings)
+        .inspect_interval(Duration::from_hours(1))
+        .start_wired()
 }
 
 /// Causes an inspection by an edit, and returns the Instance with its result.

@@ -5,7 +5,7 @@ use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
 use harness::lab::TENANT;
 use harness::world::{World, new_database};
 
-use super::{SMALL, fill, inspect, log_in, until_revoked, world_with};
+use super::{SMALL, fill, inspect, log_in, uninspected_world, until_revoked};
 
 fn start_copy(world: &World) -> PostgreSql {
     world.kill();
@@ -20,7 +20,7 @@ fn start_copy(world: &World) -> PostgreSql {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
-    let (world, wire) = world_with("moved", *MAJORS.end(), "");
+    let (world, wire) = uninspected_world("moved", *MAJORS.end(), "");
     let leaked = world.tenant("shop", &new_database());
     let copy = start_copy(&world);
     wire.redirect(copy.port);
@@ -35,7 +35,7 @@ fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_that_has_missed_a_full_server_behind_a_proxy_is_reported_and_can_be_repeated() {
-    let (world, wire) = world_with("moved-full", *MAJORS.end(), "");
+    let (world, wire) = uninspected_world("moved-full", *MAJORS.end(), "");
     let leaked = world.tenant("shop", &new_database());
     let copy = start_copy(&world);
     let sessions = fill(&world, &copy, &leaked);

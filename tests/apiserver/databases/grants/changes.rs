@@ -50,7 +50,7 @@ fn widening_only_adds_and_narrowing_fails_closed() {
 #[ignore = "slow"]
 fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     // Before PostgreSQL 16, any administrator can.
-    let world = &World::new("grant-new-admin", 18);
+    let world = &World::builder("grant-new-admin").major(18).start();
     let (_, reader) = owner_and_reader(world);
     grant(world, &[WRITER]);
     until_admitted(world, "reports");

@@ -75,7 +75,7 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 #[ignore = "slow"]
 fn what_keeps_a_connect_role_out_is_only_a_note() {
     const ODD: &str = "a\"; b";
-    let world = &World::inspected_often("connect-role", majors()[0]);
+    let world = &World::builder("connect-role").major(majors()[0]).inspected_often().start();
     let name = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
     let (owner, reader) = owner_and_reader(world);
     assert!(name("public").is_err() && name("PUBLIC").is_err());

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use harness::lab::DATABASE;
 use harness::wait_until;
-use harness::world::majors;
 use harness::world::wire::Fault;
-use harness::world::wired::{killer, wired_world_on};
+use harness::world::wired::killer;
+use harness::world::{World, majors};
 
 use super::{READ, READER, WRITE, grant, groups, guest, may, owner, until_admitted, until_ended};
 
@@ -27,7 +27,7 @@ const LIVES: [&[&str]; 8] = [
 #[ignore = "slow"]
 fn a_grant_survives_a_crash_at_any_statement() {
     for major in majors() {
-        let (world, wire) = wired_world_on(&format!("grant-crash-{major}"), major);
+        let (world, wire) = World::builder(&format!("grant-crash-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
         let kill = || killer(&Arc::downgrade(&world));
         owner(&world);

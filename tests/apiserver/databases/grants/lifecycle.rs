@@ -5,7 +5,7 @@ use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::world::backup::{back_up, restore};
 use harness::world::restores::{delete_with_secret, lose_cluster};
 use harness::world::{World, majors, on_each, server};
-use harness::{Finished as _, eventually, postgresql, program};
+use harness::{Finished as _, eventually, program};
 use serde_json::json;
 
 use super::{
@@ -175,8 +175,12 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
 #[ignore = "slow"]
 fn a_guests_prepared_transaction_blocks_the_owners_drop() {
     for major in majors() {
-        let server = postgresql::start(major, "max_prepared_transactions = 1");
-        let world = &World::without_instance(&format!("grant-prepared-{major}"), server);
+        let settings = "max_prepared_transactions = 1";
+        let world = &World::builder(&format!("grant-prepared-{major}"))
+            .major(major)
+            .settings(settings)
+            .without_instance()
+            .start();
         world.instance("main", &world.server);
         let (_, reader) = owner_and_reader(world);
         world.sql_as(&reader, &format!("BEGIN; {READ}; PREPARE TRANSACTION 'report'"));
@@ -194,7 +198,7 @@ fn a_guests_prepared_transaction_blocks_the_owners_drop() {
 #[ignore = "slow"]
 fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
     for major in majors() {
-        let world = &World::new(&format!("grant-dump-{major}"), major);
+        let world = &World::builder(&format!("grant-dump-{major}")).major(major).start();
         let ((owner, reader), other) = (owner_and_reader(world), server(major));
         world.sql_as(&owner, WRITE);
         let restore = |options: &[&str]| {

@@ -1,8 +1,8 @@
 //! Transactions that lock the privileges of the shared database while a grant ends. Any role that may connect can open one, from
 //! any database.
 
+use harness::wait_until;
 use harness::world::{World, majors};
-use harness::{postgresql, wait_until};
 
 use super::{
     READER, grant, guest, owner, owner_and_reader, recheck, until_admitted, until_ended, until_entry,
@@ -14,7 +14,7 @@ const LOCK: &str = "GRANT CONNECT ON DATABASE orders TO reports";
 #[ignore = "slow"]
 fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
     for major in majors() {
-        let world = &World::new(&format!("grant-lock-{major}"), major);
+        let world = &World::builder(&format!("grant-lock-{major}")).major(major).start();
         owner(world);
         guest(world, "reports");
         guest(world, "worker");
@@ -41,8 +41,10 @@ fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
 #[test]
 #[ignore = "slow"]
 fn any_other_transaction_in_the_way_is_named_and_left_alone() {
-    let server = postgresql::start(*majors().last().unwrap(), "max_prepared_transactions = 1");
-    let world = &World::without_instance("grant-lock-other", server);
+    let world = &World::builder("grant-lock-other")
+        .settings("max_prepared_transactions = 1")
+        .without_instance()
+        .start();
     world.instance("main", &world.server);
     let (owner, reader) = owner_and_reader(world);
     let until_named = |holder: &str| {

@@ -85,7 +85,7 @@ fn a_deletion_says_how_to_end_the_grants_of_a_database_with_another_owner() {
 #[test]
 #[ignore = "slow"]
 fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
-    let world = &World::inspected_often("grant-drift", majors()[0]);
+    let world = &World::builder("grant-drift").major(majors()[0]).inspected_often().start();
     let (_, reader) = owner_and_reader(world);
     let logins = |user: &str| world.server.log().matches(&format!("authorized: user={user} ")).count();
     // Returns how often the Tenants log in during two inspections. A repair logs in as the admin role too, so counting

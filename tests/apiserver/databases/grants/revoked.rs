@@ -1,14 +1,14 @@
 //! A guest's password is revoked.
 
+use harness::world::World;
 use harness::world::fixtures::until_event;
-use harness::world::{World, majors};
 
 use super::owner_and_reader;
 
 #[test]
 #[ignore = "slow"]
 fn the_advice_on_poolers_names_the_shared_database_too() {
-    let world = World::new("revoked-guest", *majors().last().unwrap());
+    let world = World::new("revoked-guest");
     owner_and_reader(&world);
 
     world.revoke("reports", "1");

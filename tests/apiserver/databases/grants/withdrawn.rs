@@ -4,7 +4,7 @@ use harness::fault::Gate;
 use harness::lab::TENANT;
 use harness::world::World;
 use harness::world::wire::Wire;
-use harness::world::wired::{Held, hold, resume_without, wired_world};
+use harness::world::wired::{Held, hold, resume_without};
 use serde_json::json;
 
 use super::{READER, grant, guest, owner};
@@ -26,7 +26,7 @@ fn hold_admission<'a>(world: &World, wire: &'a Wire) -> Held<'a> {
 #[test]
 #[ignore = "slow"]
 fn a_grant_that_is_removed_during_the_admission_is_not_committed() {
-    let (world, wire) = wired_world("grant-removed");
+    let (world, wire) = World::builder("grant-removed").start_wired();
     let held = hold_admission(&world, &wire);
 
     grant(&world, &[]);
@@ -37,7 +37,7 @@ fn a_grant_that_is_removed_during_the_admission_is_not_committed() {
 #[test]
 #[ignore = "slow"]
 fn a_role_that_changes_hands_during_the_admission_is_not_admitted() {
-    let (world, wire) = wired_world("grant-unmarked");
+    let (world, wire) = World::builder("grant-unmarked").start_wired();
     let held = hold_admission(&world, &wire);
 
     world.sql("postgres", "COMMENT ON ROLE reports IS 'belongs to another team'");
@@ -48,7 +48,7 @@ fn a_role_that_changes_hands_during_the_admission_is_not_admitted() {
 #[test]
 #[ignore = "slow"]
 fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted() {
-    let (world, wire) = wired_world("grant-no-consent");
+    let (world, wire) = World::builder("grant-no-consent").start_wired();
     create_both(&world);
     // The check that admits a role is the first one after the Database's status has named it.
     let gate = Gate::default();

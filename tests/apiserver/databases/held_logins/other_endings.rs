@@ -17,7 +17,7 @@ fn rotate(world: &World, request: &str) -> Value {
 #[ignore = "slow"]
 fn the_login_of_a_retired_role_does_not_outlive_the_rotation() {
     for major in majors() {
-        let world = World::new(&format!("held-rotation-{major}"), major);
+        let world = World::builder(&format!("held-rotation-{major}")).major(major).start();
         let owner = HeldLogin::start(&world.server, &world.tenant("shop", &rotating_database()));
         assert_ended_by(&world, &owner, || rotate(&world, "1"));
 
@@ -35,7 +35,7 @@ fn the_login_of_a_retired_role_does_not_outlive_the_rotation() {
 #[ignore = "slow"]
 fn the_login_of_the_former_team_does_not_outlive_a_reopening() {
     for major in majors() {
-        let world = World::new(&format!("held-reopening-{major}"), major);
+        let world = World::builder(&format!("held-reopening-{major}")).major(major).start();
         world.tenant("shop", &rotating_database());
         // A re-opening replaces the password only if there is a twin.
         rotate(&world, "1");
@@ -49,7 +49,7 @@ fn the_login_of_the_former_team_does_not_outlive_a_reopening() {
 #[ignore = "slow"]
 fn the_login_of_a_dropped_role_does_not_enter_a_new_database_of_that_name() {
     for major in majors() {
-        let world = World::new(&format!("held-drop-{major}"), major);
+        let world = World::builder(&format!("held-drop-{major}")).major(major).start();
         let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
 
         assert_ended_by(&world, &login, || {

@@ -33,7 +33,7 @@ fn revoke_behind_lock(world: &World, tenant: &str) {
 #[test]
 fn a_revocation_ends_an_open_session_and_a_password_exchange() {
     for major in majors() {
-        let world = World::new(&format!("held-exchange-{major}"), major);
+        let world = World::builder(&format!("held-exchange-{major}")).major(major).start();
         let leaked = world.tenant("shop", &new_database());
         assert!(HeldLogin::start(&world.server, &leaked).works());
         let _session = world.session(&leaked, "shop", "SELECT 1");
@@ -55,7 +55,7 @@ fn a_revocation_ends_an_open_session_and_a_password_exchange() {
 #[ignore = "slow"]
 fn a_revocation_ends_the_logins_of_owner_and_twin_behind_a_lock() {
     for major in majors() {
-        let world = World::new(&format!("held-lock-{major}"), major);
+        let world = World::builder(&format!("held-lock-{major}")).major(major).start();
         let owner = world.tenant("shop", &rotating_database());
         world.pod("worker", &["uri"]);
         world.annotate(TENANT, "shop", "rotate", "1");
@@ -77,7 +77,7 @@ fn a_revocation_ends_the_logins_of_owner_and_twin_behind_a_lock() {
 #[ignore = "slow"]
 fn a_revocation_of_a_guest_ends_only_its_login_behind_the_lock_of_the_shared_database() {
     for major in majors() {
-        let world = World::new(&format!("held-guest-{major}"), major);
+        let world = World::builder(&format!("held-guest-{major}")).major(major).start();
         // On PostgreSQL 14, grants wait for this.
         world.sql(
             "template1",
@@ -105,7 +105,7 @@ fn a_revocation_of_a_guest_ends_only_its_login_behind_the_lock_of_the_shared_dat
 #[ignore = "slow"]
 fn a_revocation_ends_a_login_that_starts_slowly() {
     for major in majors() {
-        let world = World::new(&format!("held-start-{major}"), major);
+        let world = World::builder(&format!("held-start-{major}")).major(major).start();
         let leaked = world.tenant("shop", &new_database());
         world.lab.until_quiet();
         let login = HeldLogin::with_options(&world.server, &leaked, "-c post_auth_delay=100");

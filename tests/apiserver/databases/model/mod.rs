@@ -39,10 +39,11 @@ mod waiting;
 mod withheld;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::Instant;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use harness::lab::{DATABASE, TENANT};
-use harness::world::majors;
+use harness::world::{World, majors};
 
 use run::Run;
 use steps::Step;
@@ -71,7 +72,9 @@ fn step_count() -> usize {
 /// Runs the steps against a new PostgreSQL server. On failure, returns the failed assertion, the steps so far, and the
 /// annotations and status of every Tenant and Database.
 fn run(steps: &[Step], major: u32) -> Result<(), String> {
-    let world = run::world(major);
+    // TLS is off, to make the test's many logins fast.
+    let builder = World::builder("model").major(major).without_tls().without_instance();
+    let world = Arc::new(builder.inspect_interval(Duration::from_secs(1)).start());
     world.lab.proxy.exempt_from_lag();
     let mut run = Run::start(&world);
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| steps.iter().for_each(|step| run.take(*step)))) else {

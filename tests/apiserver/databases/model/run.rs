@@ -3,15 +3,14 @@
 use std::collections::HashSet;
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
-use std::time::Duration;
 
 use harness::Finished as _;
 use harness::lab::WebhookOutage;
+use harness::world::World;
 use harness::world::backup::CREDENTIALS;
 use harness::world::held_login::HeldLogin;
 use harness::world::standby::Standby;
 use harness::world::wire::{Fault, Wire};
-use harness::world::{World, plain_server};
 use serde_json::json;
 use tokio::net::TcpSocket;
 use tokio_postgres::Client;
@@ -64,12 +63,6 @@ pub struct Run<'a> {
     /// The proxy through which the controller reaches the server. The test's own clients connect directly.
     pub wire: Wire,
     pub world: &'a World,
-}
-
-/// Starts the controller and an empty PostgreSQL server, which the controller inspects every second. TLS is off, to make the
-/// test's many logins fast.
-pub fn world(major: u32) -> Arc<World> {
-    Arc::new(World::inspected_every(Duration::from_secs(1), "model", plain_server(major)))
 }
 
 impl<'a> Run<'a> {

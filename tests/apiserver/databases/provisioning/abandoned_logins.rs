@@ -12,8 +12,8 @@ CREATE FUNCTION hang() RETURNS event_trigger LANGUAGE plpgsql AS
 CREATE EVENT TRIGGER hang ON login EXECUTE FUNCTION hang()";
 
 /// Login triggers need PostgreSQL 17 or later.
-fn world(id: &str) -> World {
-    let world = World::new(id, *MAJORS.end());
+fn world_with_quiet_shop(id: &str) -> World {
+    let world = World::builder(id).major(*MAJORS.end()).start();
     world.tenant("shop", &new_database());
     world.lab.until_quiet();
     world
@@ -38,7 +38,7 @@ fn until_ended(world: &World, pid: &str) {
 #[test]
 #[ignore = "slow"]
 fn a_login_that_times_out_is_ended_on_the_server() {
-    let world = world("timed-out-login");
+    let world = world_with_quiet_shop("timed-out-login");
     let ready = world.lab.get(TENANT, "shop");
     let _application = world.session(&world.secret("shop"), "shop", "SELECT 1");
 
@@ -52,7 +52,7 @@ fn a_login_that_times_out_is_ended_on_the_server() {
 #[test]
 #[ignore = "slow"]
 fn a_login_from_before_a_crash_is_ended_when_it_holds_the_last_connection() {
-    let world = world("crashed-login");
+    let world = world_with_quiet_shop("crashed-login");
     let pid = hang_login(&world, 1);
     world.kill();
     world.sql("shop", "DROP EVENT TRIGGER hang");

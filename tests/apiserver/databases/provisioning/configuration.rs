@@ -3,7 +3,7 @@
 
 use harness::Finished as _;
 use harness::lab::{INSTANCE, TENANT, message};
-use harness::world::{World, instance_spec, majors, new_database, server};
+use harness::world::{World, instance_spec, new_database, server};
 use serde_json::{Value, json};
 
 /// Creates an Instance with one mistake, checks its condition, and checks that it recovers when fixed.
@@ -22,7 +22,7 @@ fn mistake(world: &World, name: &str, wrong: &Value, reason: &str, hint: &str) {
 
 #[test]
 fn a_wrong_instance_names_the_cause() {
-    let world = World::new("input", *majors().last().unwrap());
+    let world = World::new("input");
     let admin = json!({"username": world.server.administrator, "password": "wrong", "ca.crt": world.server.authority});
     world.admin_secret("wrong-password", &admin);
     world.admin_secret("no-keys", &json!({"user": "administrator"}));
@@ -59,7 +59,7 @@ fn a_wrong_instance_names_the_cause() {
 #[test]
 #[ignore = "slow"]
 fn a_server_that_cannot_be_used_says_why() {
-    let world = World::new("unfit", *majors().last().unwrap());
+    let world = World::new("unfit");
     let reload = "SELECT pg_reload_conf();";
     for (wrong, right, reason, hint) in [
         ("ALTER ROLE administrator NOCREATEDB NOCREATEROLE;", None, "RightsMissing", "CREATEDB CREATEROLE"),
@@ -94,7 +94,7 @@ fn a_server_that_cannot_be_used_says_why() {
 #[test]
 #[ignore = "slow"]
 fn foreign_secret_with_the_same_name_is_left_alone() {
-    let world = World::new("taken", *majors().last().unwrap());
+    let world = World::new("taken");
     let namespace = world.lab.namespace.clone();
     let taken =
         ["create", "secret", "generic", "main-shop-postgresql", "-n", &namespace, "--from-literal=a=b"];

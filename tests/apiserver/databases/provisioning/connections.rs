@@ -1,21 +1,20 @@
 //! Tests that the third connection to a server saves the administrator's sessions, and never takes their place.
 
+use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
 
 use harness::lab::{INSTANCE, TENANT};
+use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::wire::Wire;
-use harness::world::wired::wired_instance;
-use harness::world::{World, majors, new_database};
-use harness::{postgresql, wait_until};
+use harness::world::{World, new_database};
 use serde_json::json;
 
 /// An inspection replaces the administrator's sessions, so this world has none unless the Instance changes.
-fn world_with(id: &str, settings: &str) -> (World, Wire) {
-    let server = postgresql::start_without_tls(*majors().last().unwrap(), settings);
-    let world = World::inspected_every(Duration::from_hours(1), id, server);
-    let wire = wired_instance(&world);
+fn quiet_world(id: &str, settings: &str) -> (Arc<World>, Wire) {
+    let (world, wire) =
+        World::builder(id).settings(settings).inspect_interval(Duration::from_hours(1)).start_wired();
     world.lab.until_quiet();
     (world, wire)
 }
@@ -42,7 +41,7 @@ fn admin_sessions(world: &World) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn the_administrator_stays_connected_while_logins_are_tested() {
-    let (world, wire) = world_with("third", "");
+    let (world, wire) = quiet_world("third", "");
     let _held = hold_neighbour(&world, &wire, "CREATE DATABASE");
     world.tenant("first", &new_database());
     let sessions = admin_sessions(&world);
@@ -56,7 +55,7 @@ fn the_administrator_stays_connected_while_logins_are_tested() {
 #[test]
 #[ignore = "slow"]
 fn no_idle_session_outlasts_an_inspection() {
-    let (world, wire) = world_with("idle-session", "");
+    let (world, wire) = quiet_world("idle-session", "");
     let held = hold_neighbour(&world, &wire, "CREATE DATABASE");
     world.tenant("shop", &new_database());
     drop(held);
@@ -75,7 +74,7 @@ fn no_idle_session_outlasts_an_inspection() {
 #[test]
 #[ignore = "slow"]
 fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
-    let (world, wire) = world_with("crowded", "max_connections = 6\nsuperuser_reserved_connections = 4");
+    let (world, wire) = quiet_world("crowded", "max_connections = 6\nsuperuser_reserved_connections = 4");
     let leaked = world.tenant("shop", &new_database());
     // This statement runs in the session that tests the neighbour's login.
     let held = hold_neighbour(&world, &wire, "CREATE EXTENSION");
@@ -104,7 +103,7 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
 #[test]
 #[ignore = "slow"]
 fn a_connection_limit_does_not_cost_the_administrator_its_only_session() {
-    let (world, _wire) = world_with("only-session", "");
+    let (world, _wire) = quiet_world("only-session", "");
     world.tenant("shop", &new_database());
     world.lab.until_quiet();
     let ready = world.lab.get(TENANT, "shop");

@@ -3,26 +3,16 @@
 use std::sync::Arc;
 
 use harness::fault::{Fault, Gate, Request};
-use harness::lab::INSTANCE;
-use harness::world::fixtures::world;
+use harness::wait_until;
 use harness::world::{World, majors, new_database};
-use harness::{postgresql, wait_until};
 use serde_json::json;
 
 const SECRET: &str = "main-shop-postgresql";
 
-/// A world whose server has these `settings`.
-fn world_with(id: &str, major: u32, settings: &str) -> World {
-    let world = World::without_instance(id, postgresql::start(major, settings));
-    world.instance("main", &world.server);
-    world.lab.until_reason(INSTANCE, "main", "Ready");
-    world
-}
-
 #[test]
 #[ignore = "slow"]
 fn the_echo_of_a_delivery_causes_no_read() {
-    let world = world("echo");
+    let world = World::new("echo");
     let lab = &world.lab;
     let reads_of_secret = |name: &'static str| {
         lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), move |read| {
@@ -48,7 +38,7 @@ fn the_echo_of_a_delivery_causes_no_read() {
 #[test]
 #[ignore = "slow"]
 fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
-    let world = world("early-edit");
+    let world = World::new("early-edit");
     let (lab, cluster) = (&world.lab, world.lab.cluster());
     let delivered = world.tenant("shop", &new_database());
     lab.until_quiet();
@@ -75,7 +65,7 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
 #[test]
 #[ignore = "slow"]
 fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
-    let world = world("edit-and-echo");
+    let world = World::new("edit-and-echo");
     let lab = &world.lab;
     let delivered = world.tenant("shop", &new_database());
     lab.until_quiet();
@@ -101,7 +91,7 @@ fn an_edit_that_is_reported_together_with_the_echo_is_undone() {
 fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
     for major in majors() {
         let settings = "session_preload_libraries = auto_explain\nauto_explain.log_min_duration = 0";
-        let world = world_with("lookup", major, settings);
+        let world = World::builder("lookup").major(major).settings(settings).start();
         let roles = format!(
             "DO $$BEGIN FOR n IN 1..3000 LOOP EXECUTE format('CREATE ROLE r%s ROLE {}', n); END LOOP; END$$; ANALYZE",
             world.server.administrator

@@ -8,7 +8,7 @@ use harness::eventually_or;
 use harness::fault::{self, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
 use harness::world::wire::Fault;
-use harness::world::wired::{killer, wired_world_on};
+use harness::world::wired::killer;
 use harness::world::{World, majors, new_database};
 use serde_json::json;
 
@@ -94,7 +94,7 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_statement() {
     for major in majors() {
-        let (world, wire) = wired_world_on(&format!("crash-sql-{major}"), major);
+        let (world, wire) = World::builder(&format!("crash-sql-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
         for statement in STATEMENTS {
             for (word, fault) in [
@@ -113,7 +113,7 @@ fn lifecycle_survives_a_crash_at_any_statement() {
 #[test]
 #[ignore = "slow"]
 fn lifecycle_survives_a_crash_at_any_secret_write() {
-    let (world, _wire) = wired_world_on("crash-api", *majors().last().unwrap());
+    let (world, _wire) = World::builder("crash-api").start_wired();
     world.lab.proxy.exempt_from_lag();
     for (method, path) in SECRETS {
         for (word, fault) in [
@@ -141,7 +141,7 @@ fn names(write: &Request, part: &str) -> bool {
 #[ignore = "slow"]
 fn a_second_leader_does_no_harm() {
     for major in majors() {
-        let (world, _wire) = wired_world_on(&format!("two-leaders-{major}"), major);
+        let (world, _wire) = World::builder(&format!("two-leaders-{major}")).major(major).start_wired();
         let _second = world.second_replica();
         for round in 0..3 {
             run_lifecycle(

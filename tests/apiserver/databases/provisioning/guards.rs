@@ -2,14 +2,14 @@
 
 use harness::Finished as _;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, uid};
-use harness::world::wired::{hold, resume, wired_world};
-use harness::world::{majors, new_database, plain_server};
+use harness::world::wired::{hold, resume};
+use harness::world::{World, majors, new_database, plain_server};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn a_role_that_is_replaced_during_a_take_over_is_not_marked() {
-    let (world, wire) = wired_world("replaced-role");
+    let (world, wire) = World::builder("replaced-role").start_wired();
     let lab = &world.lab;
     let former = uid(&lab.create(DATABASE, "former", &Lab::database_spec("shop")));
     lab.until_reason(DATABASE, "former", "Available");
@@ -32,7 +32,7 @@ fn a_role_that_is_replaced_during_a_take_over_is_not_marked() {
 #[test]
 #[ignore = "slow"]
 fn nothing_is_created_on_a_server_that_takes_over_the_endpoint_between_two_inspections() {
-    let (world, wire) = wired_world("replaced-server");
+    let (world, wire) = World::builder("replaced-server").start_wired();
     let other = plain_server(*majors().last().unwrap());
     let password = &world.server.administrator_password;
     other.psql("postgres", &format!("ALTER ROLE administrator PASSWORD '{password}'")).success();

@@ -3,7 +3,7 @@
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
 use harness::postgresql::Frozen;
 use harness::world::fixtures::import;
-use harness::world::{World, majors, new_database, on_each, server};
+use harness::world::{World, new_database, on_each, server};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -371,7 +371,7 @@ fn an_import_is_dropped_by_its_own_role() {
 #[test]
 #[ignore = "slow"]
 fn an_import_follows_the_secret_that_it_names() {
-    let world = World::new("import", *majors().last().unwrap());
+    let world = World::new("import");
     import(&world);
     world.tenant("shop", &json!({"databaseRef": {"name": "old"}}));
     world.sql("postgres", "ALTER ROLE old PASSWORD 'since today';");

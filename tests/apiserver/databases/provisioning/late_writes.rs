@@ -7,7 +7,7 @@ use std::time::Duration;
 use harness::fault::Request;
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::rest::MERGE;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::json;
 
@@ -50,7 +50,7 @@ fn land_late(world: &World, writes: &[Request]) -> BTreeSet<String> {
 #[test]
 #[ignore = "slow"]
 fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
-    let world = World::new("late", *majors().last().unwrap());
+    let world = World::new("late");
     world.lab.proxy.exempt_from_lag();
     let lab = &world.lab;
     lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": "Delete"}}})).unwrap();

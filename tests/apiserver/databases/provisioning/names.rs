@@ -34,7 +34,7 @@ fn a_renamed_database_is_reported_with_its_new_name() {
 #[ignore = "slow"]
 fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
     for major in majors() {
-        let world = World::new(&format!("encodings-{major}"), major);
+        let world = World::builder(&format!("encodings-{major}")).major(major).start();
         let lab = &world.lab;
         world.sql(
             "template1",

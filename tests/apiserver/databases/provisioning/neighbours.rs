@@ -4,7 +4,7 @@
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
 use harness::world::fixtures::import;
-use harness::world::{World, majors, new_database, on_each};
+use harness::world::{World, new_database, on_each};
 use serde_json::json;
 
 #[test]
@@ -36,7 +36,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 #[test]
 #[ignore = "slow"]
 fn an_import_that_is_open_to_all_roles_has_a_note() {
-    let world = World::new("public", *majors().last().unwrap());
+    let world = World::new("public");
     import(&world);
     let message = world.until_message(DATABASE, "old", "Every role of the server may connect");
     world.follow_sql("postgres", &message, "REVOKE");
@@ -49,9 +49,8 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
 #[test]
 #[ignore = "slow"]
 fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
-    let settings = "wal_level = logical\nmax_prepared_transactions = 5".to_owned();
-    let server = harness::postgresql::start(*majors().last().unwrap(), &settings);
-    let world = World::without_instance("blocked-drop", server);
+    let settings = "wal_level = logical\nmax_prepared_transactions = 5";
+    let world = World::builder("blocked-drop").settings(settings).without_instance().start();
     world.instance("main", &world.server);
     world.tenant("cdc", &new_database());
     world.sql(
@@ -96,7 +95,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn the_instance_names_what_keeps_template1_from_being_copied() {
-        let world = World::inspected_often("template", *majors().last().unwrap());
+        let world = World::builder("template").inspected_often().start();
         let first = world.tenant("first", &new_database());
         let session = world.session(&first, "template1", "SELECT 1");
         let note = world.until_message(INSTANCE, "main", "template1 has sessions, now from \"first\"");

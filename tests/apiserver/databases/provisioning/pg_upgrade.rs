@@ -28,7 +28,7 @@ fn pg_upgrade(old: &PostgreSql, new: &PostgreSql) {
 #[test]
 #[ignore = "slow"]
 fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
-    let (world, new) = (World::new("upgrade", 15), server(17));
+    let (world, new) = (World::builder("upgrade").major(15).start(), server(17));
     let query = |sql: &str| {
         let output = new.psql_as("postgres", &world.server.superuser_password, "postgres", sql);
         output.stdout.trim().to_owned()

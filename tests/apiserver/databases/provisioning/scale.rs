@@ -31,7 +31,7 @@ fn connections(world: &World) -> u32 {
 #[test]
 #[ignore = "slow"]
 fn a_slow_api_server_causes_no_further_checks() {
-    let world = World::new("slow-api", *majors().last().unwrap());
+    let world = World::new("slow-api");
     let (proxy, reads_of) = (&world.lab.proxy, |path| move |read: &Request| read.target.contains(path));
     // This is longer than the pause before the second check of a database that is not verified.
     proxy.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
@@ -93,7 +93,7 @@ mod nightly {
     #[ignore = "slow"]
     fn many_tenants_beside_a_dead_and_a_slow_server() {
         let major = *majors().last().unwrap();
-        let world = World::new("many", major);
+        let world = World::builder("many").major(major).start();
         let dead = server(major);
         world.instance("dead", &dead);
         let slow = plain_server(major);

@@ -3,7 +3,7 @@
 
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
-use harness::world::{World, majors, new_database, on_each};
+use harness::world::{World, new_database, on_each};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
@@ -87,7 +87,7 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
 
 #[test]
 fn the_secret_takes_the_shape_that_the_application_needs() {
-    let world = World::new("shape", *majors().last().unwrap());
+    let world = World::new("shape");
     let resolve = json!({"spec": {"endpoint": {"addressPolicy": "Resolve", "hostaddr": null}}});
     world.lab.patch(INSTANCE, "main", &resolve).unwrap();
     let ca_path = world.server.data().with_file_name("mounted ca.crt");
@@ -126,7 +126,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn pgx_logs_in_with_the_uri_alone() {
-        let world = World::new("pgx", *majors().last().unwrap());
+        let world = World::new("pgx");
         let ca_path = world.server.data().with_file_name("mounted ca.crt");
         let mut spec = new_database();
         spec["delivery"] = json!({"caPath": ca_path});
@@ -145,7 +145,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn unresolvable_host_is_reported() {
-        let world = World::new("unresolved", *majors().last().unwrap());
+        let world = World::new("unresolved");
         let edit = json!({"spec": {"endpoint": {"host": "db.invalid", "addressPolicy": "Resolve", "hostaddr": null}}});
         world.lab.patch(INSTANCE, "main", &edit).unwrap();
         let instance = world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");

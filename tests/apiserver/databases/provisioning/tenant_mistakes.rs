@@ -3,16 +3,15 @@
 use covenant::api::names::REVOKE_ANNOTATION;
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
-use harness::world::fixtures::world;
-use harness::world::new_database;
 use harness::world::team::rotating_database;
+use harness::world::{World, new_database};
 use harness::{Finished as _, eventually, program};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
-    let world = world("secret-name");
+    let world = World::new("secret-name");
     let lab = &world.lab;
     lab.cluster()
         .kubectl(&["create", "secret", "generic", "db", "-n", &lab.namespace, "--from-literal=a=b"])
@@ -33,7 +32,7 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
 #[test]
 #[ignore = "slow"]
 fn an_edit_of_the_secret_is_undone_with_an_event() {
-    let world = world("edited");
+    let world = World::new("edited");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     world.rotate("shop", "1");
@@ -56,7 +55,7 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
 #[test]
 #[ignore = "slow"]
 fn a_refusal_in_the_shared_database_holds_nothing_up() {
-    let world = world("shared");
+    let world = World::new("shared");
     let lab = &world.lab;
     let mut spec = rotating_database();
     spec["delivery"] = json!({"database": "orders", "keys": {"name": "${database}"}});
@@ -91,7 +90,7 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
 #[test]
 #[ignore = "slow"]
 fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
-    let world = world("locale");
+    let world = World::new("locale");
     let lab = &world.lab;
     let create = |locale: &str| {
         let mut spec = new_database();
@@ -137,7 +136,7 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn messages_name_the_instance_the_similar_extension_and_the_blocked_drop() {
-        let world = world("messages");
+        let world = World::new("messages");
         let lab = &world.lab;
         let server = &world.server;
         let admin =

@@ -3,8 +3,7 @@
 use harness::Finished as _;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, TENANT, ready};
-use harness::world::fixtures::world;
-use harness::world::new_database;
+use harness::world::{World, new_database};
 
 const SECRET: &str = "main-shop-postgresql";
 
@@ -12,7 +11,7 @@ const SECRET: &str = "main-shop-postgresql";
 #[test]
 #[ignore = "slow"]
 fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_be_written() {
-    let world = world("two-writes");
+    let world = World::new("two-writes");
     let lab = &world.lab;
     let old = world.tenant("shop", &new_database());
     lab.proxy.on_writes(usize::MAX, Fault::Answer(503), |write| {
@@ -32,7 +31,7 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
 #[test]
 #[ignore = "slow"]
 fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
-    let world = world("unset-password");
+    let world = World::new("unset-password");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");

@@ -14,12 +14,12 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::statements::statements;
 use harness::world::fixtures::import;
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use jiff::SignedDuration;
 use serde_json::json;
 
-fn world(id: &str) -> World {
-    let world = World::inspected_often(id, *majors().last().unwrap());
+fn world_with_shop(id: &str) -> World {
+    let world = World::builder(id).inspected_often().start();
     world.tenant("shop", &new_database());
     world
 }
@@ -32,7 +32,7 @@ fn until_usable(world: &World) {
 #[test]
 #[ignore = "slow"]
 fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
-    let world = world("edited");
+    let world = world_with_shop("edited");
     let (lab, cluster, namespace) = (&world.lab, world.lab.cluster(), world.lab.namespace.clone());
     let edit = |value: &str| json!({"spec": {"delivery": {"labels": {"edit": value}}}});
     let delivers = |write: &Request, value: &str| write.body["metadata"]["labels"]["edit"] == value;
@@ -49,7 +49,7 @@ fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
 #[test]
 #[ignore = "slow"]
 fn logins_are_verified_when_the_server_has_restarted() {
-    let world = world("restored");
+    let world = world_with_shop("restored");
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
     world.rotate("shop", "1");
     world.lab.until_quiet();
@@ -65,7 +65,7 @@ fn logins_are_verified_when_the_server_has_restarted() {
 #[test]
 #[ignore = "slow"]
 fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
-    let world = world("unstored");
+    let world = world_with_shop("unstored");
     let is_second = |write: &Request| {
         write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
     };
@@ -79,7 +79,7 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
 #[test]
 #[ignore = "slow"]
 fn no_password_is_replaced_while_delivery_is_refused() {
-    let world = world("unguarded");
+    let world = world_with_shop("unguarded");
     let (first, database) = (world.secret("shop"), world.database_of("shop"));
     world.kill();
     let is_guard = |write: &Request| write.target.starts_with("/api/v1/namespaces?");
@@ -96,7 +96,7 @@ fn no_password_is_replaced_while_delivery_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
-    let world = world("both-gone");
+    let world = world_with_shop("both-gone");
     world.kubectl_on_credential("shop", "delete", &[]);
     world.kill();
     world.start();
@@ -116,7 +116,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
 #[test]
 #[ignore = "slow"]
 fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() {
-    let world = world("recreated");
+    let world = world_with_shop("recreated");
     world.sql("postgres", "DROP DATABASE shop; DROP ROLE shop");
     world.lab.until_reason(TENANT, "shop", "DatabaseLost");
     world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
@@ -130,7 +130,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
 /// Creates a test environment in which the Tenant `shop` has rotated once, so that its Secret has the second login role,
 /// `_shop`.
 fn world_on_twin(id: &str) -> World {
-    let world = world(id);
+    let world = world_with_shop(id);
     world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
     world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
@@ -172,7 +172,7 @@ fn twin_works_again_once_its_recreated_owner_has_the_marker() {
 #[test]
 #[ignore = "slow"]
 fn an_expired_ca_ends_readiness() {
-    let world = world("expired");
+    let world = world_with_shop("expired");
     let hours = |hours| clock::now() + SignedDuration::from_hours(hours);
     for (valid_until, reason) in [(hours(-1), "ConnectionNotSecure"), (hours(9), "Ready")] {
         let ca = Authority::new("ca", hours(-9), valid_until).unwrap();
@@ -197,7 +197,7 @@ fn an_expired_ca_ends_readiness() {
 #[test]
 #[ignore = "slow"]
 fn an_extension_that_an_administrator_has_installed_is_noticed() {
-    let world = world("installed");
+    let world = world_with_shop("installed");
     world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
     let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
     world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
@@ -207,7 +207,7 @@ fn an_extension_that_an_administrator_has_installed_is_noticed() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_passes_to_another_owner_ends_readiness() {
-    let world = world("reassigned");
+    let world = world_with_shop("reassigned");
     import(&world);
     world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
     world.tenant("copy", &new_database());
@@ -225,7 +225,7 @@ fn a_database_that_passes_to_another_owner_ends_readiness() {
 #[test]
 #[ignore = "slow"]
 fn an_owner_that_acts_as_another_role_stays_ready() {
-    let world = world("set-role");
+    let world = world_with_shop("set-role");
     world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
     // Delete the controller's own copy of the password, so that it has to test the login from the Tenant's Secret instead.
     world.kubectl_on_credential("shop", "delete", &[]);

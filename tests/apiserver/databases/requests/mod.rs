@@ -8,7 +8,6 @@ use std::time::Duration;
 use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::wait_until;
-use harness::world::fixtures::world;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
@@ -16,7 +15,7 @@ use serde_json::{Value, json};
 #[test]
 #[ignore = "slow"]
 fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
-    let world = world("taken-back");
+    let world = World::new("taken-back");
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
     world.revoke("shop", "git");
@@ -49,7 +48,7 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
 #[test]
 #[ignore = "slow"]
 fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
-    let world = world("fleeting");
+    let world = World::new("fleeting");
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.lab.until_quiet();
     let is_record = |write: &Request| write.target.contains("/postgresqldatabases/");
@@ -65,7 +64,7 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
 #[test]
 #[ignore = "slow"]
 fn waiting_fails_if_the_request_vanishes_unseen() {
-    let world = world("vanished");
+    let world = World::new("vanished");
     let secret = world.tenant("shop", &new_database());
     world.kill();
     world.annotate(TENANT, "shop", "revoke", "leak");
@@ -86,7 +85,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_outlives_the_tenant_that_asked_for_it() {
-    let world = world("outlived");
+    let world = World::new("outlived");
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.server.stop().unwrap();
     world.annotate(TENANT, "shop", "revoke", "leak");
@@ -99,7 +98,7 @@ fn a_revocation_outlives_the_tenant_that_asked_for_it() {
 #[test]
 #[ignore = "slow"]
 fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
-    let world = world("reopen-twin");
+    let world = World::new("reopen-twin");
     let mut tenant = "shop";
     world.tenant(tenant, &rotating_database());
     let database = world.database_of(tenant);
@@ -124,7 +123,7 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
 #[test]
 #[ignore = "slow"]
 fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
-    let world = world("reopen-note");
+    let world = World::new("reopen-note");
     let (former, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     let note = "the former tenant can still log in";
     assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
@@ -137,7 +136,7 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
 #[test]
 #[ignore = "slow"]
 fn next_tenant_can_reuse_a_revoke_value() {
-    let world = world("same-value");
+    let world = World::new("same-value");
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     world.revoke("shop", "1");
@@ -150,7 +149,7 @@ fn next_tenant_can_reuse_a_revoke_value() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_replays_no_request_and_blocks_no_value() {
-    let world = world("no-replay");
+    let world = World::new("no-replay");
     world.tenant("shop", &new_database());
     let (database, secret) = (world.database_of("shop"), world.revoke("shop", "1"));
     for is_in_manifest in [true, false] {
@@ -171,7 +170,7 @@ fn a_hand_back_replays_no_request_and_blocks_no_value() {
 #[test]
 #[ignore = "slow"]
 fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
-    let world = world("unrendered");
+    let world = World::new("unrendered");
     let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     let set_key = |value: Value| {
         world
@@ -210,7 +209,7 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
 #[ignore = "slow"]
 fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     // Use PostgreSQL 14. Before version 16, only a superuser can alter a role that has REPLICATION.
-    let world = World::new("forbidden", 14);
+    let world = World::builder("forbidden").major(14).start();
     let leaked = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop REPLICATION");
     world.annotate(TENANT, "shop", "revoke", "1");

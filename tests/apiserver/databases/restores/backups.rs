@@ -5,7 +5,7 @@ use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
 use harness::Finished as _;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 use harness::world::backup::{CREDENTIALS, back_up, restore, restore_status};
-use harness::world::fixtures::{as_tenant, tenant_with_row, world};
+use harness::world::fixtures::{as_tenant, tenant_with_row};
 use harness::world::restores::{delete_with_secret, hand_back, lose_cluster, name};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database, server};
@@ -27,7 +27,7 @@ fn verifiers(world: &World) -> String {
 #[test]
 #[ignore = "slow"]
 fn the_manual_shows_what_each_step_of_a_restore_prints() {
-    let world = world("manual");
+    let world = World::new("manual");
     let lab = &world.lab;
     // UIDs, ages and the widths of columns vary.
     let varying = Regex::new(r"tenant-[0-9a-f…-]+|\b(\d+[ms])+\b|\s").unwrap();
@@ -71,7 +71,7 @@ fn the_manual_shows_what_each_step_of_a_restore_prints() {
 #[test]
 #[ignore = "slow"]
 fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
-    let world = world("twice");
+    let world = World::new("twice");
     let tenants = ["plain", "rotated", "reset", "revoked"];
     for tenant in tenants {
         let spec = if tenant == "rotated" { rotating_database() } else { new_database() };
@@ -113,7 +113,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
 #[test]
 #[ignore = "slow"]
 fn a_backup_of_an_earlier_release_needs_only_a_hand_back() {
-    let world = world("earlier");
+    let world = World::new("earlier");
     tenant_with_row(&world, "shop", &new_database(), "Retain");
     let (secret, mut backup) = (world.secret("shop"), back_up(&world));
     for database in backup.iter_mut().filter(|object| object["kind"] == DATABASE) {
@@ -139,7 +139,7 @@ fn a_backup_of_an_earlier_release_needs_only_a_hand_back() {
 #[test]
 #[ignore = "slow"]
 fn a_second_restore_takes_no_foreign_or_outdated_credential() {
-    let world = world("outdated");
+    let world = World::new("outdated");
     let lab = &world.lab;
     let tenants = ["shop", "changed", "edited"];
     for tenant in tenants {
@@ -175,7 +175,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_on_an_empty_server_creates_nothing() {
-    let world = world("empty");
+    let world = World::new("empty");
     let lab = &world.lab;
     let tenants = ["loaded", "emptied"];
     for tenant in tenants {
@@ -228,7 +228,7 @@ fn a_hand_back_on_an_empty_server_creates_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_dropped_database_is_not_created_again_by_a_restore() {
-    let world = world("dropped");
+    let world = World::new("dropped");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     let database = world.database_of("shop");
@@ -250,7 +250,7 @@ fn a_dropped_database_is_not_created_again_by_a_restore() {
 #[test]
 #[ignore = "slow"]
 fn a_namespace_is_restored_twice_with_its_status() {
-    let world = world("namespace");
+    let world = World::new("namespace");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Retain");
     let database = world.database_of("shop");
@@ -278,7 +278,7 @@ fn a_namespace_is_restored_twice_with_its_status() {
 #[test]
 #[ignore = "slow"]
 fn a_restored_secret_is_not_taken_by_another_tenant() {
-    let world = world("orphan");
+    let world = World::new("orphan");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let mut backup = of_namespace(&world, &back_up(&world));

@@ -10,7 +10,7 @@ use covenant::controller::database::backend::PostgresBackend;
 use harness::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
 use harness::running::Running;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
-use harness::world::fixtures::{as_tenant, tenant_with_row, world};
+use harness::world::fixtures::{as_tenant, tenant_with_row};
 use harness::world::{World, new_database, store};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -40,7 +40,7 @@ fn until_annotation_is_removed(world: &World, database: &str) -> Value {
 
 #[test]
 fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
-    let world = world("again");
+    let world = World::new("again");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Retain");
     let (database, secret) = (world.database_of("shop"), world.secret("shop"));
@@ -71,7 +71,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
-    let world = world("stale");
+    let world = World::new("stale");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -96,7 +96,7 @@ fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
 }
 
 fn ten_tenants_survive_a_restore(with_status: bool) {
-    let world = world("restore");
+    let world = World::new("restore");
     let lab = &world.lab;
     let names: Vec<String> = (0..10).map(|index| format!("team{index}")).collect();
     for (index, name) in names.iter().enumerate() {
@@ -140,7 +140,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
 }
 
 fn tenants_are_restored_before_their_databases(with_status: bool) {
-    let world = world("order");
+    let world = World::new("order");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     tenant_with_row(&world, "early", &import(&world, "early"), "Delete");
@@ -208,7 +208,7 @@ fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_was_never_provisioned_is_not_handed_back() {
-    let world = world("never");
+    let world = World::new("never");
     let lab = &world.lab;
     let (spec, unused) = blocked_by_a_retained_database(&world);
     lab.delete(TENANT, "other");
@@ -231,7 +231,7 @@ fn a_database_that_was_never_provisioned_is_not_handed_back() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_never_adopts_the_role_of_another_database() {
-    let world = world("foreign");
+    let world = World::new("foreign");
     let lab = &world.lab;
     let (_, unused) = blocked_by_a_retained_database(&world);
     let marker = || world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
@@ -263,7 +263,7 @@ impl Drop for Reinstall<'_> {
 #[test]
 #[ignore = "slow"]
 fn deleting_the_crds_finishes_and_keeps_the_data() {
-    let world = world("prune");
+    let world = World::new("prune");
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
     let secrets = [world.secret("shop"), world.secret("pruned")];
@@ -285,7 +285,7 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
 #[test]
 #[ignore = "slow"]
 fn controller_started_without_one_crd_finishes_deleting_the_others() {
-    let world = world("half");
+    let world = World::new("half");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     let secret = world.secret("shop");
@@ -310,7 +310,7 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
 
 #[test]
 fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
-    let world = world("dump");
+    let world = World::new("dump");
     let lab = &world.lab;
     world.tenant("dumped", &import(&world, "dumped"));
     world.kill();
@@ -327,7 +327,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
 #[test]
 #[ignore = "slow"]
 fn former_uid_cannot_take_over_an_existing_database() {
-    let world = world("owner");
+    let world = World::new("owner");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));

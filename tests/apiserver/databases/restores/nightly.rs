@@ -8,7 +8,6 @@ use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT};
 use harness::wait_until;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore};
-use harness::world::fixtures::world;
 use harness::world::{World, new_database};
 
 /// The number of requests that the backend may have in flight.
@@ -31,7 +30,7 @@ fn create_tenants(world: &World, count: usize) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn a_restore_needs_no_list_for_each_database() {
-    let world = world("linear");
+    let world = World::new("linear");
     let lab = &world.lab;
     let tenants = create_tenants(&world, 4);
     let backup = back_up(&world);
@@ -60,7 +59,7 @@ fn a_restore_needs_no_list_for_each_database() {
 #[test]
 #[ignore = "slow"]
 fn a_restart_reads_a_limited_number_of_credentials_at_once() {
-    let world = world("limited");
+    let world = World::new("limited");
     let lab = &world.lab;
     let tenants = create_tenants(&world, LIMIT + 2);
     world.kill();

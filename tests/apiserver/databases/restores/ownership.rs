@@ -8,7 +8,7 @@ use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
 use harness::wait_until;
 use harness::world::backup::{CREDENTIALS, back_up};
-use harness::world::fixtures::{tenant_with_row, until_event, world};
+use harness::world::fixtures::{tenant_with_row, until_event};
 use harness::world::restores::{catalog, delete_with_secret, hand_back, replace_cluster};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database};
@@ -43,7 +43,7 @@ fn released(world: &World, tenant: &str) -> (String, Value) {
 }
 
 fn names_were_reused(with_status: bool) {
-    let world = world("reused");
+    let world = World::new("reused");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     let (database, backup) = (world.database_of("shop"), back_up(&world));
@@ -85,7 +85,7 @@ fn a_hand_back_with_status_leaves_another_teams_database_alone() {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
-    let world = world("handed-on");
+    let world = World::new("handed-on");
     let lab = &world.lab;
     let former = on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
@@ -107,7 +107,7 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
 }
 
 fn restored_database_is_revoked(with_status: bool) {
-    let world = world("revoked");
+    let world = World::new("revoked");
     let lab = &world.lab;
     let (database, leaked) = released(&world, "shop");
     let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
@@ -143,7 +143,7 @@ fn a_released_database_is_revoked_after_a_restore_with_status() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
-    let world = World::new("disputed", majors()[0]);
+    let world = World::builder("disputed").major(majors()[0]).start();
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
@@ -184,7 +184,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
 #[test]
 #[ignore = "slow"]
 fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
-    let world = Arc::new(world("marked"));
+    let world = Arc::new(World::new("marked"));
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
     let _session = world.session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
@@ -209,7 +209,7 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
 #[test]
 #[ignore = "slow"]
 fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
-    let world = world("reopened");
+    let world = World::new("reopened");
     let lab = &world.lab;
     let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
     let former = uid(&lab.get(DATABASE, &taken));
@@ -232,7 +232,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
 #[test]
 #[ignore = "slow"]
 fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
-    let world = world("git");
+    let world = World::new("git");
     let lab = &world.lab;
     let spec = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
     let claim = json!({"databaseRef": {"name": "orders"}, "rotation": {"minOverlap": "0s"}});
@@ -254,7 +254,7 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
 #[test]
 #[ignore = "slow"]
 fn a_lost_database_starts_empty_after_a_restore_with_status() {
-    let world = world("start-empty");
+    let world = World::new("start-empty");
     let lab = &world.lab;
     on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
@@ -273,7 +273,7 @@ fn a_lost_database_starts_empty_after_a_restore_with_status() {
 #[test]
 #[ignore = "slow"]
 fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
-    let world = world("quoted");
+    let world = World::new("quoted");
     world.tenant("shop", &new_database());
     let own = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
     world.sql("postgres", &format!(r#"CREATE ROLE "a""b\c"; COMMENT ON ROLE "a""b\c" IS 'covenant:{own}'"#));

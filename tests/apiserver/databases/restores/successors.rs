@@ -2,11 +2,11 @@
 
 use harness::lab::{DATABASE, TENANT, message};
 use harness::world::backup::back_up;
-use harness::world::fixtures::{tenant_with_row, world};
-use harness::world::new_database;
+use harness::world::fixtures::tenant_with_row;
 use harness::world::restores::{
     catalog, claim, delete_with_secret, hand_back, reopen, replace_cluster, until_refused,
 };
+use harness::world::{World, new_database};
 use harness::{Finished as _, wait_until};
 use serde_json::json;
 
@@ -15,7 +15,7 @@ const COMMENT: &str = "SELECT shobj_description(oid, 'pg_database') FROM pg_data
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
-    let world = world("successor");
+    let world = World::new("successor");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Retain");
     assert_eq!(world.sql("postgres", COMMENT), "");
@@ -80,7 +80,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
 #[test]
 #[ignore = "slow"]
 fn a_comment_in_another_encoding_survives_and_delays_no_revocation() {
-    let world = world("latin");
+    let world = World::new("latin");
     let spec = json!({"provision": {"instanceRef": {"name": "main"}, "locale": "C", "encoding": "LATIN1"}});
     let former = world.tenant("shop", &spec);
     world.sql_as(&former, r"COMMENT ON DATABASE shop IS E'caf\351\ncovenant-tenant:some/body\n\351'");
@@ -93,7 +93,7 @@ fn a_comment_in_another_encoding_survives_and_delays_no_revocation() {
 #[test]
 #[ignore = "slow"]
 fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
-    let world = world("inherited");
+    let world = World::new("inherited");
     let note = "the former tenant can still log in";
     let former = world.tenant("shop", &new_database());
     let mut spec = claim(&reopen(&world));

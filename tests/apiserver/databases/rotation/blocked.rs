@@ -4,7 +4,7 @@
 use harness::lab::TENANT;
 use harness::world::fixtures::import;
 use harness::world::team::{rotating_database, rotation};
-use harness::world::{World, majors, on_each};
+use harness::world::{World, on_each};
 use serde_json::json;
 
 /// Requests a rotation, waits until it is blocked with `part` in the message, and returns the message. Each new request
@@ -136,7 +136,7 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
 #[test]
 #[ignore = "slow"]
 fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
-    let world = World::new("no-twin", *majors().last().unwrap());
+    let world = World::new("no-twin");
     let mut long = rotating_database();
     long["provision"]["loginRole"] = json!("a".repeat(63));
     import(&world);

@@ -8,7 +8,7 @@ use harness::fault::{self, Request};
 use harness::lab::{DATABASE, TENANT};
 use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
-use harness::world::wired::{killer, wired_world_on};
+use harness::world::wired::killer;
 use harness::world::{World, majors};
 use harness::{eventually_or, wait_until, wait_until_or};
 use serde_json::Value;
@@ -68,7 +68,7 @@ fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
 #[ignore = "slow"]
 fn rotation_survives_a_crash_at_any_statement() {
     for major in majors() {
-        let (world, wire) = wired_world_on(&format!("twin-sql-{major}"), major);
+        let (world, wire) = World::builder(&format!("twin-sql-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
         for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
             world.tenant("shop", &rotating_database());
@@ -92,7 +92,7 @@ fn rotation_survives_a_crash_at_any_statement() {
 #[test]
 #[ignore = "slow"]
 fn rotation_survives_a_crash_at_any_write() {
-    let (world, _wire) = wired_world_on("twin-writes", *majors().last().unwrap());
+    let (world, _wire) = World::builder("twin-writes").start_wired();
     world.lab.proxy.exempt_from_lag();
     world.tenant("shop", &rotating_database());
     let kill = killer(&Arc::downgrade(&world));
@@ -119,7 +119,7 @@ fn rotation_survives_a_crash_at_any_write() {
 #[ignore = "slow"]
 fn two_leaders_rotate_once() {
     for major in majors() {
-        let (world, _wire) = wired_world_on(&format!("twin-two-{major}"), major);
+        let (world, _wire) = World::builder(&format!("twin-two-{major}")).major(major).start_wired();
         world.tenant("shop", &rotating_database());
         let _second = world.second_replica();
         for round in 0..6 {
@@ -131,7 +131,7 @@ fn two_leaders_rotate_once() {
 #[test]
 #[ignore = "slow"]
 fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
-    let (world, wire) = wired_world_on("twin-late", *majors().last().unwrap());
+    let (world, wire) = World::builder("twin-late").start_wired();
     world.tenant("shop", &rotating_database());
     let (resume, paused) = std::sync::mpsc::channel();
     wire.hold("NOLOGIN PASSWORD NULL", paused);
@@ -152,7 +152,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_is_finished_after_a_crash() {
-    let (world, wire) = wired_world_on("revoke-crash", *majors().last().unwrap());
+    let (world, wire) = World::builder("revoke-crash").start_wired();
     world.tenant("shop", &rotating_database());
     for (word, fault) in faults(&world) {
         for skipped in [0, 1, 2] {

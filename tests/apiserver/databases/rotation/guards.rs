@@ -4,9 +4,8 @@ use harness::fault::{Fault, Gate};
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::wait_until;
 use harness::world::backup::CREDENTIALS;
-use harness::world::fixtures::world;
 use harness::world::team::{rotating_database, rotation};
-use harness::world::wired::{hold, is_credential, resume, wired_world};
+use harness::world::wired::{hold, is_credential, resume};
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
@@ -44,7 +43,7 @@ fn assert_rotation_waits(world: &World, reason: &str) {
 #[test]
 #[ignore = "slow"]
 fn a_pod_on_the_second_page_keeps_the_old_login_open() {
-    let world = world("second-page");
+    let world = World::new("second-page");
     let old = world.tenant("shop", &rotating_database());
     world.pod("worker", &["uri"]);
     // Pods are listed by name, so these fill the first page.
@@ -63,7 +62,7 @@ fn a_pod_on_the_second_page_keeps_the_old_login_open() {
 #[test]
 #[ignore = "slow"]
 fn pods_that_cannot_be_listed_keep_the_old_login_open() {
-    let world = world("unlisted-pods");
+    let world = World::new("unlisted-pods");
     let old = world.tenant("shop", &rotating_database());
     world.pod("worker", &["uri"]);
     world.annotate(TENANT, "shop", "rotate", "1");
@@ -78,7 +77,7 @@ fn pods_that_cannot_be_listed_keep_the_old_login_open() {
 #[test]
 #[ignore = "slow"]
 fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
-    let world = world("last-login");
+    let world = World::new("last-login");
     let old = begin_overlap(&world);
     // A failover to a standby that has missed the switch leaves the twin like this.
     world.sql("postgres", "ALTER ROLE _shop NOLOGIN PASSWORD NULL");
@@ -94,7 +93,7 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
 #[test]
 #[ignore = "slow"]
 fn an_overlap_that_is_extended_while_its_login_is_being_closed_goes_on() {
-    let (world, wire) = wired_world("extended");
+    let (world, wire) = World::builder("extended").start_wired();
     let old = begin_overlap(&world);
     let held = hold(&wire, "NOLOGIN PASSWORD NULL", || set_overlap(&world, "0s"));
 
@@ -107,7 +106,7 @@ fn an_overlap_that_is_extended_while_its_login_is_being_closed_goes_on() {
 #[test]
 #[ignore = "slow"]
 fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
-    let (world, wire) = wired_world("withdrawn-switch");
+    let (world, wire) = World::builder("withdrawn-switch").start_wired();
     let first = world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
     let credential = uid(&world.lab.get(DATABASE, &database));
@@ -126,7 +125,7 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
 #[test]
 #[ignore = "slow"]
 fn a_team_that_is_locked_out_during_a_rotation_gets_no_other_login() {
-    let (world, wire) = wired_world("locked-out");
+    let (world, wire) = World::builder("locked-out").start_wired();
     world.tenant("shop", &rotating_database());
     // The twin is created after the current login has been tested.
     let held = hold(&wire, "CREATE ROLE", || world.annotate(TENANT, "shop", "rotate", "1"));
@@ -141,7 +140,7 @@ fn a_team_that_is_locked_out_during_a_rotation_gets_no_other_login() {
 #[test]
 #[ignore = "slow"]
 fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
-    let world = world("unread-tenant");
+    let world = World::new("unread-tenant");
     let lab = &world.lab;
     let old = world.tenant("shop", &new_database());
     let _session = world.session(&old, "shop", "SELECT 1");

@@ -9,14 +9,14 @@ use harness::fault::{Fault, Gate, Request};
 use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::program::run;
 use harness::world::fixtures::import;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use harness::{Finished as _, binary, eventually, wait_until};
 use serde_json::{Value, json};
 
 #[test]
 #[ignore = "slow"]
 fn a_rotation_at_the_connection_limit_is_delivered() {
-    let world = World::new("full", *majors().last().unwrap());
+    let world = World::new("full");
     let before = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
     let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
@@ -41,7 +41,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
 #[test]
 #[ignore = "slow"]
 fn a_rotation_that_is_not_done_says_why() {
-    let world = World::new("rotation", *majors().last().unwrap());
+    let world = World::new("rotation");
     let lab = &world.lab;
     let ask = |name: &str, request: Value| {
         let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
@@ -99,7 +99,7 @@ fn a_rotation_that_is_not_done_says_why() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
-    let world = World::new("misplaced", *majors().last().unwrap());
+    let world = World::new("misplaced");
     let (lab, secret) = (&world.lab, world.tenant("shop", &new_database()));
     let ask = |request: Value| {
         let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
@@ -126,7 +126,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
 #[test]
 #[ignore = "slow"]
 fn waiting_ends_when_the_object_is_deleted() {
-    let world = World::new("vanished", *majors().last().unwrap());
+    let world = World::new("vanished");
     let lab = &world.lab;
     lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
@@ -146,7 +146,7 @@ fn waiting_ends_when_the_object_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn rotation_during_a_delivery_is_delivered_too() {
-    let world = World::new("overtaken", *majors().last().unwrap());
+    let world = World::new("overtaken");
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
     lab.until_quiet();
@@ -170,7 +170,7 @@ fn rotation_during_a_delivery_is_delivered_too() {
 #[test]
 #[ignore = "slow"]
 fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
-    let world = World::new("awaited", *majors().last().unwrap());
+    let world = World::new("awaited");
     world.tenant("shop", &new_database());
     let (lab, database, secret) = (&world.lab, world.database_of("shop"), "main-shop-postgresql");
     let kubectl = |line: &str, input: Option<&str>| {

@@ -9,8 +9,8 @@ use covenant::controlplane::postgresql::MAJORS;
 use covenant::controlplane::{Output, Processes, free_port};
 use harness::environment::Command;
 use harness::lab::TENANT;
+use harness::world::World;
 use harness::world::team::rotating_database;
-use harness::world::{World, majors};
 use harness::{eventually, eventually_or, wait_until};
 use serde_json::{Value, json};
 
@@ -33,7 +33,7 @@ fn rotate(world: &World, request: &str) -> Value {
 #[test]
 #[ignore = "slow"]
 fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out() {
-    let world = World::new("owner-login", *majors().last().unwrap());
+    let world = World::new("owner-login");
     let first = world.tenant("shop", &rotating_database());
     let twin = rotate(&world, "1");
     assert!(owner(&world) == "t|f" && !world.logs_in(&first));
@@ -62,7 +62,7 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
     let has_pg_cron =
         |major: &u32| Path::new(&format!("/usr/lib/postgresql/{major}/lib/pg_cron.so")).exists();
     let major = MAJORS.rev().find(has_pg_cron).expect("the package postgresql-<version>-cron is installed");
-    let world = World::new("pg-cron", major);
+    let world = World::builder("pg-cron").major(major).start();
     let (server, first) = (&world.server, world.tenant("shop", &rotating_database()));
     let configure = |statements: &str| {
         world.sql("postgres", statements);
@@ -153,7 +153,7 @@ impl<'a> Pooler<'a> {
 #[test]
 #[ignore = "slow"]
 fn pgbouncer_refuses_a_retired_password() {
-    let world = World::new("pgbouncer", *majors().last().unwrap());
+    let world = World::new("pgbouncer");
     let mut before = world.tenant("shop", &rotating_database());
     let pooler = Pooler::start(&world);
     let admits = |secret: &Value| (pooler.current_user(secret).stdout.trim() == "shop").then_some(());

@@ -12,7 +12,6 @@ use harness::lab::{DATABASE, TENANT};
 use harness::world::synchronous::{require_standby, until_warned};
 use harness::world::team::rotating_database;
 use harness::world::wire::Wire;
-use harness::world::wired::wired_world;
 use harness::world::{World, new_database, on_each};
 use serde_json::Value;
 
@@ -20,7 +19,7 @@ const WARNING: &str = "warning: No standby of PostgreSQLInstance \"main\" has co
 
 /// A world behind a proxy with the Tenant `shop`, and that Tenant's Secret.
 fn wired_shop(id: &str) -> (Arc<World>, Wire, Value) {
-    let (world, wire) = wired_world(id);
+    let (world, wire) = World::builder(id).start_wired();
     let secret = world.tenant("shop", &new_database());
     (world, wire, secret)
 }

@@ -12,7 +12,7 @@ fn is_member(world: &World) -> bool {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_only_borrows_the_membership() {
-    let world = World::new("borrowed", 14);
+    let world = World::builder("borrowed").major(14).start();
     set_authentication_timeout(&world, NEVER);
     let leaked = world.tenant("shop", &new_database());
     let _session = world.session(&leaked, "shop", "REVOKE shop FROM administrator");
@@ -29,7 +29,7 @@ fn a_revocation_only_borrows_the_membership() {
 #[test]
 #[ignore = "slow"]
 fn a_drop_takes_the_membership_back_unless_that_brings_a_foreign_group() {
-    let world = World::new("regained", 14);
+    let world = World::builder("regained").major(14).start();
     let secret = world.tenant("shop", &new_database());
     let _session = world.session(&secret, "shop", "REVOKE shop FROM administrator");
     world.sql("postgres", "CREATE ROLE rds_iam ROLE shop");

@@ -4,9 +4,9 @@ use std::process::Stdio;
 
 use harness::environment::Command;
 use harness::lab::TENANT;
+use harness::wait_until;
 use harness::world::held_login::HeldLogin;
 use harness::world::{World, majors, new_database, on_each};
-use harness::{postgresql, wait_until};
 
 use super::{
     NEVER, WAITING, begin_waiting_revocation, blocked_login, lock_lobby, set_authentication_timeout,
@@ -48,11 +48,12 @@ fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() 
 #[ignore = "slow"]
 fn the_work_of_others_is_neither_awaited_nor_ended() {
     for major in majors() {
-        let server = postgresql::start(
-            major,
-            "max_prepared_transactions = 2\nautovacuum = on\nautovacuum_naptime = 1",
-        );
-        let world = World::without_instance(&format!("busy-neighbour-{major}"), server);
+        let settings = "max_prepared_transactions = 2\nautovacuum = on\nautovacuum_naptime = 1";
+        let world = World::builder(&format!("busy-neighbour-{major}"))
+            .major(major)
+            .settings(settings)
+            .without_instance()
+            .start();
         world.instance("main", &world.server);
         set_authentication_timeout(&world, NEVER);
         world.tenant("shop", &new_database());

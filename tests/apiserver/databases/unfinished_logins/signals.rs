@@ -72,7 +72,7 @@ fn a_role_that_may_signal_everybody_signals_nobody() {
 #[test]
 #[ignore = "slow"]
 fn a_login_is_awaited_if_the_admin_role_cannot_act_as_its_role() {
-    let world = World::new("no-set-role", 18);
+    let world = World::builder("no-set-role").major(18).start();
     let leaked = world.tenant("shop", &new_database());
     world.sql("postgres", "REVOKE SET OPTION FOR shop FROM administrator GRANTED BY administrator");
     let lock = lock_lobby(&world);

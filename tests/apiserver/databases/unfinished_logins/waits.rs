@@ -3,7 +3,7 @@
 use harness::lab::{TENANT, message};
 use harness::wait_until;
 use harness::world::held_login::HeldLogin;
-use harness::world::wired::{hold, wired_world};
+use harness::world::wired::hold;
 use harness::world::{World, majors, new_database, on_each};
 
 use super::{NEVER, WAITING, begin_waiting_revocation, has_login, set_authentication_timeout};
@@ -36,7 +36,7 @@ fn a_retry_does_not_wait_for_later_logins() {
 #[ignore = "slow"]
 fn the_role_stays_closed_across_a_crash() {
     for major in majors() {
-        let world = World::new(&format!("crashed-wait-{major}"), major);
+        let world = World::builder(&format!("crashed-wait-{major}")).major(major).start();
         set_authentication_timeout(&world, NEVER);
         let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
         begin_waiting_revocation(&world, "shop");
@@ -75,7 +75,7 @@ fn closing_a_role_that_was_opened_meanwhile_takes_a_new_list() {
 #[test]
 #[ignore = "slow"]
 fn another_start_of_the_server_takes_a_new_list() {
-    let (world, wire) = wired_world("other-server");
+    let (world, wire) = World::builder("other-server").start_wired();
     world.sql("postgres", "ALTER SYSTEM SET log_statement = 'all'");
     set_authentication_timeout(&world, NEVER);
     let mut secret = world.tenant("shop", &new_database());
@@ -101,7 +101,7 @@ fn another_start_of_the_server_takes_a_new_list() {
 #[test]
 #[ignore = "slow"]
 fn a_password_that_a_session_sets_just_before_its_end_is_useless() {
-    let (world, wire) = wired_world("last-password");
+    let (world, wire) = World::builder("last-password").start_wired();
     let mut secret = world.tenant("shop", &new_database());
     let stalled = HeldLogin::start(&world.server, &world.administrator());
     let held = hold(&wire, "pg_terminate_backend", || world.annotate(TENANT, "shop", "revoke", "1"));

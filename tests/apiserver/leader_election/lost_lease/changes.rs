@@ -14,7 +14,6 @@ use harness::running::Running;
 use harness::world::fixtures::import;
 use harness::world::team::rotating_database;
 use harness::world::wire::Wire;
-use harness::world::wired::wired_world;
 use harness::world::{World, new_database, store};
 use harness::{eventually_or, wait_until};
 use serde_json::{Value, json};
@@ -35,7 +34,7 @@ struct Succession {
 
 impl Succession {
     fn new(id: &str) -> Self {
-        let (world, wire) = wired_world(id);
+        let (world, wire) = World::builder(id).start_wired();
         log_changes(&world);
         Self { world, wire }
     }

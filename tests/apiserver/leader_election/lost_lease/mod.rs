@@ -18,7 +18,6 @@ use harness::controller::Controller;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, TENANT, controllers};
 use harness::world::wire::Wire;
-use harness::world::wired::wired_world;
 use harness::world::{World, new_database, store};
 use harness::{PATIENCE, eventually, wait_until};
 use serde_json::json;
@@ -34,7 +33,7 @@ struct Race {
 
 impl Race {
     fn new(id: &str) -> Self {
-        let (world, wire) = wired_world(id);
+        let (world, wire) = World::builder(id).start_wired();
         world.kill();
         log_changes(&world);
         let (release, until) = mpsc::channel();

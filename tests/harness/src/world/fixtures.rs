@@ -4,15 +4,11 @@ use covenant::controller::database::credentials::{Credential, Password};
 use covenant::controller::database::rotation::Rotation;
 use serde_json::{Value, json};
 
-use super::{World, majors};
+use super::World;
 use crate::environment::Command;
 use crate::lab::{DATABASE, TENANT, uid};
 use crate::program::{Run, run};
 use crate::{Finished as _, binary, eventually, wait_until};
-
-pub fn world(id: &str) -> World {
-    World::new(id, *majors().last().unwrap())
-}
 
 /// Runs SQL with the login in the Tenant's Secret.
 pub fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {

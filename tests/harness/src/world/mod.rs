@@ -2,6 +2,7 @@
 //! process.
 
 pub mod backup;
+mod builder;
 pub mod evidence;
 pub mod fixtures;
 pub mod held_login;
@@ -31,20 +32,23 @@ use crate::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers};
 use crate::running::Running;
 use crate::{Finished as _, postgresql, wait_until};
 
+pub use self::builder::Builder;
 pub use crate::postgresql::majors;
+
+const LOG_EVERYTHING: &str = "log_statement = all\nlog_connections = on";
 
 /// Runs `scenario` in a new test environment for each version in `COVENANT_TEST_POSTGRESQL`, or else for the newest.
 #[expect(clippy::print_stdout, reason = "shown when it fails")]
 pub fn on_each(id: &str, scenario: impl Fn(&World)) {
     for major in postgresql::requested_majors().unwrap_or_else(|| vec![*MAJORS.end()]) {
         println!("{id} on PostgreSQL {major}");
-        scenario(&World::new(&format!("{id}-{major}"), major));
+        scenario(&World::builder(&format!("{id}-{major}")).major(major).start());
     }
 }
 
 /// Starts a PostgreSQL server with TLS that logs every statement and connection.
 pub fn server(major: u32) -> PostgreSql {
-    postgresql::start(major, "log_statement = all\nlog_connections = on")
+    postgresql::start(major, LOG_EVERYTHING)
 }
 
 /// Starts a PostgreSQL server without TLS, so that a proxy can read the traffic.
@@ -71,34 +75,14 @@ pub struct World {
 }
 
 impl World {
-    /// Creates an environment with running controllers but no Instance.
-    pub fn without_instance(id: &str, server: PostgreSql) -> Self {
-        Self::inspected_every(DatabaseController::INSPECT_INTERVAL, id, server)
+    /// Starts a PostgreSQL server of the newest version under test, the controllers, and the Ready Instance `main`.
+    pub fn new(id: &str) -> Self {
+        Self::builder(id).start()
     }
 
-    /// Like `without_instance`, but the controller checks each Instance's server at the given interval.
-    pub fn inspected_every(inspect_interval: Duration, id: &str, server: PostgreSql) -> Self {
-        let (running, flags, lab) = (Mutex::default(), Mutex::default(), Arc::new(Lab::new(id)));
-        let world = Self { running, flags, inspect_interval, server, lab };
-        world.start();
-        world
-    }
-
-    /// Creates an environment with running controllers, a new PostgreSQL server, and a Ready Instance `main` for that
-    /// server.
-    pub fn new(id: &str, major: u32) -> Self {
-        let world = Self::without_instance(id, server(major));
-        world.instance("main", &world.server);
-        world.lab.until_reason(INSTANCE, "main", "Ready");
-        world
-    }
-
-    /// Like `new`, but the controller checks the PostgreSQL server every two seconds.
-    pub fn inspected_often(id: &str, major: u32) -> Self {
-        let mut world = Self::new(id, major);
-        world.inspect_interval = Duration::from_secs(2);
-        world.restart_with(Vec::new());
-        world
+    /// Prepares a world that differs from that of [`Self::new`].
+    pub fn builder(id: &str) -> Builder<'_> {
+        Builder::new(id)
     }
 
     /// Starts the controllers.

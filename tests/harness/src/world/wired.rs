@@ -1,37 +1,15 @@
-//! A `World` whose controllers reach PostgreSQL through a [`Wire`], and guards that hold a statement in it.
+//! Guards that hold a statement in the [`Wire`] between the controllers and PostgreSQL.
 
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, Weak};
 
 use serde_json::json;
 
+use super::World;
 use super::wire::{Fault, Wire};
-use super::{World, instance_spec, majors, plain_server};
 use crate::fault::Request;
-use crate::lab::{DATABASE, INSTANCE};
+use crate::lab::DATABASE;
 use crate::wait_until;
-
-/// Creates a test environment whose controllers reach PostgreSQL through the fault-injecting proxy `Wire`.
-pub fn wired_world_on(id: &str, major: u32) -> (Arc<World>, Wire) {
-    let world = Arc::new(World::without_instance(id, plain_server(major)));
-    let wire = wired_instance(&world);
-    (world, wire)
-}
-
-/// Creates the Instance `main` for a `Wire` in front of the world's server, and waits until it is Ready.
-pub fn wired_instance(world: &World) -> Wire {
-    let server = &world.server;
-    let wire = Wire::start(server.port);
-    world.admin_secret(
-        "main",
-        &json!({"username": server.administrator, "password": server.administrator_password}),
-    );
-    let mut spec = instance_spec("main", wire.port);
-    spec["endpoint"]["sslMode"] = "disable".into();
-    world.lab.create(INSTANCE, "main", &spec);
-    world.lab.until_reason(INSTANCE, "main", "Ready");
-    wire
-}
 
 pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
     let world = world.clone();
@@ -40,10 +18,6 @@ pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
             world.kill();
         }
     })
-}
-
-pub fn wired_world(id: &str) -> (Arc<World>, Wire) {
-    wired_world_on(id, *majors().last().unwrap())
 }
 
 /// A statement that the server gets when this value is dropped.

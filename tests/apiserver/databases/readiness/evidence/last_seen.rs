@@ -5,8 +5,6 @@ use harness::world::evidence::Store;
 use harness::world::{World, new_database};
 use serde_json::json;
 
-use super::inspected_world;
-
 /// Waits until the Tenant names `cause`, and asserts that it keeps its `reason` and has dropped the `old` advice.
 #[track_caller]
 fn until_replaced(world: &World, tenant: &str, reason: &str, old: &str, cause: &str) -> String {
@@ -92,7 +90,7 @@ fn revoke_a_superuser(world: &World) {
 #[test]
 #[ignore = "slow"]
 fn advice_is_about_the_last_check() {
-    let world = &inspected_world("last-seen");
+    let world = &World::builder("last-seen").inspected_often().start();
     world.sql(
         "template1",
         "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",

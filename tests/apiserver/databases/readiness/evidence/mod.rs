@@ -7,9 +7,3 @@ mod last_seen;
 mod outages;
 mod secrets;
 pub mod store;
-
-use harness::world::{World, majors};
-
-fn inspected_world(id: &str) -> World {
-    World::inspected_often(id, *majors().last().unwrap())
-}

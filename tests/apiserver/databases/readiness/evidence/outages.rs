@@ -9,8 +9,6 @@ use harness::world::team::rotating_database;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use super::inspected_world;
-
 const TENANTS: [&str; 2] = ["orders", "reports"];
 
 /// Creates an owner and its guest, and returns them once both are Ready.
@@ -36,7 +34,7 @@ fn until_instance(world: &World, status: &str) {
 #[test]
 #[ignore = "slow"]
 fn an_outage_alone_leaves_working_tenants_ready_across_a_restart() {
-    let world = inspected_world("outage-alone");
+    let world = World::builder("outage-alone").inspected_often().start();
     let (lab, server) = (&world.lab, &world.server);
     let first = owner_and_guest(&world);
     let assert_stay_ready = || {
@@ -81,7 +79,7 @@ fn an_outage_alone_leaves_working_tenants_ready_across_a_restart() {
 #[test]
 #[ignore = "slow"]
 fn two_login_rotations_and_a_new_ca_leave_tenants_ready() {
-    let world = inspected_world("planned-changes");
+    let world = World::builder("planned-changes").inspected_often().start();
     let server = &world.server;
     let first = owner_and_guest(&world);
     for request in ["1", "2"] {

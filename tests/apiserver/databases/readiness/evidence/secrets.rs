@@ -8,12 +8,10 @@ use harness::eventually;
 use harness::fault::{Fault, Proxy, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::world::evidence::{assert_edit_waits, messages};
-use harness::world::new_database;
 use harness::world::team::rotating_database;
+use harness::world::{World, new_database};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
-
-use super::inspected_world;
 
 const SECRET: &str = "main-shop-postgresql";
 /// A write to the Secret that ends within this time changes no condition.
@@ -45,7 +43,7 @@ fn wait_before_not_ready(proxy: &Proxy, asked_at: Timestamp) -> SignedDuration {
 #[test]
 #[ignore = "slow"]
 fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
-    let world = inspected_world("no-admin-secret");
+    let world = World::builder("no-admin-secret").inspected_often().start();
     world.tenant("shop", &new_database());
     world.delete_admin_secret();
     world.restart_with(Vec::new());
@@ -55,7 +53,7 @@ fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
 #[test]
 #[ignore = "slow"]
 fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
-    let world = inspected_world("no-password");
+    let world = World::builder("no-password").inspected_often().start();
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     world.kubectl_on_credential("shop", "delete", &[]);
@@ -71,7 +69,7 @@ fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
 #[test]
 #[ignore = "slow"]
 fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
-    let world = inspected_world("preload");
+    let world = World::builder("preload").inspected_often().start();
     let lab = &world.lab;
     let secret = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER DATABASE shop SET session_preload_libraries = 'absent'");
@@ -93,7 +91,7 @@ fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
 #[test]
 #[ignore = "slow"]
 fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
-    let world = inspected_world("held-write");
+    let world = World::builder("held-write").inspected_often().start();
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -119,7 +117,7 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
 #[test]
 #[ignore = "slow"]
 fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
-    let world = inspected_world("harmless-write");
+    let world = World::builder("harmless-write").inspected_often().start();
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
     let mut round = 0;
@@ -157,7 +155,7 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
 #[test]
 #[ignore = "slow"]
 fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
-    let world = inspected_world("no-createdb");
+    let world = World::builder("no-createdb").inspected_often().start();
     let lab = &world.lab;
     let leaked = world.tenant("shop", &rotating_database());
     world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));

@@ -3,7 +3,6 @@
 use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::world::backup::CREDENTIALS;
-use harness::world::fixtures::world;
 use harness::world::team::{rotating_database, rotation};
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
@@ -37,7 +36,7 @@ fn restore_login(world: &World, secret: &Value) {
 #[test]
 #[ignore = "slow"]
 fn an_outdated_stored_password_does_not_replace_the_working_one() {
-    let world = world("old-store");
+    let world = World::new("old-store");
     world.tenant("shop", &new_database());
     let backup = back_up_credential(&world);
     world.rotate("shop", "1");
@@ -55,7 +54,7 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
 #[test]
 #[ignore = "slow"]
 fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
-    let world = world("old-overlap");
+    let world = World::new("old-overlap");
     let mut spec = rotating_database();
     spec["rotation"]["minOverlap"] = "1h".into();
     world.tenant("shop", &spec);
@@ -77,7 +76,7 @@ fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
 #[test]
 #[ignore = "slow"]
 fn a_retired_login_that_a_restore_opens_is_closed_again() {
-    let world = World::inspected_often("old-server", *harness::world::majors().last().unwrap());
+    let world = World::builder("old-server").inspected_often().start();
     world.tenant("shop", &rotating_database());
     // The first rotation retires the owner, and the second one the twin.
     for request in ["1", "2"] {
@@ -93,7 +92,7 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
 #[test]
 #[ignore = "slow"]
 fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
-    let world = World::inspected_often("old-released", *harness::world::majors().last().unwrap());
+    let world = World::builder("old-released").inspected_often().start();
     let leaked = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     world.lab.delete(TENANT, "shop");

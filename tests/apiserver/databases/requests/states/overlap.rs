@@ -1,15 +1,15 @@
 //! Tests that `maxOverlap` ends the old login in every state.
 
 use harness::lab::{DATABASE, TENANT, uid};
+use harness::world::World;
 use harness::world::backup::CREDENTIALS;
-use harness::world::fixtures::world;
 
 use super::{limit_overlap, password_works, tenant_in_overlap, until_password_is_refused};
 
 #[test]
 #[ignore = "slow"]
 fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
-    let world = world("max-overlap");
+    let world = World::new("max-overlap");
     let released = tenant_in_overlap(&world, "released");
     let lost = tenant_in_overlap(&world, "lost");
     limit_overlap(&world, "released", "30s");

@@ -3,7 +3,6 @@
 use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, Narrowing, TENANT, message};
 use harness::wait_until;
-use harness::world::fixtures::world;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
@@ -24,7 +23,7 @@ fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, 
 #[test]
 #[ignore = "slow"]
 fn revoke_runs_whatever_happened_on_the_server() {
-    let world = world("revoke-server");
+    let world = World::new("revoke-server");
     revokes_after(&world, "given", |_, _| world.sql("postgres", "ALTER DATABASE given OWNER TO postgres"));
     revokes_after(&world, "dropped", |_, _| world.sql("postgres", "DROP DATABASE dropped WITH (FORCE)"));
     revokes_after(&world, "rights", |_, _| {
@@ -37,7 +36,7 @@ fn revoke_runs_whatever_happened_on_the_server() {
 #[test]
 #[ignore = "slow"]
 fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
-    let world = world("revoke-objects");
+    let world = World::new("revoke-objects");
     let lab = &world.lab;
     revokes_after(&world, "held", |database, _| {
         add_foreign_finalizer(&world, "held");
@@ -73,7 +72,7 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
 #[test]
 #[ignore = "slow"]
 fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
-    let world = world("revoke-deleted");
+    let world = World::new("revoke-deleted");
     let leaked = world.tenant("unseen", &new_database());
     world.kill();
     world.lab.delete(TENANT, "unseen");
@@ -94,7 +93,7 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
 #[test]
 #[ignore = "slow"]
 fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
-    let world = world("revoke-retained");
+    let world = World::new("revoke-retained");
     let leaked = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     world.lab.delete(TENANT, "shop");
@@ -111,7 +110,7 @@ fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn an_instance_that_is_being_deleted_still_serves_its_databases() {
-    let world = world("instance-deleted");
+    let world = World::new("instance-deleted");
     let leaked = world.tenant("shop", &new_database());
     world.tenant("other", &new_database());
     world.lab.delete(INSTANCE, "main");
@@ -134,7 +133,7 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
 #[test]
 #[ignore = "slow"]
 fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
-    let world = world("instance-again");
+    let world = World::new("instance-again");
     let lab = &world.lab;
     let leaked = world.tenant("shop", &new_database());
     let database = world.database_of("shop");

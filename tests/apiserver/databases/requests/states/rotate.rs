@@ -3,7 +3,6 @@
 use harness::Finished as _;
 use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message};
-use harness::world::fixtures::world;
 use harness::world::team::Session;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
@@ -29,7 +28,7 @@ fn rotate_waits_until(world: &World, request: &str, working: &Value, unblock: im
 #[test]
 #[ignore = "slow"]
 fn rotate_waits_while_the_secret_cannot_be_written() {
-    let world = world("unwritable");
+    let world = World::new("unwritable");
     let lab = &world.lab;
     let on_secret = |verb: &str, arguments: &[&str]| {
         lab.cluster()
@@ -67,7 +66,7 @@ fn lock_role(world: &World) -> Session {
 #[test]
 #[ignore = "slow"]
 fn a_password_is_not_delivered_before_the_server_has_it() {
-    let world = world("lost-locked");
+    let world = World::new("lost-locked");
     let working = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     world.kubectl_on_credential("shop", "delete", &[]);
@@ -86,7 +85,7 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
 #[test]
 #[ignore = "slow"]
 fn rotate_does_not_open_a_login_that_was_closed_while_it_waited() {
-    let world = world("closed-meanwhile");
+    let world = World::new("closed-meanwhile");
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     let lock = lock_role(&world);

@@ -3,9 +3,7 @@
 use harness::lab::{DATABASE, TENANT};
 use harness::postgresql::Frozen;
 use harness::wait_until;
-use harness::world::fixtures::world;
 use harness::world::team::rotating_database;
-use harness::world::wired::wired_world;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
@@ -23,7 +21,7 @@ fn events_of(world: &World, database: &str) -> Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn abandon_keeps_a_database_whose_drop_has_not_started() {
-    let world = world("abandon");
+    let world = World::new("abandon");
     let lab = &world.lab;
     let tenants = ["a", "b", "c", "d", "e", "f"];
     let secrets = tenants.map(|tenant| world.tenant(tenant, &new_database()));
@@ -62,7 +60,7 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
 #[test]
 #[ignore = "slow"]
 fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
-    let (world, wire) = wired_world("withdrawn");
+    let (world, wire) = World::builder("withdrawn").start_wired();
     let lab = &world.lab;
     let unrotated = world.tenant("cancelled", &rotating_database());
     let [old, _] = tenant_in_overlap(&world, "extended");
@@ -105,7 +103,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
 #[test]
 #[ignore = "slow"]
 fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
-    let world = world("late-policy");
+    let world = World::new("late-policy");
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     world.kill();

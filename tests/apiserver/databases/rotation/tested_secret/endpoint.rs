@@ -5,13 +5,13 @@ use std::sync::mpsc;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::world::wire::Wire;
-use harness::world::wired::{hold, wired_world};
+use harness::world::wired::hold;
 use harness::world::{World, majors, new_database, server};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::readers::reader;
-use super::{admit, check_now, world};
+use super::{admit, check_now};
 
 const KEPT: &str = "keeps the earlier endpoint";
 
@@ -22,7 +22,7 @@ fn edit(world: &World, endpoint: &Value) {
 #[test]
 #[ignore = "slow"]
 fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
-    let world = world("new-endpoint");
+    let world = World::builder("new-endpoint").inspected_often().start();
     let first = world.tenant("shop", &new_database());
     let other = server(*majors().last().unwrap());
     other.stop().unwrap();
@@ -73,7 +73,7 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
 #[test]
 #[ignore = "slow"]
 fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_has_worked_there() {
-    let world = world("reader-endpoint");
+    let world = World::builder("reader-endpoint").inspected_often().start();
     let first = reader(&world);
     // The proxy has no TLS, so through it the reader gets into its own database, but not into `orders`.
     let proxy = Wire::start(world.server.port);
@@ -97,7 +97,7 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
 #[test]
 #[ignore = "slow"]
 fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_its_inspection() {
-    let (world, earlier) = wired_world("overtaken-check");
+    let (world, earlier) = World::builder("overtaken-check").start_wired();
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let database = world.database_of("shop");
@@ -114,7 +114,7 @@ fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_it
         instance["status"]["observedGeneration"] == instance["metadata"]["generation"]
     };
     // On a slow machine, the inspection can time out before the check begins.
-    wait_until("the check is held", || earlier.is_over() || is_inspected());
+    wait_until("the check is held", || earlier.has_matched() || is_inspected());
     drop(inspection);
     wait_until("the inspection has ended", is_inspected);
     drop(check);
@@ -137,7 +137,7 @@ fn kill_and_mistype_port(world: &World) -> PostgreSql {
 #[test]
 #[ignore = "slow"]
 fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
-    let world = world("deleted-secret");
+    let world = World::builder("deleted-secret").inspected_often().start();
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
@@ -155,7 +155,7 @@ fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
 #[test]
 #[ignore = "slow"]
 fn an_edited_port_is_not_taken_for_the_working_endpoint() {
-    let world = world("edited-port");
+    let world = World::builder("edited-port").inspected_often().start();
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);

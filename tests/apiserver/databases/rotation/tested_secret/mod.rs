@@ -4,11 +4,7 @@ mod endpoint;
 mod readers;
 mod refused;
 
-use harness::world::{World, majors};
-
-fn world(id: &str) -> World {
-    World::inspected_often(id, *majors().last().unwrap())
-}
+use harness::world::World;
 
 /// Replaces `pg_hba.conf` with lines for the administrators and these, each a connection type, a database and a user.
 fn admit(world: &World, lines: &[&str]) {

@@ -5,7 +5,7 @@ use harness::world::team::{rotating_database, rotation};
 use harness::world::{World, on_each};
 use serde_json::{Value, json};
 
-use super::{admit, check_now, world};
+use super::{admit, check_now};
 
 const BY_NAME: [&str; 2] = ["hostssl shop all", "hostssl orders shop"];
 
@@ -26,7 +26,7 @@ fn until_blocked(world: &World, part: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_reader_keeps_the_only_login_that_its_database_admits() {
-    let world = world("reader-admitted");
+    let world = World::builder("reader-admitted").inspected_often().start();
     let first = reader(&world);
     admit(&world, &BY_NAME);
     world.annotate(TENANT, "shop", "rotate", "1");
@@ -68,7 +68,7 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
 #[test]
 #[ignore = "slow"]
 fn a_reader_rotates_at_a_connection_limit_and_without_any_access() {
-    let world = world("reader-exceptions");
+    let world = World::builder("reader-exceptions").inspected_often().start();
     reader(&world);
     world.sql("postgres", "ALTER DATABASE orders CONNECTION LIMIT 0; ALTER DATABASE shop CONNECTION LIMIT 0");
     world.annotate(TENANT, "shop", "rotate", "1");

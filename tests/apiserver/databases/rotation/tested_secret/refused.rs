@@ -6,7 +6,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
-use super::{check_now, world};
+use super::check_now;
 
 fn set_overlap(world: &World, time: &str) {
     let rotation = json!({"minOverlap": time, "maxOverlap": time});
@@ -46,7 +46,7 @@ fn end_overlap(world: &World) -> String {
 #[test]
 #[ignore = "slow"]
 fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_login() {
-    let world = world("lost-switch");
+    let world = World::builder("lost-switch").inspected_often().start();
     world.tenant("shop", &rotating_database());
     // The first failover loses the twin itself, and the second one only its password and LOGIN.
     for request in ["1", "2"] {
@@ -67,7 +67,7 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
 #[test]
 #[ignore = "slow"]
 fn after_a_lost_switch_an_administrators_lock_out_stays() {
-    let world = world("lost-locked");
+    let world = World::builder("lost-locked").inspected_often().start();
     world.tenant("shop", &rotating_database());
     for when in ["before", "after"] {
         lose_switch(&world, when);
@@ -88,7 +88,7 @@ fn after_a_lost_switch_an_administrators_lock_out_stays() {
 #[test]
 #[ignore = "slow"]
 fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session() {
-    let world = world("lost-revocation");
+    let world = World::builder("lost-revocation").inspected_often().start();
     let leaked = world.tenant("shop", &new_database());
     let standby = Standby::of(&world.server);
     world.annotate(TENANT, "shop", "revoke", "1");
@@ -105,7 +105,7 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
 #[ignore = "slow"]
 fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     // From PostgreSQL 16 on, REPLICATION is no obstacle.
-    let world = World::new("attributes", 14);
+    let world = World::builder("attributes").major(14).start();
     world.tenant("shop", &rotating_database());
     world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotated("shop", "1");
