@@ -94,7 +94,7 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
     let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
     assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
     world.follow_sql("shop", &message, "ROLLBACK PREPARED");
-    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
+    world.until_revoked("shop", "1");
     assert!(!world.logs_in(&leaked));
 
     let database = world.database_of("shop");
@@ -102,7 +102,7 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
     world.annotate(DATABASE, &database, "rotate", "1");
     let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
     world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
-    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.until_answered(DATABASE, &database, "rotation", "1");
 }
 
 #[test]

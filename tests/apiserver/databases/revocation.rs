@@ -102,6 +102,6 @@ fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
     world.annotate(DATABASE, &database, "rotate", "1");
-    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.until_answered(DATABASE, &database, "rotation", "1");
     assert!(world.sessions() == "0" && !world.logs_in(&secret));
 }

@@ -71,8 +71,7 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     world.lab.until_reason(DATABASE, &database, "CredentialStoreFailed");
     assert!(world.logs_in(&current));
     platform.vault.unseal();
-    let bound =
-        world.lab.until(DATABASE, &database, "answered", |found| found["status"]["revocation"] == "leak");
+    let bound = world.until_answered(DATABASE, &database, "revocation", "leak");
     assert!(ready(&bound).unwrap().0 == "True" && world.logs_in(&current));
 }
 

@@ -10,7 +10,7 @@ use super::{DELIVERED, Platform};
 
 impl Platform {
     #[track_caller]
-    fn until_message(&self, kind: &str, name: &str, reason: &str, part: &str) {
+    fn until_reason_with(&self, kind: &str, name: &str, reason: &str, part: &str) {
         self.world.lab.until(kind, name, part, |object| {
             ready(object).is_some_and(|ready| ready.1 == reason) && message(object).contains(part)
         });
@@ -34,7 +34,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     let platform = Platform::new("bao-life");
     let (world, lab, vault) = (&platform.world, &platform.world.lab, &platform.vault);
     lab.create(TENANT, "shop", &new_database());
-    platform.until_message(TENANT, "shop", "DeliveryPending", DELIVERED);
+    platform.until_reason_with(TENANT, "shop", "DeliveryPending", DELIVERED);
     let _operator = platform.operator();
     lab.until_reason(TENANT, "shop", "Ready");
     let (database, id) = (world.database_of("shop"), platform.database_uid("shop"));
@@ -105,7 +105,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
     let database = world.database_of("shop");
     operator::break_store(lab);
     platform.ask_for_rotation(&database, "1");
-    platform.until_message(
+    platform.until_reason_with(
         DATABASE,
         &database,
         "CredentialStoreFailed",
@@ -203,7 +203,7 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     lab.cluster().kubectl(&["delete", "-f", &shipped("openbao/policy.yaml")]).success();
     wait_until("the policy is gone", || create(&plain).is_success());
     lab.create(TENANT, "late", &new_database());
-    platform.until_message(TENANT, "late", "DeliveryFailed", "covenant-deliver is not in force");
+    platform.until_reason_with(TENANT, "late", "DeliveryFailed", "covenant-deliver is not in force");
     assert!(platform.object("externalsecret", "main-late-postgresql").is_null());
 }
 
@@ -218,15 +218,15 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     let database = world.database_of("shop");
     vault.seal();
     platform.ask_for_rotation(&database, "1");
-    platform.until_message(DATABASE, &database, "CredentialStoreFailed", "sealed");
+    platform.until_reason_with(DATABASE, &database, "CredentialStoreFailed", "sealed");
     lab.create(TENANT, "late", &new_database());
-    platform.until_message(TENANT, "late", "ProvisioningFailed", "sealed");
+    platform.until_reason_with(TENANT, "late", "ProvisioningFailed", "sealed");
     lab.delete(TENANT, "leaving");
     lab.until_gone(TENANT, "leaving");
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
     assert!(world.logs_in(&first));
     platform.delete("secret", DELIVERED);
-    platform.until_message(TENANT, "shop", "DeliveryFailed", "sealed");
+    platform.until_reason_with(TENANT, "shop", "DeliveryFailed", "sealed");
 
     vault.unseal();
     lab.until_reason(TENANT, "late", "Ready");
@@ -235,7 +235,7 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
 
     vault.call("DELETE", &format!("secret/data/covenant/{}", platform.database_uid("shop")), &json!({}));
     world.restart_with(vault.flags(&[]));
-    platform.until_message(DATABASE, &database, "CredentialLost", "undelete it");
+    platform.until_reason_with(DATABASE, &database, "CredentialLost", "undelete it");
     world.rotate("shop", "2");
     assert!(world.logs_in(&world.secret("shop")));
 }
@@ -256,7 +256,12 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     );
     let objects = [("secret", "login"), ("externalsecret", DELIVERED)];
     for (kind, name) in objects {
-        platform.until_message(TENANT, "shop", "SecretNameTaken", &format!("kubectl delete {kind} {name}"));
+        platform.until_reason_with(
+            TENANT,
+            "shop",
+            "SecretNameTaken",
+            &format!("kubectl delete {kind} {name}"),
+        );
         assert!(platform.object(kind, name)["metadata"]["ownerReferences"].is_null());
         lab.follow(&message(&lab.get(TENANT, "shop")), name);
     }
@@ -297,9 +302,9 @@ fn an_import_is_read_from_any_mount_and_never_written() {
     world.sql("postgres", "CREATE DATABASE old OWNER old");
     vault.mount("teams/kv");
     import("old", "teams/kv", "shop/old");
-    platform.until_message(DATABASE, "old", "ImportRefused", "must allow that on teams/kv/data/shop/old");
+    platform.until_reason_with(DATABASE, "old", "ImportRefused", "must allow that on teams/kv/data/shop/old");
     vault.policy("more", r#"path "teams/kv/*" { capabilities = ["read", "update", "delete"] }"#);
-    platform.until_message(DATABASE, "old", "ImportRefused", "does not exist");
+    platform.until_reason_with(DATABASE, "old", "ImportRefused", "does not exist");
     set_password("a b+c/@:~*\"é{{");
     let secret = world.tenant("shop", &json!({"databaseRef": {"name": "old"}}));
     assert!(world.logs_in(&secret));
@@ -308,7 +313,7 @@ fn an_import_is_read_from_any_mount_and_never_written() {
     let uri = json!({"username": "postgresql://old:canary@db/old", "password": secret["password"]});
     vault.post("teams/kv/data/shop/old", &json!({"data": uri}));
     world.restart_with(vault.flags(&[]));
-    platform.until_message(DATABASE, "old", "ImportRefused", "swapped keys");
+    platform.until_reason_with(DATABASE, "old", "ImportRefused", "swapped keys");
     lab.until_quiet();
     let shown =
         [lab.get(DATABASE, "old"), lab.get(TENANT, "shop"), platform.object("externalsecret", DELIVERED)];
@@ -323,7 +328,7 @@ fn an_import_is_read_from_any_mount_and_never_written() {
 
     world.tenant("other", &new_database());
     import("twin", "secret", &format!("covenant/{}", platform.database_uid("other")));
-    platform.until_message(DATABASE, "twin", "ImportRefused", "which still exists");
+    platform.until_reason_with(DATABASE, "twin", "ImportRefused", "which still exists");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Follows the manual's steps for moving a database to another Instance of its server.
 
 use covenant::controller::database::server::marker;
-use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::wait_until;
 use harness::world::people::steps_of;
 use harness::world::team::rotating_database;
@@ -47,7 +47,6 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
 
     // A role that really is left over shows that a later inspection has written the note.
     world.sql("postgres", &format!("CREATE ROLE stray; COMMENT ON ROLE stray IS '{}'", marker("gone")));
-    let note =
-        message(&lab.until(INSTANCE, "main", "the note", |instance| message(instance).contains("stray")));
+    let note = world.until_message(INSTANCE, "main", "stray");
     assert!(!note.contains("orders"), "{note}");
 }

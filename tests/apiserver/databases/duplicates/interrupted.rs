@@ -37,7 +37,7 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     let waiting = world.until_message(DATABASE, &alone, "429");
     assert!(waiting.starts_with(WARNING) && waiting.contains("abandon"), "{waiting}");
     world.annotate(DATABASE, &alone, "revoke", "1");
-    lab.until(DATABASE, &alone, "revoked", |database| database["status"]["revocation"] == "1");
+    world.until_answered(DATABASE, &alone, "revocation", "1");
     assert!(!world.logs_in(&leaked));
     assert_eq!(world.count("alone"), (1, 1));
     lab.until_namespace_gone(&lab.namespace);

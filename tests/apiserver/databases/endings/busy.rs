@@ -12,7 +12,7 @@ use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{hold_before_connecting, inspect, processes, uninspected_world, until_revoked};
+use super::{hold_before_connecting, inspect, processes, uninspected_world};
 
 /// Waits until two statements satisfy `condition`, and runs `scenario`, which must not wait for their timeout.
 #[track_caller]
@@ -126,7 +126,8 @@ fn without_the_standby_a_new_password_waits_neither_for_new_tenants_nor_for_endi
         let edit = json!({"metadata": {"annotations": annotations}, "spec": {"grants": []}});
         world.lab.patch(TENANT, "shop", &edit).unwrap();
 
-        assert!(world.logs_in(&until_revoked(&world, "1")) && !world.logs_in(&leaked));
+        world.until_revoked("shop", "1");
+        assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&leaked));
         assert!(guests.iter().any(|guest| world.logs_in(guest)), "the password has waited for the grants");
     });
 

@@ -12,7 +12,7 @@ use covenant::controller::database::postgres::{Login, PgError, Session};
 use covenant::controller::database::provision::Endpoint;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::fault::Gate;
-use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
+use harness::lab::{DATABASE, INSTANCE, uid};
 use harness::world::World;
 use harness::world::wire::Wire;
 use serde_json::{Value, json};
@@ -45,12 +45,6 @@ fn inspect(world: &World) -> Value {
 fn processes(world: &World, condition: &str) -> Vec<String> {
     let query = format!("SELECT pid FROM pg_stat_activity WHERE {condition}");
     world.sql("postgres", &query).lines().map(str::to_owned).collect()
-}
-
-#[track_caller]
-fn until_revoked(world: &World, request: &str) -> Value {
-    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == request);
-    world.secret("shop")
 }
 
 /// Holds the work on `database` just before it asks for a connection.

@@ -5,7 +5,7 @@ use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
 use harness::lab::TENANT;
 use harness::world::{World, new_database};
 
-use super::{SMALL, fill, inspect, log_in, uninspected_world, until_revoked};
+use super::{SMALL, fill, inspect, log_in, uninspected_world};
 
 fn start_copy(world: &World) -> PostgreSql {
     world.kill();
@@ -27,7 +27,8 @@ fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
 
     world.annotate(TENANT, "shop", "revoke", "1");
 
-    assert!(log_in(&world, &copy, &until_revoked(&world, "1")).is_ok());
+    world.until_revoked("shop", "1");
+    assert!(log_in(&world, &copy, &world.secret("shop")).is_ok());
     assert!(log_in(&world, &copy, &leaked).is_err());
     assert!(world.logs_in(&leaked), "the former server was changed");
 }
@@ -49,6 +50,7 @@ fn a_revocation_that_has_missed_a_full_server_behind_a_proxy_is_reported_and_can
     }
     inspect(&world);
     world.annotate(TENANT, "shop", "revoke", "2");
-    assert!(log_in(&world, &copy, &until_revoked(&world, "2")).is_ok());
+    world.until_revoked("shop", "2");
+    assert!(log_in(&world, &copy, &world.secret("shop")).is_ok());
     assert!(log_in(&world, &copy, &leaked).is_err());
 }

@@ -36,7 +36,7 @@ fn a_grant_follows_its_guest() {
         owner_and_reader(world);
         for tenant in ["orders", "reports"] {
             world.annotate(TENANT, tenant, "revoke", "1");
-            lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+            world.until_revoked(tenant, "1");
             world.annotate(TENANT, tenant, "rotate", "1");
             world.until_rotated(tenant, "1");
         }

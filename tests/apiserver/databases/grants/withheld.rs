@@ -10,7 +10,7 @@ use super::{
 const GROUPS: &str = r#""orders-readers", "orders-writers""#;
 
 #[track_caller]
-fn until_message(world: &World, part: &str) -> String {
+fn until_entry_says(world: &World, part: &str) -> String {
     until_entry(world, "reports", part, |entry| {
         entry["message"].as_str().is_some_and(|text| text.contains(part))
     })
@@ -22,12 +22,12 @@ fn a_table_is_withheld_before_the_first_guest_consents() {
         let owner = owner(world);
         world.sql_as(&owner, "CREATE TABLE tokens ()");
         grant(world, &[READER]);
-        until_message(world, "are prepared");
+        until_entry_says(world, "are prepared");
         world.sql_as(&owner, &format!("REVOKE ALL ON tokens FROM {GROUPS}"));
         guest(world, "reports");
         let reader = until_admitted(world, "reports");
         assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
-        until_message(world, "tokens");
+        until_entry_says(world, "tokens");
     });
 }
 
@@ -43,7 +43,7 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         }
         world.sql_as(&owner, "CREATE TABLE newer ()");
         recheck(world);
-        let note = until_message(world, "no new schemas or sequences or tables");
+        let note = until_entry_says(world, "no new schemas or sequences or tables");
         assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE newer"));
 
         world.sql_as(&owner, advice::sql(&note, "ALTER DEFAULT PRIVILEGES"));
@@ -75,12 +75,12 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
         let insert = "INSERT INTO loaded.items DEFAULT VALUES";
         for name in [r#""loaded"."items""#, r#""loaded"."items_id_seq""#] {
             recheck(world);
-            let note = until_message(world, name);
+            let note = until_entry_says(world, name);
             assert!(!may(world, &guest, insert));
             world.sql_as(&owner, advice::sql(&note, name));
         }
         recheck(world);
-        until_message(world, "tokens");
+        until_entry_says(world, "tokens");
         assert!(may(world, &guest, insert) && !may(world, &guest, "TABLE tokens"));
     });
 }
@@ -94,7 +94,7 @@ fn repairing_the_groups_shares_no_withheld_table() {
         let until_prepared = || {
             let prepared = "SELECT count(*) FROM pg_shdescription WHERE description LIKE '% prepared'";
             wait_until("both are marked", || world.sql("postgres", prepared) == "2");
-            until_message(world, "tokens");
+            until_entry_says(world, "tokens");
             assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
         };
         world.sql("orders", r#"DROP OWNED BY "orders-writers"; DROP ROLE "orders-writers""#);
@@ -106,13 +106,13 @@ fn repairing_the_groups_shares_no_withheld_table() {
             r#"COMMENT ON ROLE "orders-readers" IS NULL; COMMENT ON ROLE "orders-writers" IS NULL"#,
         );
         recheck(world);
-        world.follow_sql("postgres", &until_message(world, "COMMENT ON ROLE"), "COMMENT ON ROLE");
+        world.follow_sql("postgres", &until_entry_says(world, "COMMENT ON ROLE"), "COMMENT ON ROLE");
         recheck(world);
         until_prepared();
 
         // The new group of writers has nothing, and the note says so.
         grant(world, &[("reports", "ReadWrite")]);
-        until_message(world, r#"TO "orders-writers""#);
+        until_entry_says(world, r#"TO "orders-writers""#);
         assert!(!may(world, &reader, WRITE));
     });
 }

@@ -83,7 +83,7 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
     world.annotate(TENANT, "shop", "revoke", "1");
 
     // The administrator keeps its last session, so the new password is delivered now, and tested later.
-    world.lab.until(TENANT, "shop", "revoked", |shop| shop["status"]["login"]["revoked"] == "1");
+    world.until_revoked("shop", "1");
     assert!(world.secret("shop")["password"] != leaked["password"]);
     let refusal =
         world.server.psql_as("shop", leaked["password"].as_str().unwrap(), "shop", "SELECT 1").stderr;

@@ -251,7 +251,7 @@ fn a_rotation_delivers_a_verified_password() {
         let released = world.lab.until_reason(DATABASE, &database, "Released");
         assert!(message(&released).contains("covenant revoke") && world.logs_in(&after));
         world.lab.patch(DATABASE, &database, &annotate("rotate", "tuesday")).unwrap();
-        world.lab.until(DATABASE, &database, "rotated", |found| found["status"]["rotation"] == "tuesday");
+        world.until_answered(DATABASE, &database, "rotation", "tuesday");
         assert!(!world.logs_in(&after));
     });
 }

@@ -80,7 +80,7 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
         // it again.
         world.sql("portal", "REVOKE CREATE ON SCHEMA public FROM portal");
         world.rotate("portal", "1");
-        wait_until("a note", || message(&world.lab.get(TENANT, "portal")).contains("cannot create tables"));
+        world.until_message(TENANT, "portal", "cannot create tables");
         assert_eq!(world.sql("portal", "SELECT has_schema_privilege('portal', 'public', 'CREATE')"), "f");
     });
 }

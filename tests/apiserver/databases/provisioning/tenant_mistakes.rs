@@ -71,7 +71,7 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     world.annotate(TENANT, "reports", "rotate", "1");
     assert_eq!(world.until_rotated("reports", "1")["username"], "_reports");
     world.annotate(TENANT, "reports", "revoke", "1");
-    lab.until(TENANT, "reports", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    world.until_revoked("reports", "1");
     world.until_message(TENANT, "reports", r#"GRANT CONNECT ON DATABASE "orders" TO "reports";"#);
     // A restart of the controller forgets the refusal. The Tenant must not be Ready meanwhile.
     world.restart_with(Vec::new());

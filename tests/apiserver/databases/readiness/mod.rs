@@ -24,11 +24,6 @@ fn world_with_shop(id: &str) -> World {
     world
 }
 
-fn until_usable(world: &World) {
-    world.lab.until_reason(TENANT, "shop", "Ready");
-    assert!(world.logs_in(&world.secret("shop")));
-}
-
 #[test]
 #[ignore = "slow"]
 fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
@@ -59,7 +54,7 @@ fn logins_are_verified_when_the_server_has_restarted() {
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.annotate(TENANT, "shop", "revoke", "1");
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 #[test]
@@ -73,7 +68,7 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     world.until_message(TENANT, "shop", "refuses the login in the delivered Secret");
     world.lab.proxy.clear();
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 #[test]
@@ -89,8 +84,8 @@ fn no_password_is_replaced_while_delivery_is_refused() {
     world.until_message(DATABASE, &database, "the old password stays valid");
     assert!(world.logs_in(&first));
     world.lab.proxy.clear();
-    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
-    until_usable(&world);
+    world.until_answered(TENANT, "shop", "rotation", "1");
+    world.until_usable("shop");
 }
 
 #[test]
@@ -101,7 +96,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.kill();
     world.start();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
-    until_usable(&world);
+    world.until_usable("shop");
     world
         .lab
         .cluster()
@@ -110,7 +105,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     assert_eq!(ready(&tenant).unwrap().0, "False");
     world.lab.follow(&message(&tenant), "covenant revoke");
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 #[test]
@@ -124,7 +119,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
     world.follow_sql("postgres", &message, "COMMENT ON ROLE");
     world.lab.follow(&world.until_message(TENANT, "shop", "To set a new one"), "covenant revoke");
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 /// Creates a test environment in which the Tenant `shop` has rotated once, so that its Secret has the second login role,
@@ -147,7 +142,7 @@ fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.annotate(TENANT, "shop", "revoke", "1");
-    until_usable(&world);
+    world.until_usable("shop");
     assert_eq!(world.open_logins(), "shop");
 }
 
@@ -166,7 +161,7 @@ fn twin_works_again_once_its_recreated_owner_has_the_marker() {
     world.sql("postgres", "DROP ROLE _shop");
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.annotate(TENANT, "shop", "revoke", "1");
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 #[test]
@@ -201,7 +196,7 @@ fn an_extension_that_an_administrator_has_installed_is_noticed() {
     world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
     let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
     world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
-    until_usable(&world);
+    world.until_usable("shop");
 }
 
 #[test]

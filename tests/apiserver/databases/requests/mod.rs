@@ -57,7 +57,7 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     wait_until("the record fails", || world.lab.proxy.hits(rule) > 0);
     world.remove_annotation(DATABASE, &database, "revoke");
     world.lab.proxy.clear();
-    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["revocation"] == "leak");
+    world.until_answered(TENANT, "shop", "revocation", "leak");
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }
 
@@ -91,7 +91,7 @@ fn a_revocation_outlives_the_tenant_that_asked_for_it() {
     world.annotate(TENANT, "shop", "revoke", "leak");
     let uid = world.release("shop");
     world.server.restart().unwrap();
-    world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == uid);
+    world.until_answered(DATABASE, &database, "revocation", &uid);
     assert!(!world.logs_in(&leaked));
 }
 
@@ -191,7 +191,7 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     );
     assert!(world.logs_in(&first));
     set_key(Value::Null);
-    let rotated = world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
     let second = world.secret("shop");
     assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
 

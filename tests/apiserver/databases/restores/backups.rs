@@ -82,7 +82,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
     world.until_rotated("rotated", "1");
     world.rotate("reset", "1");
     world.annotate(TENANT, "revoked", "revoke", "1");
-    world.lab.until(TENANT, "revoked", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    world.until_revoked("revoked", "1");
     world.lab.until_at_rest();
     let secrets = tenants.map(|tenant| world.secret(tenant));
     let passwords = verifiers(&world);

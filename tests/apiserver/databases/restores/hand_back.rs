@@ -342,7 +342,7 @@ fn former_uid_cannot_take_over_an_existing_database() {
     assert!(!first.contains("former-uid"), "{first}");
     lab.cluster().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
     lab.until_quiet();
-    wait_until("a refusal", || message(&lab.get(DATABASE, "copy")).contains("still exists"));
+    world.until_message(DATABASE, "copy", "still exists");
     let marker = world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')");
     assert!(marker.contains(&owner), "{marker}");
 }

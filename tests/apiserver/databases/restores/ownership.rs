@@ -123,7 +123,7 @@ fn restored_database_is_revoked(with_status: bool) {
     assert!(catalog(&world) == before, "the server was changed");
 
     lab.follow(&advice, "former-uid");
-    lab.until(DATABASE, &database, "revoked", |found| found["status"]["revocation"] == "1");
+    world.until_answered(DATABASE, &database, "revocation", "1");
     assert!(!world.logs_in(&leaked));
     assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
 }
@@ -173,7 +173,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         } else {
             lab.follow(&advice, remedy);
         }
-        lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
+        world.until_revoked("shop", request);
         assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
         assert!(world.logs_in(&world.secret("shop")));
         // The next round must not read this round's advice.
@@ -200,7 +200,7 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
     };
     lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
     world.annotate(TENANT, "shop", "revoke", "1");
-    lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    world.until_revoked("shop", "1");
     lab.proxy.clear();
     lab.until_quiet();
     assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);

@@ -9,7 +9,7 @@ use serde_json::json;
 
 /// Requests a rotation, waits until it is blocked with `part` in the message, and returns the message. Each new request
 /// makes the controller retry at once.
-fn until_blocked(world: &World, request: &str, part: &str) -> String {
+fn request_blocked_rotation(world: &World, request: &str, part: &str) -> String {
     world.annotate(TENANT, "shop", "rotate", request);
     rotation(&world.until_rotation("shop", "RotationBlocked", part))["message"].as_str().unwrap().to_owned()
 }
@@ -24,7 +24,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
 
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
-        let taken = until_blocked(world, "1", "which another role has");
+        let taken = request_blocked_rotation(world, "1", "which another role has");
         assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
         // Add the next blocker before removing this one, or a retry in between would rotate.
         world.pod("chart", &["password"]);
@@ -44,7 +44,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         );
         world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
         // The blocked rotation is retried meanwhile, so an earlier message may already name the settings. Wait for the last change.
-        let message = until_blocked(world, "2", "CONNECTION LIMIT");
+        let message = request_blocked_rotation(world, "2", "CONNECTION LIMIT");
         for part in ["chart", "url", "\"file\"", "differ in", "search_path", "work_mem", "VALID UNTIL"] {
             assert!(message.contains(part), "{part}: {message}");
         }
@@ -62,7 +62,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         };
         admit("shop");
         world.sql("postgres", "ALTER ROLE _shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
-        until_blocked(world, "3", "with the user +shop");
+        request_blocked_rotation(world, "3", "with the user +shop");
         assert_login_unchanged();
 
         // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
@@ -71,7 +71,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
         harness::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
         world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
-        until_blocked(world, "4", "pg_hba.conf");
+        request_blocked_rotation(world, "4", "pg_hba.conf");
         admit("+shop");
         assert!(world.logs_in(&world.until_rotated("shop", "4")));
     });
@@ -111,7 +111,7 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
             )
         };
         let before = settings();
-        follow_advice(world, &until_blocked(world, "1", "log_statement"));
+        follow_advice(world, &request_blocked_rotation(world, "1", "log_statement"));
         world.restart_with(Vec::new());
         let twin = world.until_rotated("shop", "1");
         assert_eq!(settings(), before);
@@ -121,13 +121,13 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         world.sql_as(&twin, "ALTER ROLE shop SET TimeZone = 'Asia/Tokyo'");
         world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
         let before = settings();
-        follow_advice(world, &until_blocked(world, "2", "work_mem"));
+        follow_advice(world, &request_blocked_rotation(world, "2", "work_mem"));
         world.restart_with(Vec::new());
         assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
         assert_eq!(settings(), before);
 
         world.sql("postgres", "ALTER ROLE shop REPLICATION");
-        follow_advice(world, &until_blocked(world, "3", "REPLICATION"));
+        follow_advice(world, &request_blocked_rotation(world, "3", "REPLICATION"));
         world.restart_with(Vec::new());
         assert!(world.logs_in(&world.until_rotated("shop", "3")));
     });

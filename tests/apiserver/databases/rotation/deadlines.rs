@@ -94,7 +94,7 @@ fn access_ends_and_is_reported_while_every_login_to_the_database_hangs() {
 
         let database = world.database_of("shop");
         world.annotate(DATABASE, &database, "revoke", "1");
-        world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
+        world.until_answered(DATABASE, &database, "revocation", "1");
         assert_eq!(world.open_logins(), "shop");
     });
 }

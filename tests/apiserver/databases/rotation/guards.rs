@@ -155,7 +155,7 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
         lab.proxy.on_reads(3, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
     gate.open();
 
-    lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    world.until_answered(TENANT, "shop", "rotation", "1");
     assert_eq!(lab.proxy.hits(failures), 3);
     assert_eq!(world.sessions(), "1");
 }

@@ -30,7 +30,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
         .unwrap();
     wait_until("the role is at its limit", || sessions() == "1");
     world.rotate("shop", "1");
-    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    world.until_answered(TENANT, "shop", "rotation", "1");
     assert_eq!(sessions(), "1");
     drop(application.stdin.take());
     application.wait().unwrap();
@@ -86,7 +86,7 @@ fn a_rotation_that_is_not_done_says_why() {
     assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     world.server.restart().unwrap();
     for (name, _) in databases {
-        let rotated = lab.until(DATABASE, name, "rotated", |database| database["status"]["rotation"] == "1");
+        let rotated = world.until_answered(DATABASE, name, "rotation", "1");
         assert!(
             !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
         );
@@ -161,7 +161,7 @@ fn rotation_during_a_delivery_is_delivered_too() {
     wait_until("a delivery is under way", || lab.proxy.hits(rule) == 1);
     let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
     lab.patch(DATABASE, &database, &edit).unwrap();
-    lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.until_answered(DATABASE, &database, "rotation", "1");
     gate.open();
     let next = eventually("a new password", || Some(world.secret("shop")).filter(|next| *next != first));
     assert!(world.logs_in(&next));
@@ -211,7 +211,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     };
     lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_delivery);
     world.server.restart().unwrap();
-    lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.until_answered(DATABASE, &database, "rotation", "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
     let output = wait(lab.cluster().kubeconfig());
     assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);

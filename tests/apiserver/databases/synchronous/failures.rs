@@ -8,7 +8,7 @@ use harness::world::team::rotating_database;
 use serde_json::json;
 
 use super::replica::{logs_in, promote, start_standby};
-use super::{WARNING, assert_replaced, revoke, until_answered, waiting, wired_shop};
+use super::{WARNING, assert_replaced, revoke, waiting, wired_shop};
 
 #[test]
 #[ignore = "slow"]
@@ -69,7 +69,8 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
 
     world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
 
-    until_answered(&world, "revocation", "1");
+    world.until_answered(TENANT, "shop", "revocation", "1");
+    world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
     assert_replaced(&world, &leaked);
     assert_eq!(world.sessions(), "0");

@@ -6,7 +6,7 @@ use harness::lab::{DATABASE, TENANT};
 use harness::world::synchronous::{require_standby, until_warned};
 
 use super::replica::{logs_in, promote, start_standby};
-use super::{assert_replaced, until_answered, until_waiting, waiting, wired_shop};
+use super::{assert_replaced, until_waiting, waiting, wired_shop};
 
 #[test]
 #[ignore = "slow"]
@@ -25,7 +25,8 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
     assert!(world.logs_in(&leaked), "the commit is visible");
     wire.lose_cancel_requests(false);
     world.start();
-    until_answered(&world, "revocation", "1");
+    world.until_answered(TENANT, "shop", "revocation", "1");
+    world.lab.until_reason(TENANT, "shop", "Ready");
     assert_replaced(&world, &leaked);
     assert_eq!(world.sessions(), "0");
     assert_eq!(waiting(&world), "");
@@ -55,7 +56,8 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
 
     require_standby(&world.server, "");
     drop(retry);
-    until_answered(&world, "rotation", "1");
+    world.until_answered(TENANT, "shop", "rotation", "1");
+    world.lab.until_reason(TENANT, "shop", "Ready");
     assert_replaced(&world, &old);
 }
 
@@ -74,6 +76,7 @@ fn a_change_on_a_primary_that_was_replaced_is_repeated_on_the_new_one() {
     wire.redirect(standby.port);
     world.sql("postgres", &format!("SELECT pg_cancel_backend({pid})"));
 
-    until_answered(&world, "rotation", "1");
+    world.until_answered(TENANT, "shop", "rotation", "1");
+    world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(logs_in(&standby, &world.secret("shop")) && !logs_in(&standby, &old));
 }

@@ -40,13 +40,6 @@ fn revoke(world: &World) -> String {
     world.lab.run_command(&format!("covenant revoke pgt/shop -n {} 2>&1", world.lab.namespace))
 }
 
-/// Waits until the Tenant is Ready and answers `request` in `field` of its status.
-#[track_caller]
-fn until_answered(world: &World, field: &str, request: &str) {
-    world.lab.until(TENANT, "shop", "answered", |tenant| tenant["status"][field] == request);
-    world.lab.until_reason(TENANT, "shop", "Ready");
-}
-
 #[track_caller]
 fn assert_replaced(world: &World, old: &Value) {
     assert!(world.logs_in(&world.secret("shop")), "the Secret does not work");
@@ -87,7 +80,8 @@ fn a_single_login_gets_its_new_password() {
 
         world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
 
-        until_answered(world, "rotation", "1");
+        world.until_answered(TENANT, "shop", "rotation", "1");
+        world.lab.until_reason(TENANT, "shop", "Ready");
         assert_replaced(world, &old);
         assert_eq!(world.sessions(), "1");
         until_warned(world, "shop", r#"the new password of "shop""#);

@@ -136,20 +136,20 @@ fn a_former_leader_stops_a_revocation() {
     let world = &succession.world;
     let mut leaked = world.tenant("shop", &new_database());
     let revoke = |request| world.annotate(TENANT, "shop", "revoke", request);
-    let mut until_revoked = |request: &str| {
-        world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
+    let mut until_replaced = |request: &str| {
+        world.until_revoked("shop", request);
         assert!(!world.logs_in(&leaked));
         leaked = world.until_usable("shop");
     };
 
     succession.lose_lease_before(|| revoke("1"));
-    until_revoked("1");
+    until_replaced("1");
 
     // The first statement closes the login, and the second opens it with a new password.
     for (request, statement) in [("2", "ALTER ROLE \"shop\" NOLOGIN"), ("3", "ALTER ROLE \"shop\" PASSWORD")]
     {
         succession.lose_lease_at(statement, ACCESS, || revoke(request));
-        until_revoked(request);
+        until_replaced(request);
     }
 }
 

@@ -84,7 +84,7 @@ impl World {
     pub fn revoke(&self, tenant: &str, value: &str) -> Value {
         let before = self.secret(tenant);
         self.annotate(TENANT, tenant, "revoke", value);
-        self.lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == value);
+        self.until_revoked(tenant, value);
         let after = self.secret(tenant);
         assert!(!self.logs_in(&before) && self.logs_in(&after));
         after

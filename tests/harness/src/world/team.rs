@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::{World, new_database};
 use crate::environment::Command;
-use crate::lab::{DATABASE, TENANT, message, ready};
-use crate::{Finished as _, wait_until};
+use crate::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use crate::{Finished as _, wait_until, wait_until_or};
 
 /// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it
 /// is unused.
@@ -72,6 +72,35 @@ impl World {
             tenant["status"]["login"]["request"] == request && rotation(tenant)["status"] == "True"
         });
         self.secret(tenant)
+    }
+
+    /// Waits until the Tenant has completed its own `revoke` with the value `request`.
+    #[track_caller]
+    pub fn until_revoked(&self, tenant: &str, request: &str) {
+        self.lab.until(TENANT, tenant, "revoked", |tenant| tenant["status"]["login"]["revoked"] == request);
+    }
+
+    /// Waits until the object answers a Database's `request` in the status `field`: `rotation` or `revocation`.
+    #[track_caller]
+    pub fn until_answered(&self, kind: &str, name: &str, field: &str, request: &str) -> Value {
+        self.lab.until(kind, name, field, |object| object["status"][field] == request)
+    }
+
+    /// Whether the server accepts the password in this Secret data. This connects to the database `postgres`, so it also works
+    /// after the Tenant's own database was dropped or given away.
+    pub fn password_works(&self, secret: &Value) -> bool {
+        let text = |key: &str| secret[key].as_str().unwrap();
+        self.server.psql_as(text("username"), text("password"), "postgres", "SELECT 1").is_success()
+    }
+
+    #[track_caller]
+    pub fn until_password_is_refused(&self, secret: &Value, case: &str) {
+        let statuses = || {
+            let objects = [INSTANCE, DATABASE, TENANT].into_iter().flat_map(|kind| self.lab.all(kind));
+            objects.map(|object| format!("{:#}", object["status"])).collect::<Vec<_>>().join("\n")
+        };
+        let is_refused = || !self.password_works(secret);
+        wait_until_or(&format!("{case}: the old password is refused"), is_refused, statuses);
     }
 
     /// Waits until the message of the object's Ready condition contains `part`, and returns the message.

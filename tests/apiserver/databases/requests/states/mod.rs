@@ -9,35 +9,10 @@ mod revoke;
 mod rotate;
 mod withdrawn;
 
-use harness::eventually_or;
-use harness::lab::{DATABASE, INSTANCE, TENANT};
+use harness::lab::TENANT;
 use harness::world::World;
 use harness::world::team::rotating_database;
 use serde_json::{Value, json};
-
-/// Whether the server accepts the password in this Secret data. This connects to the database `postgres`, so it also works
-/// after the Tenant's own database was dropped or given away.
-fn password_works(world: &World, secret: &Value) -> bool {
-    let text = |key: &str| secret[key].as_str().unwrap();
-    world.server.psql_as(text("username"), text("password"), "postgres", "SELECT 1").is_success()
-}
-
-#[track_caller]
-fn until_password_is_refused(world: &World, secret: &Value, case: &str) {
-    let statuses = || {
-        let objects = [INSTANCE, DATABASE, TENANT].into_iter().flat_map(|kind| world.lab.all(kind));
-        objects.map(|object| format!("{:#}", object["status"])).collect::<Vec<_>>().join("\n")
-    };
-    let is_refused = || (!password_works(world, secret)).then_some(());
-    eventually_or(&format!("{case}: the old password is refused"), is_refused, statuses);
-}
-
-/// Adds a finalizer that no controller removes.
-fn add_foreign_finalizer(world: &World, tenant: &str) {
-    let mut finalizers = world.lab.get(TENANT, tenant)["metadata"]["finalizers"].clone();
-    finalizers.as_array_mut().unwrap().push("example.com/keep".into());
-    world.lab.patch(TENANT, tenant, &json!({"metadata": {"finalizers": finalizers}})).unwrap();
-}
 
 /// Creates a Tenant and rotates its password, with an overlap of an hour. Returns the old and the new Secret data, which
 /// both work.

@@ -7,8 +7,6 @@ use harness::world::team::{rotating_database, rotation};
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
-use super::{password_works, until_password_is_refused};
-
 /// Returns the Secret in which the controller stores the password of the Tenant `shop`, as a backup has it.
 fn back_up_credential(world: &World) -> String {
     let name = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
@@ -29,7 +27,7 @@ fn restore_credential(world: &World, backup: &str) {
 fn restore_login(world: &World, secret: &Value) {
     let text = |key: &str| secret[key].as_str().unwrap();
     world.sql("postgres", &format!("ALTER ROLE {} LOGIN PASSWORD '{}'", text("username"), text("password")));
-    assert!(password_works(world, secret));
+    assert!(world.password_works(secret));
     world.server.restart().unwrap();
 }
 
@@ -42,7 +40,7 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
     world.rotate("shop", "1");
     let working = world.secret("shop");
     let database = world.database_of("shop");
-    world.lab.until(DATABASE, &database, "rotated", |database| database["status"]["rotation"] == "1");
+    world.until_answered(DATABASE, &database, "rotation", "1");
     world.remove_annotation(DATABASE, &database, "rotate");
 
     restore_credential(&world, &backup);
@@ -68,7 +66,7 @@ fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
     world.lab.until_quiet();
     world.lab.until(TENANT, "shop", "the twin is closed or reported", |tenant| {
         let is_reported = rotation(tenant)["status"] != "True" || message(tenant).contains("_shop");
-        is_reported || !password_works(&world, &twin)
+        is_reported || !world.password_works(&twin)
     });
     assert!(world.logs_in(&world.secret("shop")));
 }
@@ -84,7 +82,7 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
         world.annotate(TENANT, "shop", "rotate", request);
         let current = world.until_rotated("shop", request);
         restore_login(&world, &retired);
-        until_password_is_refused(&world, &retired, request);
+        world.until_password_is_refused(&retired, request);
         assert!(world.logs_in(&current));
     }
 }
@@ -98,7 +96,7 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
     world.annotate(DATABASE, &database, "revoke", "1");
-    world.lab.until(DATABASE, &database, "revoked", |database| database["status"]["revocation"] == "1");
+    world.until_answered(DATABASE, &database, "revocation", "1");
     world.lab.until_quiet();
     let revoked = message(&world.lab.get(DATABASE, &database));
 
@@ -121,7 +119,7 @@ fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     let warning = world.until_message(DATABASE, &database, "an earlier password may work");
     world.server.restart().unwrap();
     world.lab.follow(&warning, "revoke");
-    until_password_is_refused(&world, &leaked, "revoked again");
+    world.until_password_is_refused(&leaked, "revoked again");
     world.lab.until(DATABASE, &database, "only Ready is left", |database| {
         database["status"]["conditions"][1].is_null()
     });

@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::World;
 use harness::world::backup::CREDENTIALS;
 
-use super::{limit_overlap, password_works, tenant_in_overlap, until_password_is_refused};
+use super::{limit_overlap, tenant_in_overlap};
 
 #[test]
 #[ignore = "slow"]
@@ -26,7 +26,7 @@ fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
     world.start();
 
     for (case, [old, new]) in [("released", released), ("lost", lost)] {
-        until_password_is_refused(&world, &old, case);
-        assert!(password_works(&world, &new), "{case}");
+        world.until_password_is_refused(&old, case);
+        assert!(world.password_works(&new), "{case}");
     }
 }

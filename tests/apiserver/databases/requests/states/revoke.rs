@@ -6,7 +6,12 @@ use harness::wait_until;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
-use super::{add_foreign_finalizer, password_works, until_password_is_refused};
+/// Adds a finalizer that no controller removes.
+fn add_foreign_finalizer(world: &World, tenant: &str) {
+    let mut finalizers = world.lab.get(TENANT, tenant)["metadata"]["finalizers"].clone();
+    finalizers.as_array_mut().unwrap().push("example.com/keep".into());
+    world.lab.patch(TENANT, tenant, &json!({"metadata": {"finalizers": finalizers}})).unwrap();
+}
 
 /// Creates a Tenant, lets `prepare` change its state, and checks that `revoke` on its Database ends the password. `prepare`
 /// gets the Database's name and the Secret data.
@@ -15,9 +20,9 @@ fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, 
     let leaked = world.tenant(tenant, &new_database());
     let database = world.database_of(tenant);
     let _guard = prepare(&database, &leaked);
-    assert!(password_works(world, &leaked), "{tenant}");
+    assert!(world.password_works(&leaked), "{tenant}");
     world.annotate(DATABASE, &database, "revoke", "leak");
-    until_password_is_refused(world, &leaked, tenant);
+    world.until_password_is_refused(&leaked, tenant);
 }
 
 #[test]
@@ -62,7 +67,7 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
         lab.until_reason(TENANT, "returned", "Conflict");
         // The new Tenant has no right to the database yet, so its own request can only be named.
         world.annotate(TENANT, "returned", "revoke", "early");
-        lab.until(TENANT, "returned", "noted", |tenant| message(tenant).contains("requested revocation"));
+        world.until_message(TENANT, "returned", "requested revocation");
         let outage = lab.webhook_outage(Narrowing::Shipped);
         world.annotate(DATABASE, database, "hand-back", "now");
         outage
@@ -78,7 +83,7 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
     world.lab.delete(TENANT, "unseen");
     world.annotate(TENANT, "unseen", "revoke", "leak");
     world.start();
-    until_password_is_refused(&world, &leaked, "before the release");
+    world.until_password_is_refused(&leaked, "before the release");
 
     let leaked = world.tenant("held", &new_database());
     let database = world.database_of("held");
@@ -87,7 +92,7 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
     world.lab.until_reason(DATABASE, &database, "Releasing");
     world.lab.until_quiet();
     world.annotate(TENANT, "held", "revoke", "leak");
-    until_password_is_refused(&world, &leaked, "after the release");
+    world.until_password_is_refused(&leaked, "after the release");
 }
 
 #[test]
@@ -103,7 +108,7 @@ fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
     world.lab.delete(DATABASE, &database);
     world.start();
     world.lab.until_gone(DATABASE, &database);
-    assert!(!password_works(&world, &leaked));
+    assert!(!world.password_works(&leaked));
     assert_eq!(world.count("shop"), (1, 1));
 }
 
@@ -118,8 +123,8 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
     world.restart_with(Vec::new());
 
     world.annotate(TENANT, "shop", "revoke", "leak");
-    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "leak");
-    assert!(!password_works(&world, &leaked) && world.logs_in(&world.secret("shop")));
+    world.until_revoked("shop", "leak");
+    assert!(!world.password_works(&leaked) && world.logs_in(&world.secret("shop")));
 
     let database = world.drop_tenant("other");
     world.lab.until_gone(DATABASE, &database);
@@ -150,7 +155,7 @@ fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
         let message = message(database);
         message.contains("revo") && message.contains("confirmed-instance-uid=")
     });
-    assert!(password_works(&world, &leaked));
+    assert!(world.password_works(&leaked));
     lab.follow(&message(&waiting), "confirmed-instance-uid");
-    until_password_is_refused(&world, &leaked, "confirmed");
+    world.until_password_is_refused(&leaked, "confirmed");
 }

@@ -21,7 +21,7 @@ fn rotate_waits_until(world: &World, request: &str, working: &Value, unblock: im
     assert!(world.logs_in(working), "{request}");
 
     unblock();
-    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == request);
+    world.until_answered(TENANT, "shop", "rotation", request);
     assert!(!world.logs_in(working) && world.logs_in(&world.secret("shop")), "{request}");
 }
 
@@ -78,7 +78,7 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
     assert!(world.secret("shop") == working && world.logs_in(&working));
 
     drop(lock);
-    world.lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
+    world.until_answered(TENANT, "shop", "rotation", "1");
     assert!(!world.logs_in(&working) && world.logs_in(&world.secret("shop")));
 }
 

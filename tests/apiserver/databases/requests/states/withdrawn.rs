@@ -7,7 +7,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
-use super::{limit_overlap, password_works, tenant_in_overlap};
+use super::{limit_overlap, tenant_in_overlap};
 
 /// The number of the controller's ordinary connections to one server.
 const CONNECTIONS: usize = 2;
@@ -96,7 +96,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     }
     world.until_rotation("extended", "OverlapRunning", "");
     lab.until_quiet();
-    assert!(password_works(&world, &old));
+    assert!(world.password_works(&old));
     assert!(world.secret("cancelled") == unrotated && world.logs_in(&unrotated));
 }
 

@@ -13,17 +13,9 @@ fn set_overlap(world: &World, time: &str) {
     world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": rotation}})).unwrap();
 }
 
-#[track_caller]
-fn until_usable(world: &World) -> Value {
-    world.lab.until_reason(TENANT, "shop", "Ready");
-    let secret = world.secret("shop");
-    assert!(world.logs_in(&secret));
-    secret
-}
-
 /// Switches to the twin, and lets a failover undo that. Returns the login that works again.
 fn lose_switch(world: &World, request: &str) -> Value {
-    let (old, standby) = (until_usable(world), Standby::of(&world.server));
+    let (old, standby) = (world.until_usable("shop"), Standby::of(&world.server));
     set_overlap(world, "1h");
     world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "OverlapRunning", "minOverlap");
@@ -55,7 +47,7 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
         let advice = end_overlap(&world);
         assert!(!world.logs_in(&old) && world.sessions() == "0");
         world.lab.follow(&advice, "revoke");
-        until_usable(&world);
+        world.until_usable("shop");
         assert_eq!(world.open_logins(), "shop");
         for request in ["to-twin", "to-owner"] {
             world.annotate(TENANT, "shop", "rotate", request);
@@ -81,7 +73,7 @@ fn after_a_lost_switch_an_administrators_lock_out_stays() {
         world.until_message(TENANT, "shop", "not permitted to log in");
         assert_eq!(world.open_logins(), "", "{when} the end of the overlap");
         world.follow_sql("postgres", &advice, "ALTER ROLE");
-        until_usable(&world);
+        world.until_usable("shop");
     }
 }
 
@@ -92,12 +84,12 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
     let leaked = world.tenant("shop", &new_database());
     let standby = Standby::of(&world.server);
     world.annotate(TENANT, "shop", "revoke", "1");
-    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
+    world.until_revoked("shop", "1");
     standby.promote(&world.server);
     let _intruder = world.session(&leaked, "shop", "SELECT 1");
     world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
     world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
-    until_usable(&world);
+    world.until_usable("shop");
     assert!(!world.logs_in(&leaked) && world.sessions() == "0");
 }
 
@@ -130,6 +122,6 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
         }
     }
     world.annotate(TENANT, "shop", "revoke", "1");
-    world.lab.until(TENANT, "shop", "revoked", |tenant| tenant["status"]["login"]["revoked"] == "1");
-    until_usable(&world);
+    world.until_revoked("shop", "1");
+    world.until_usable("shop");
 }
