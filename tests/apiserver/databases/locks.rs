@@ -3,7 +3,6 @@
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
 use harness::wait_until;
 use harness::world::evidence::messages;
-use harness::world::wired::hold;
 use harness::world::{World, new_database, on_each};
 use serde_json::json;
 
@@ -75,47 +74,6 @@ fn logins_are_tested_on_a_server_that_hides_its_locks() {
     world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
 
     assert!(world.logs_in(&world.tenant("shop", &new_database())));
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
-    let world =
-        World::builder("prepared-role").settings("max_prepared_transactions = 4").without_instance().start();
-    world.instance("main", &world.server);
-    let leaked = world.tenant("shop", &new_database());
-    let neighbour = world.tenant("blog", &new_database());
-    // These two are older, and block nothing.
-    world.sql_as(&neighbour, "BEGIN; ALTER ROLE blog PASSWORD 'mine'; PREPARE TRANSACTION 'neighbour'");
-    world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
-
-    world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
-    world.annotate(TENANT, "shop", "revoke", "1");
-    let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
-    assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
-    world.follow_sql("shop", &message, "ROLLBACK PREPARED");
-    world.until_revoked("shop", "1");
-    assert!(!world.logs_in(&leaked));
-
-    let database = world.database_of("shop");
-    world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
-    world.annotate(DATABASE, &database, "rotate", "1");
-    let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
-    world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
-    world.until_answered(DATABASE, &database, "rotation", "1");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
-    let (world, wire) = World::builder("waiting-revocation").start_wired();
-    world.tenant("shop", &new_database());
-    world.lab.until_quiet();
-
-    let _held = hold(&wire, "NOLOGIN", || world.annotate(TENANT, "shop", "revoke", "1"));
-
-    let message = world.until_message(TENANT, "shop", "the revocation is not done");
-    assert!(!message.contains("says why"), "{message}");
 }
 
 #[test]

@@ -6,11 +6,11 @@ mod states;
 use std::time::Duration;
 
 use harness::fault::{Fault, Request};
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message};
 use harness::wait_until;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
-use serde_json::{Value, json};
+use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
@@ -84,19 +84,6 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
 
 #[test]
 #[ignore = "slow"]
-fn a_revocation_outlives_the_tenant_that_asked_for_it() {
-    let world = World::new("outlived");
-    let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    world.server.stop().unwrap();
-    world.annotate(TENANT, "shop", "revoke", "leak");
-    let uid = world.release("shop");
-    world.server.restart().unwrap();
-    world.until_answered(DATABASE, &database, "revocation", &uid);
-    assert!(!world.logs_in(&leaked));
-}
-
-#[test]
-#[ignore = "slow"]
 fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     let world = World::new("reopen-twin");
     let mut tenant = "shop";
@@ -135,19 +122,6 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
 
 #[test]
 #[ignore = "slow"]
-fn next_tenant_can_reuse_a_revoke_value() {
-    let world = World::new("same-value");
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    world.revoke("shop", "1");
-    world.reopen("shop");
-    world.tenant("next", &json!({"databaseRef": {"name": database}}));
-    assert!(world.lab.get(TENANT, "next")["status"]["login"].is_null());
-    world.revoke("next", "1");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_hand_back_replays_no_request_and_blocks_no_value() {
     let world = World::new("no-replay");
     world.tenant("shop", &new_database());
@@ -165,57 +139,4 @@ fn a_hand_back_replays_no_request_and_blocks_no_value() {
         assert!(world.secret("shop") == secret && world.logs_in(&secret));
     }
     world.revoke("shop", "1");
-}
-
-#[test]
-#[ignore = "slow"]
-fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
-    let world = World::new("unrendered");
-    let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    let set_key = |value: Value| {
-        world
-            .lab
-            .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
-            .unwrap();
-    };
-    // Remove `hostaddr` from the Instance, so that the template `${hostaddr}` cannot be rendered.
-    let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
-    set_key(json!("${hostaddr}"));
-    world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
-    world.annotate(DATABASE, &database, "rotate", "1");
-    assert!(
-        world
-            .until_message(DATABASE, &database, "The rotation waits")
-            .contains("spec.delivery.keys[ADDRESS]")
-    );
-    assert!(world.logs_in(&first));
-    set_key(Value::Null);
-    let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
-    let second = world.secret("shop");
-    assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
-
-    set_key(json!("${hostaddr}"));
-    world.annotate(TENANT, "shop", "revoke", "1");
-    assert!(
-        world
-            .until_message(TENANT, "shop", "The password was replaced")
-            .contains("spec.delivery.keys[ADDRESS]")
-    );
-    assert!(!world.logs_in(&second));
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
-    // Use PostgreSQL 14. Before version 16, only a superuser can alter a role that has REPLICATION.
-    let world = World::builder("forbidden").major(14).start();
-    let leaked = world.tenant("shop", &new_database());
-    world.sql("postgres", "ALTER ROLE shop REPLICATION");
-    world.annotate(TENANT, "shop", "revoke", "1");
-    let note = world.until_message(TENANT, "shop", "a superuser runs: ");
-    assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
-    world.follow_sql("postgres", &note, "NOREPLICATION");
-    assert_eq!(world.wait_for_shop("2m").code, 0);
-    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }

@@ -1,31 +1,14 @@
 //! After a restore, the names on the server may be another team's, and the markers may have a former UID. Covenant must
 //! change only what is proven to be the Database's own, and following its advice must be safe.
 
-use std::sync::Arc;
-
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
-use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
-use harness::wait_until;
-use harness::world::backup::{CREDENTIALS, back_up};
+use harness::world::backup::back_up;
 use harness::world::fixtures::{tenant_with_row, until_event};
 use harness::world::restores::{catalog, delete_with_secret, hand_back, replace_cluster};
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, new_database};
 use serde_json::{Value, json};
-
-fn owner_has_login(world: &World) -> bool {
-    world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t"
-}
-
-/// Rotates `shop` to its twin, and returns its Secret. The last step, which gives the retired owner LOGIN again, may follow
-/// the Tenant's report.
-fn switch_to_twin(world: &World, request: &str) -> Value {
-    world.annotate(TENANT, "shop", "rotate", request);
-    let secret = world.until_rotated("shop", request);
-    wait_until("the retired owner has LOGIN", || owner_has_login(world));
-    secret
-}
 
 /// Creates a Tenant that uses its twin, and returns its Secret.
 fn on_twin(world: &World, tenant: &str, spec: &Value) -> Value {
@@ -138,72 +121,6 @@ fn a_released_database_is_revoked_after_a_restore_without_status() {
 #[ignore = "slow"]
 fn a_released_database_is_revoked_after_a_restore_with_status() {
     restored_database_is_revoked(true);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
-    let world = World::builder("disputed").major(majors()[0]).start();
-    let lab = &world.lab;
-    world.tenant("shop", &rotating_database());
-    let database = world.database_of("shop");
-    for (request, accident, remedy) in [
-        ("1", "COMMENT ON ROLE _shop IS 'covenant:earlier'", "former-uid=earlier"),
-        (
-            "2",
-            "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop GRANTED BY administrator",
-            "former-uid=apart",
-        ),
-        ("3", "COMMENT ON ROLE _shop IS NULL", "COMMENT ON ROLE"),
-        ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
-    ] {
-        let leaked = switch_to_twin(&world, request);
-        let _session = world.session(&leaked, "shop", "SELECT 1");
-        world.sql("postgres", accident);
-        world.annotate(TENANT, "shop", "revoke", request);
-        world.until_message(DATABASE, &database, "the revocation is not done");
-        let advice = world.until_message(DATABASE, &database, remedy);
-        world.until_message(TENANT, "shop", "the revocation is not done");
-        assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
-        assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
-        assert_eq!(owner_has_login(&world), request == "4", "only what is ours is closed, and at once");
-
-        if remedy.starts_with("COMMENT") {
-            world.follow_sql("postgres", &advice, remedy);
-        } else {
-            lab.follow(&advice, remedy);
-        }
-        world.until_revoked("shop", request);
-        assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
-        assert!(world.logs_in(&world.secret("shop")));
-        // The next round must not read this round's advice.
-        lab.until_reason(DATABASE, &database, "Bound");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
-    let world = Arc::new(World::new("marked"));
-    let lab = &world.lab;
-    world.tenant("shop", &rotating_database());
-    let _session = world.session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
-    world.sql("postgres", "COMMENT ON ROLE _shop IS NULL");
-
-    // After it has closed the owner, the controller reads the credential, and then the catalog.
-    let own = uid(&lab.get(DATABASE, &world.database_of("shop")));
-    let weak = Arc::downgrade(&world);
-    let mark = move || {
-        if let Some(world) = weak.upgrade().filter(|world| !owner_has_login(world)) {
-            world.sql("postgres", &format!("COMMENT ON ROLE _shop IS 'covenant:{own}'"));
-        }
-    };
-    lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(mark)), |read| read.target.contains(CREDENTIALS));
-    world.annotate(TENANT, "shop", "revoke", "1");
-    world.until_revoked("shop", "1");
-    lab.proxy.clear();
-    lab.until_quiet();
-    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
 }
 
 #[test]

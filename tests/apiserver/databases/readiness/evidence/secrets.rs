@@ -6,7 +6,7 @@ use std::time::Duration;
 use covenant::process::clock;
 use harness::eventually;
 use harness::fault::{Fault, Proxy, Request};
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::world::evidence::{assert_edit_waits, messages};
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
@@ -150,22 +150,4 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
     assert_eq!(lab.proxy.hits(slow), 1);
     world.assert_ready_unchanged(&before);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
-    let world = World::builder("no-createdb").inspected_often().start();
-    let lab = &world.lab;
-    let leaked = world.tenant("shop", &rotating_database());
-    world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
-    lab.until_reason(INSTANCE, "main", "RightsMissing");
-    world.annotate(TENANT, "shop", "revoke", "1");
-    lab.until(TENANT, "shop", "reported as done", |tenant| {
-        let status = &tenant["status"];
-        status["login"]["revoked"] == "1"
-            && status["pendingRequests"].is_null()
-            && !messages(tenant).contains("waits")
-    });
-    assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
 }

@@ -1,11 +1,11 @@
 //! Tests that a request is carried out, or shown as blocked, whatever state its objects are in.
 //!
-//! `revoke` and `rotate` test the two requests for a new password, `overlap` the end of a rotation, `withdrawn` requests that
+//! `rotate` tests the request for a new password, `overlap` the end of a rotation, `withdrawn` requests that
 //! change while they wait for the server, and `outdated` a stored password or a server that has gone back in time.
+//! For `revoke`, see `revocation::any_state`.
 
 mod outdated;
 mod overlap;
-mod revoke;
 mod rotate;
 mod withdrawn;
 

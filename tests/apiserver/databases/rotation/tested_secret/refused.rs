@@ -1,9 +1,9 @@
 //! Tests the advice after a failover has lost a password change, and for role attributes that defeat a new password.
 
 use harness::lab::{DATABASE, TENANT, message};
+use harness::world::World;
 use harness::world::standby::Standby;
 use harness::world::team::rotating_database;
-use harness::world::{World, new_database};
 use serde_json::{Value, json};
 
 use super::check_now;
@@ -75,22 +75,6 @@ fn after_a_lost_switch_an_administrators_lock_out_stays() {
         world.follow_sql("postgres", &advice, "ALTER ROLE");
         world.until_usable("shop");
     }
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session() {
-    let world = World::builder("lost-revocation").inspected_often().start();
-    let leaked = world.tenant("shop", &new_database());
-    let standby = Standby::of(&world.server);
-    world.annotate(TENANT, "shop", "revoke", "1");
-    world.until_revoked("shop", "1");
-    standby.promote(&world.server);
-    let _intruder = world.session(&leaked, "shop", "SELECT 1");
-    world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
-    world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
-    world.until_usable("shop");
-    assert!(!world.logs_in(&leaked) && world.sessions() == "0");
 }
 
 #[test]

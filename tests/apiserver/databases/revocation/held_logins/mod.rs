@@ -1,7 +1,7 @@
 //! Tests that a login which is under way when access ends gets no lasting session.
 
 mod other_endings;
-mod revocations;
+mod stages;
 
 use harness::lab::{DATABASE, TENANT};
 use harness::wait_until;

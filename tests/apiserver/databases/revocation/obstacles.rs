@@ -1,0 +1,163 @@
+//! Something is in the way of a revocation. It finishes all the same, or the status names the cause.
+
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::wait_until;
+use harness::world::evidence::messages;
+use harness::world::team::rotating_database;
+use harness::world::wired::hold;
+use harness::world::{World, majors, new_database};
+use serde_json::{Value, json};
+
+#[test]
+#[ignore = "slow"]
+fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
+    let world =
+        World::builder("prepared-role").settings("max_prepared_transactions = 4").without_instance().start();
+    world.instance("main", &world.server);
+    let leaked = world.tenant("shop", &new_database());
+    let neighbour = world.tenant("blog", &new_database());
+    // These two are older, and block nothing.
+    world.sql_as(&neighbour, "BEGIN; ALTER ROLE blog PASSWORD 'mine'; PREPARE TRANSACTION 'neighbour'");
+    world.sql_as(&leaked, "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'order'");
+
+    world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
+    assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
+    world.follow_sql("shop", &message, "ROLLBACK PREPARED");
+    world.until_revoked("shop", "1");
+    assert!(!world.logs_in(&leaked));
+
+    let database = world.database_of("shop");
+    world.sql("postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 9; PREPARE TRANSACTION 'limit'");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    let message = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'limit'");
+    world.follow_sql("postgres", &message, "ROLLBACK PREPARED");
+    world.until_answered(DATABASE, &database, "rotation", "1");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
+    let (world, wire) = World::builder("waiting-revocation").start_wired();
+    world.tenant("shop", &new_database());
+    world.lab.until_quiet();
+
+    let _held = hold(&wire, "NOLOGIN", || world.annotate(TENANT, "shop", "revoke", "1"));
+
+    let message = world.until_message(TENANT, "shop", "the revocation is not done");
+    assert!(!message.contains("says why"), "{message}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
+    let world = World::new("unrendered");
+    let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
+    let set_key = |value: Value| {
+        world
+            .lab
+            .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
+            .unwrap();
+    };
+    // Remove `hostaddr` from the Instance, so that the template `${hostaddr}` cannot be rendered.
+    let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
+    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+    set_key(json!("${hostaddr}"));
+    world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
+    world.annotate(DATABASE, &database, "rotate", "1");
+    assert!(
+        world
+            .until_message(DATABASE, &database, "The rotation waits")
+            .contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(world.logs_in(&first));
+    set_key(Value::Null);
+    let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
+    let second = world.secret("shop");
+    assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
+
+    set_key(json!("${hostaddr}"));
+    world.annotate(TENANT, "shop", "revoke", "1");
+    assert!(
+        world
+            .until_message(TENANT, "shop", "The password was replaced")
+            .contains("spec.delivery.keys[ADDRESS]")
+    );
+    assert!(!world.logs_in(&second));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
+    // Use PostgreSQL 14. Before version 16, only a superuser can alter a role that has REPLICATION.
+    let world = World::builder("forbidden").major(14).start();
+    let leaked = world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER ROLE shop REPLICATION");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    let note = world.until_message(TENANT, "shop", "a superuser runs: ");
+    assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
+    world.follow_sql("postgres", &note, "NOREPLICATION");
+    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
+    let world = World::builder("no-createdb").inspected_often().start();
+    let lab = &world.lab;
+    let leaked = world.tenant("shop", &rotating_database());
+    world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
+    lab.until_reason(INSTANCE, "main", "RightsMissing");
+    world.annotate(TENANT, "shop", "revoke", "1");
+    lab.until(TENANT, "shop", "reported as done", |tenant| {
+        let status = &tenant["status"];
+        status["login"]["revoked"] == "1"
+            && status["pendingRequests"].is_null()
+            && !messages(tenant).contains("waits")
+    });
+    assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
+    for major in majors() {
+        let world = World::builder(&format!("encodings-{major}")).major(major).start();
+        let lab = &world.lab;
+        world.sql(
+            "template1",
+            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+        );
+        let mut owner = new_database();
+        owner["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
+        let mut guest = new_database();
+        guest["delivery"] = json!({"database": "shop"});
+        let mut leaked = world.tenant("shop", &owner);
+        let reader = world.tenant("reports", &guest);
+        world.sql(
+            "postgres",
+            "CREATE DATABASE legacy TEMPLATE template0 ENCODING 'LATIN1';
+             CREATE DATABASE raw TEMPLATE template0 ENCODING 'SQL_ASCII'; CREATE ROLE monitoring",
+        );
+        world.sql(
+            "legacy",
+            r#"CREATE ROLE "josé" IN ROLE "shop-readers"; COMMENT ON ROLE "josé" IS 'café';
+               CREATE DATABASE "café" OWNER "josé"; GRANT CONNECT ON DATABASE "café" TO monitoring"#,
+        );
+        // In SQL_ASCII, the server itself rejects a text that is invalid for the client.
+        for database in ["postgres", "raw"] {
+            let spec = json!({"spec": {"connectRole": "monitoring", "endpoint": {"database": database}}});
+            lab.patch(INSTANCE, "main", &spec).unwrap();
+            world.restart_with(Vec::new());
+            world.annotate(TENANT, "shop", "revoke", database);
+            wait_until("a new password", || world.secret("shop") != leaked);
+            assert!(!world.logs_in(&leaked));
+            lab.until_reason(INSTANCE, "main", "Ready");
+            leaked = world.secret("shop");
+        }
+        lab.patch(TENANT, "shop", &json!({"spec": {"grants": []}})).unwrap();
+        wait_until("the access ends", || !world.logs_in(&reader));
+    }
+}
