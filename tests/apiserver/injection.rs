@@ -99,7 +99,7 @@ fn reference(variable: &str) -> Value {
 
 /// Runs `kubectl` repeatedly until its output contains `expected`.
 #[track_caller]
-fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
+fn until_printed(covenant: &Installation, arguments: &[&str], expected: &str) {
     let output = || covenant.cluster.kubectl(arguments).stdout;
     wait_until_or(expected, || output().contains(expected), || format!(": {}", output()));
 }
@@ -107,7 +107,7 @@ fn until(covenant: &Installation, arguments: &[&str], expected: &str) {
 #[track_caller]
 fn until_configured(covenant: &Installation, namespace: &str, contract: &str, expected: &str) {
     let path = r#"-o=jsonpath={range .status.conditions[?(@.type=="WorkloadsConfigured")]}{.status} {.message}{end}"#;
-    until(covenant, &["get", "sctr", contract, "-n", namespace, path], expected);
+    until_printed(covenant, &["get", "sctr", contract, "-n", namespace, path], expected);
 }
 
 fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
@@ -225,7 +225,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     // Use the longest possible Deployment name, so that it is truncated in the ReplicaSet's name.
     let name = &"n".repeat(253);
     covenant.apply(&deployment(namespace, name, "db,mail"));
-    until(
+    until_printed(
         covenant,
         &["get", "events", "-n", namespace, "--field-selector=reason=FailedCreate"],
         "SecretContract \"db\"",
@@ -235,7 +235,7 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     assert_eq!(covenant.cluster.kubectl(&["get", "pods", "-n", namespace, "-o=name"]).success(), "");
     covenant.apply(&contract(namespace, "mail", "MAIL", name, "app"));
     until_configured(covenant, namespace, "db", "True");
-    until(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
+    until_printed(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
 
     let scanned = cli(covenant, &["scan", "--all", "-n", namespace], "");
     assert!(
@@ -260,9 +260,10 @@ fn a_pod_with_the_variables_of_an_earlier_contract_is_outdated() {
     let namespace = &namespace(covenant, "renamed");
     covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
     covenant.apply(&deployment(namespace, "api", "db"));
-    until(covenant, &["get", "pods", "-n", namespace, "-o=name"], "pod/api-");
+    until_printed(covenant, &["get", "pods", "-n", namespace, "-o=name"], "pod/api-");
     let path = r#"-o=jsonpath={.status.conditions[?(@.type=="PodsCurrent")].message}"#;
-    let until_pods = |expected| until(covenant, &["get", "sctr", "db", "-n", namespace, path], expected);
+    let until_pods =
+        |expected| until_printed(covenant, &["get", "sctr", "db", "-n", namespace, path], expected);
     until_pods("No Pod of the declared workloads");
     covenant.apply(&contract(namespace, "db", "DATABASE_URL", "api", "app"));
     until_pods("1 of 1 Pods lack variables that the contract injects now");
@@ -302,7 +303,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     let renewed = covenant.bundle.repeat(2);
     let until_renewed = || {
         let path = "-o=jsonpath={.webhooks[0].clientConfig.caBundle}";
-        until(covenant, &["get", configuration, path], &STANDARD.encode(&renewed));
+        until_printed(covenant, &["get", configuration, path], &STANDARD.encode(&renewed));
     };
     let bundle = |entry| format!("/webhooks/{entry}/clientConfig/caBundle");
     let renew = [0, 1, 2]

@@ -121,7 +121,7 @@ impl Cluster {
             .cluster
             .kubectl(&["delete", "validatingwebhookconfiguration", name, "--ignore-not-found"])
             .success();
-        self.until("nobody is asked", &faulty_contract("probe"), |answer| answer.code == 201);
+        self.until_dry_run("nobody is asked", &faulty_contract("probe"), |answer| answer.code == 201);
         let done = act();
         self.covenant.configure_own("Fail");
         self.until_asked();
@@ -130,13 +130,18 @@ impl Cluster {
 
     /// Waits until the API server calls the webhook, by submitting a SecretContract that only the webhook refuses.
     pub(crate) fn until_asked(&self) {
-        self.until("the webhook is asked", &faulty_contract("probe"), |answer| {
+        self.until_dry_run("the webhook is asked", &faulty_contract("probe"), |answer| {
             answer.code == 422 && answer.body["message"].as_str().is_some_and(|text| text.contains("9BAD"))
         });
     }
 
     /// Repeats a dry-run create until the response satisfies `holds`.
-    pub(crate) fn until(&self, what: &str, object: &Value, holds: impl Fn(&Answer) -> bool) -> Answer {
+    pub(crate) fn until_dry_run(
+        &self,
+        what: &str,
+        object: &Value,
+        holds: impl Fn(&Answer) -> bool,
+    ) -> Answer {
         let path = format!("{}?dryRun=All", collection_of(object));
         eventually(what, || Some(self.block_on(self.rest.post(&path, object))).filter(|answer| holds(answer)))
     }
@@ -160,7 +165,7 @@ impl Cluster {
         });
         for kind in Kind::ALL {
             let object = object(kind, "default", "probe", &json!({"anything": "goes"}));
-            self.until("anything is stored", &object, |answer| answer.code == 201);
+            self.until_dry_run("anything is stored", &object, |answer| answer.code == 201);
         }
     }
 
@@ -169,7 +174,7 @@ impl Cluster {
         self.replace_schemas(shipped_schema);
         for kind in Kind::ALL {
             let object = object(kind, "default", "probe", &json!({}));
-            self.until("the definitions are in force", &object, |answer| answer.code == 422);
+            self.until_dry_run("the definitions are in force", &object, |answer| answer.code == 422);
         }
     }
 

@@ -11,7 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::server::{Server, kind, servers};
 
 /// Calls `poll` until it returns `Some`. Unlike `eventually`, this lets the test's other futures run meanwhile.
-async fn until<T>(what: &str, poll: impl AsyncFn() -> Option<T>) -> T {
+async fn eventually_async<T>(what: &str, poll: impl AsyncFn() -> Option<T>) -> T {
     let polling = async {
         loop {
             match poll().await {
@@ -46,12 +46,14 @@ async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
             let error = Session::open(&endpoint, &login).await.err()?;
             (error.kind != passing).then_some(error.kind)
         };
-        let refusal =
-            until("the shutdown begins", async || error_other_than(PgErrorKind::ConnectionLimit).await).await;
+        let refusal = eventually_async("the shutdown begins", async || {
+            error_other_than(PgErrorKind::ConnectionLimit).await
+        })
+        .await;
         assert_eq!(refusal, PgErrorKind::Starting);
         session.server_info().await.unwrap();
         drop(session);
-        until("the server stops", async || error_other_than(PgErrorKind::Starting).await).await;
+        eventually_async("the server stops", async || error_other_than(PgErrorKind::Starting).await).await;
         assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::Unreachable);
     }
 }
@@ -83,16 +85,19 @@ async fn abandoned_statement_is_cancelled() {
         let attempt = async {
             while kind(administrator.set_password("locked", "next").await) == PgErrorKind::Locked {}
         };
-        let seen =
-            until("the statement waits", async || (server.sql("postgres", waiting) == "1").then_some(()));
+        let seen = eventually_async("the statement waits", async || {
+            (server.sql("postgres", waiting) == "1").then_some(())
+        });
         tokio::select! {
             () = attempt => panic!("it did not wait"),
             () = seen => {}
         }
         assert!(administrator.is_closed());
         assert_eq!(kind(administrator.set_password("locked", "next").await), PgErrorKind::Closed);
-        until("the statement is cancelled", async || (server.sql("postgres", waiting) == "0").then_some(()))
-            .await;
+        eventually_async("the statement is cancelled", async || {
+            (server.sql("postgres", waiting) == "0").then_some(())
+        })
+        .await;
         server.sql("postgres", "ROLLBACK PREPARED 'held'");
         server.login("locked", "secret", "postgres").await.unwrap();
     }

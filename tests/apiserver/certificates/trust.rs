@@ -29,7 +29,7 @@ fn bundles(setup: &CertificateSetup, bundles: [&str; 3]) {
 /// Waits until `covenant_certificate_trust` reports `state`. Also asserts that the webhook is ready, because readiness must
 /// not depend on that state.
 #[track_caller]
-fn until(setup: &CertificateSetup, state: &str) {
+fn until_trust_is(setup: &CertificateSetup, state: &str) {
     wait_until(state, || {
         let metric = format!("covenant_certificate_trust{{state=\"{state}\"}}");
         setup.metric(&metric) > 0.5
@@ -50,14 +50,14 @@ fn the_metric_follows_the_registered_bundle() {
     setup.put_pair(&good(&ours));
     setup.start_webhook(&[]);
     setup.until_ready();
-    until(&setup, "unregistered");
+    until_trust_is(&setup, "unregistered");
     setup.apply_configuration();
-    until(&setup, "untrusted");
+    until_trust_is(&setup, "untrusted");
     let (ours, other) = (ours.cert_pem(), other.cert_pem());
     bundles(&setup, [&ours, &format!("{other}{ours}"), &ours]);
-    until(&setup, "trusted");
+    until_trust_is(&setup, "trusted");
     bundles(&setup, [&ours, &ours, &other]);
-    until(&setup, "untrusted");
+    until_trust_is(&setup, "untrusted");
     until_logged(&setup, "does not trust the certificate in use");
 }
 
@@ -92,9 +92,9 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     wait_until("the right is gone", || !setup.cluster.kubectl(&question).is_success());
     setup.start_webhook(&[]);
     setup.until_ready();
-    until(&setup, "unknown");
+    until_trust_is(&setup, "unknown");
     until_logged(&setup, "the webhook's account may not get it; apply manifests/rbac");
     // Restore the permission. The webhook must recover without a restart.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac")]).success();
-    until(&setup, "untrusted");
+    until_trust_is(&setup, "untrusted");
 }

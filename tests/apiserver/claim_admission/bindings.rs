@@ -6,7 +6,7 @@ use harness::health::metric;
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{covenant, database, dynamic, existing, instance, invalid, refused, tenant_ref};
+use super::{database, dynamic, existing, instance, invalid, refused, start, tenant_ref};
 
 fn bind(tenant: &Value, uid: &str) -> Value {
     json!({"spec": {"tenantRef": tenant_ref(tenant, uid)}})
@@ -14,7 +14,7 @@ fn bind(tenant: &Value, uid: &str) -> Value {
 
 #[test]
 fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("truth");
     covenant.create(&instance("main")).success();
     let legacy = database("truth-legacy", "main", "old", "owner");
@@ -53,7 +53,7 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
 #[test]
 #[ignore = "slow"]
 fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("reopen");
     covenant.create(&instance("main")).success();
     let legacy = database("legacy", "main", "old", "owner");
@@ -88,7 +88,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
 #[test]
 #[ignore = "slow"]
 fn tenant_ref_set_without_admission_can_be_restored() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("moved");
     covenant.create(&instance("main")).success();
     let legacy = database("legacy", "main", "old", "owner");
@@ -128,7 +128,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
 
 #[test]
 fn targets_are_frozen_from_phase_binding_on() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("frozen");
     covenant.create(&instance("main")).success();
     let orders = dynamic(&shop, "orders", "main");
@@ -181,7 +181,7 @@ fn targets_are_frozen_from_phase_binding_on() {
 #[test]
 #[ignore = "slow"]
 fn webhook_waits_for_an_uncached_tenant() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("behind");
     covenant.create(&instance("main")).success();
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "behind");

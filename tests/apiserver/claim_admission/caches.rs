@@ -7,13 +7,13 @@ use covenant::controlplane::{KUBE_APISERVER, Signal};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::json;
 
-use super::{GROUP, covenant, database, dynamic, instance, refused};
+use super::{GROUP, database, dynamic, instance, refused, start};
 
 /// The webhook's service account may not list Tenants at first, so only the readiness check for Tenants fails.
 #[test]
 #[ignore = "slow"]
 fn the_webhook_is_not_ready_before_all_caches_have_synced() {
-    let covenant = cluster();
+    let covenant = start();
     covenant.create(&database("legacy", "main", "old", "owner")).success();
     let role = |resources: &[&str]| {
         let rules =
@@ -59,7 +59,7 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
 #[test]
 #[ignore = "slow"]
 fn the_stores_survive_a_restart_of_the_api_server() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("restart");
     for object in [instance("main"), database("before", "main", "before", "before")] {
         covenant.create(&object).success();

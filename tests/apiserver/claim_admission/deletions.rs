@@ -6,7 +6,7 @@ use harness::environment::Command;
 use harness::{Cluster, Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::{WebhookCluster, covenant, database, dynamic, existing, instance, refused};
+use super::{WebhookCluster, database, dynamic, existing, instance, refused, start};
 
 /// A running controller, killed on drop.
 pub(super) struct Controller(&'static Cluster);
@@ -61,7 +61,7 @@ fn bound_text(database: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn bound_database_is_protected_until_its_tenant_is_deleted() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("protected");
     let controller = covenant.start_controller();
     covenant.create(&instance("main")).success();
@@ -113,7 +113,7 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
 
 #[test]
 fn deletion_protection_covers_used_objects_and_fails_open() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("unprotected");
     let held = |mut object: Value| {
         object["metadata"]["finalizers"] = json!(["covenant.test/hold"]);

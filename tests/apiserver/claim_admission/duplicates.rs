@@ -3,7 +3,7 @@
 use harness::{Finished as _, eventually, wait_until_or};
 use serde_json::{Value, json};
 
-use super::{WebhookCluster, covenant, database, dynamic, existing, instance, invalid, refused, tenant};
+use super::{WebhookCluster, database, dynamic, existing, instance, invalid, refused, start, tenant};
 
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
     see docs/postgresql-change.md";
@@ -43,7 +43,7 @@ fn all_are_refused(covenant: &WebhookCluster, cases: &[(Value, &[&str])]) {
 
 #[test]
 fn names_on_a_server_are_taken_once() {
-    let covenant = cluster();
+    let covenant = start();
     let (shop, other) = (covenant.namespace("taken-shop"), covenant.namespace("taken-other"));
     for object in [
         instance("main"),
@@ -83,7 +83,7 @@ fn names_on_a_server_are_taken_once() {
 #[test]
 #[ignore = "slow"]
 fn secret_names_and_credential_paths_must_be_unique() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("delivered");
     let named =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "a_b", "loginRole": "a_b"}});
@@ -125,7 +125,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
 #[test]
 #[ignore = "slow"]
 fn instance_admin_database_cannot_be_claimed() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("own-database");
     let connecting = |name: &str, database: &str| {
         let mut instance = instance(name);
@@ -160,7 +160,7 @@ fn instance_admin_database_cannot_be_claimed() {
 #[test]
 #[ignore = "slow"]
 fn name_of_a_departing_holder_is_only_a_warning() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("leaving");
     covenant.create(&instance("main")).success();
     for (way, status) in [
@@ -192,7 +192,7 @@ fn name_of_a_departing_holder_is_only_a_warning() {
 /// GitOps tools apply objects in any order, so a reference to a missing object causes only a warning.
 #[test]
 fn missing_database_or_instance_is_only_a_warning() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("order");
     let missing = "Not found: \"main\"";
     for (object, warning) in [

@@ -13,7 +13,7 @@ use harness::{Finished as _, wait_until};
 use serde_json::Value;
 
 use super::protocol::{Verified, Verifying, ready};
-use super::{WebhookCluster, covenant, database, dynamic, instance, tenant_ref};
+use super::{WebhookCluster, database, dynamic, instance, start, tenant_ref};
 
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
 const KEPT: &str = "tenant-00000000-0000-4000-8000-000000000000";
@@ -85,7 +85,7 @@ fn hand_back(covenant: &WebhookCluster, namespace: &str) {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
-    let covenant = cluster();
+    let covenant = start();
     let namespace = covenant.namespace("restored-last");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&kept).success();
@@ -102,7 +102,7 @@ fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
-    let covenant = cluster();
+    let covenant = start();
     let namespace = covenant.namespace("restored-first");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&tenant).success();
@@ -114,7 +114,7 @@ fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
 
 #[test]
 fn a_tenant_that_is_a_hook_is_admitted_with_a_warning() {
-    let covenant = cluster();
+    let covenant = start();
     covenant.created(&instance("main"));
     let mut tenant = dynamic(&covenant.namespace("hook"), "shop", "main");
     tenant["metadata"]["annotations"] = serde_json::json!({"argocd.argoproj.io/hook": "PreSync"});

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 const GROUP: &str = "database.ayatori.ddupan.top";
 
 /// Takes a cluster with a running webhook, and waits until the webhook's caches are filled.
-fn cluster() -> WebhookCluster {
+fn start() -> WebhookCluster {
     let covenant = WebhookCluster(Installation::new());
     covenant.ready();
     covenant

@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::{WebhookCluster, covenant, database, dynamic, existing, instance, invalid, refused, tenant_ref};
+use super::{WebhookCluster, database, dynamic, existing, instance, invalid, refused, start, tenant_ref};
 
 /// A fake PostgreSQL server that reports every Database as verified on the Instance with this UID.
 pub(super) struct Verified(pub(super) String);
@@ -104,7 +104,7 @@ fn bound(covenant: &WebhookCluster, namespace: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_terminating_tenant_still_keeps_its_database() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("terminating");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
@@ -140,7 +140,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
 #[test]
 #[ignore = "slow"]
 fn reopening_is_refused_before_the_release_is_recorded() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("unrecorded");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
@@ -169,7 +169,7 @@ fn reopening_is_refused_before_the_release_is_recorded() {
 #[test]
 #[ignore = "slow"]
 fn a_webhook_that_lags_behind_is_waited_for() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("lagging");
     let uid = covenant.created(&instance("main"));
     let _controllers = Verifying::start(&covenant, &uid);
@@ -206,7 +206,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
 #[test]
 #[ignore = "slow"]
 fn a_credential_location_belongs_to_one_database() {
-    let covenant = cluster();
+    let covenant = start();
     let shop = covenant.namespace("credential-path");
     covenant.create(&instance("main")).success();
     let import = |name: &str, mount: &str, path: &str| {

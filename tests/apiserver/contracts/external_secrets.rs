@@ -110,7 +110,7 @@ impl Site {
 
     /// Waits until the contract's ExternalSecretReady has this status and reason.
     #[track_caller]
-    fn until(&self, name: &str, status: &str, reason: &str) -> Value {
+    fn until_sync_is(&self, name: &str, status: &str, reason: &str) -> Value {
         let wanted = Some((status.to_owned(), reason.to_owned()));
         self.cluster.wait_for("secretcontract", &self.namespace, name, |found| {
             condition(found, "ExternalSecretReady") == wanted
@@ -161,25 +161,25 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     };
     for (name, version) in [("web", V1), ("old", V1BETA1)] {
         site.contract(name, version);
-        let found = site.until(name, "Unknown", "APINotServed");
+        let found = site.until_sync_is(name, "Unknown", "APINotServed");
         assert_eq!(condition(&found, "Ready"), Some(("False".into(), "SecretNotFound".into())));
     }
     assert_eq!(controller.http("/readyz/externalsecrets").0, 200);
 
     // Serve only `v1beta1`. The contract that asks for `v1` must fall back to it.
     site.serve([false, true]);
-    site.until("web", "False", "ExternalSecretNotFound");
-    site.until("old", "False", "ExternalSecretNotFound");
+    site.until_sync_is("web", "False", "ExternalSecretNotFound");
+    site.until_sync_is("old", "False", "ExternalSecretNotFound");
     until_logged(&format!("watching externalsecrets of {V1BETA1}"));
     site.serve([true, true]);
     for (name, version) in [("web", V1), ("old", V1BETA1)] {
         // The garbage collector would delete an owned Secret as soon as its owner's API version is not served.
         let spec = json!({"refreshInterval": "1h", "target": {"creationPolicy": "Orphan"}});
         site.external_secret(name, version, &spec);
-        site.until(name, "Unknown", "Pending");
+        site.until_sync_is(name, "Unknown", "Pending");
         site.secret(name, None);
         site.report(name, &synced(name));
-        let found = site.until(name, "True", "ExternalSecretReady");
+        let found = site.until_sync_is(name, "True", "ExternalSecretReady");
         assert_eq!(condition(&found, "Ready"), Some(("True".into(), "ContractSatisfied".into())));
     }
 
@@ -190,31 +190,31 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
         "web",
         &status(("False", "SecretSyncedError"), "web", Some((1, clock::now()))),
     );
-    site.until("web", "False", "ExternalSecretNotReady");
+    site.until_sync_is("web", "False", "ExternalSecretNotReady");
     site.report_through(
         V1BETA1,
         "old",
         &status(("False", "SecretSyncedError"), "old", Some((1, clock::now()))),
     );
-    site.until("old", "False", "ExternalSecretNotReady");
+    site.until_sync_is("old", "False", "ExternalSecretNotReady");
 
     // Stop serving the watched version. The API server does not close that watch until it times out.
     site.serve([true, false]);
     site.report("old", &synced("old"));
-    site.until("old", "True", "ExternalSecretReady");
+    site.until_sync_is("old", "True", "ExternalSecretReady");
     until_logged(&format!("watching externalsecrets of {V1}"));
 
     site.kubectl(&["delete", "crd", "externalsecrets.external-secrets.io"]).success();
-    site.until("web", "Unknown", "APINotServed");
-    site.until("old", "Unknown", "APINotServed");
+    site.until_sync_is("web", "Unknown", "APINotServed");
+    site.until_sync_is("old", "Unknown", "APINotServed");
     // Before reinstalling the CRD, wait until the controller's ExternalSecret watch has logged the deletion. Otherwise the
     // watch could miss it, even though the contracts already report it.
     let absent = states(&controller.log()).remove(0);
     assert!(absent.starts_with("the API server does not serve externalsecrets"), "{absent}");
     until_logged(&absent);
     site.serve([true, true]);
-    site.until("web", "False", "ExternalSecretNotFound");
-    site.until("old", "False", "ExternalSecretNotFound");
+    site.until_sync_is("web", "False", "ExternalSecretNotFound");
+    site.until_sync_is("old", "False", "ExternalSecretNotFound");
 
     // The watch must log each change of its state only once.
     let logged = states(&controller.log());
@@ -275,7 +275,7 @@ fn operator_statuses_map_to_conditions() {
         site.report(name, status);
     }
     for (name, _, _, (status, reason)) in &rows {
-        let found = site.until(name, status, reason);
+        let found = site.until_sync_is(name, status, reason);
         assert!(!found["status"].to_string().contains("free text"), "what the operator says is not repeated");
     }
     assert_eq!(controller.stop(), Some(0));
@@ -287,15 +287,15 @@ fn a_contract_follows_its_external_secret() {
     let controller = Controller::alone(&site.namespace);
     controller.ready();
     site.contract("web", V1);
-    site.until("web", "False", "ExternalSecretNotFound");
+    site.until_sync_is("web", "False", "ExternalSecretNotFound");
     let uid = site.external_secret("web", V1BETA1, &json!({"refreshInterval": "1h"}));
-    site.until("web", "Unknown", "Pending");
+    site.until_sync_is("web", "Unknown", "Pending");
     site.report("web", &synced("web"));
-    site.until("web", "False", "TargetMissing");
+    site.until_sync_is("web", "False", "TargetMissing");
     site.secret("web", None);
-    site.until("web", "False", "NotOwned");
+    site.until_sync_is("web", "False", "NotOwned");
     site.secret("web", Some(&uid));
-    site.until("web", "True", "ExternalSecretReady");
+    site.until_sync_is("web", "True", "ExternalSecretReady");
 
     let set_finalizers = |finalizers: Value| {
         site.cluster.patch(
@@ -307,9 +307,9 @@ fn a_contract_follows_its_external_secret() {
     };
     set_finalizers(json!(["example.com/wait"]));
     site.kubectl(&["delete", "externalsecret", "web", "--wait=false"]).success();
-    site.until("web", "False", "ExternalSecretTerminating");
+    site.until_sync_is("web", "False", "ExternalSecretTerminating");
     set_finalizers(Value::Null);
-    site.until("web", "False", "ExternalSecretNotFound");
+    site.until_sync_is("web", "False", "ExternalSecretNotFound");
     assert_eq!(controller.stop(), Some(0));
 }
 
@@ -322,18 +322,18 @@ fn a_sync_becomes_stale_on_time() {
     let uid = site.external_secret("web", V1BETA1, &json!({"refreshInterval": "1h"}));
     site.report("web", &synced("web"));
     site.secret("web", Some(&uid));
-    site.until("web", "True", "ExternalSecretReady");
+    site.until_sync_is("web", "True", "ExternalSecretReady");
 
     // The controller must notice on time when a sync becomes stale, without waiting for its periodic recheck. Shorten the
     // refresh interval, then report a sync that will soon be too old.
     site.external_secret("web", V1, &json!({"refreshInterval": "1m"}));
-    site.until("web", "Unknown", "ExternalSecretStale");
+    site.until_sync_is("web", "Unknown", "ExternalSecretStale");
     let fresh_until = Cell::new(Timestamp::MIN);
     let sync_at =
         |time: Timestamp| site.report("web", &status(("True", "SecretSynced"), "web", Some((2, time))));
     let report = |deadline: Timestamp| {
         sync_at(clock::now());
-        site.until("web", "True", "ExternalSecretReady");
+        site.until_sync_is("web", "True", "ExternalSecretReady");
         // The time of a sync has no fractions of a second.
         fresh_until.set(deadline - SignedDuration::from_secs(1));
         sync_at(deadline - SignedDuration::from_mins(6));
@@ -351,7 +351,7 @@ fn a_sync_becomes_stale_on_time() {
         let secret = site.cluster.get("secret", &site.namespace, "web");
         found["status"]["observedSecret"]["resourceVersion"] == secret["metadata"]["resourceVersion"]
     });
-    site.until("web", "Unknown", "ExternalSecretStale");
+    site.until_sync_is("web", "Unknown", "ExternalSecretStale");
 }
 
 #[test]
@@ -398,7 +398,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     let uid = site.external_secret("web", V1, &json!({}));
     site.secret("web", Some(&uid));
     site.contract("web", V1);
-    let found = site.until("web", "Unknown", "AccessDenied");
+    let found = site.until_sync_is("web", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("True".into(), "SecretFound".into())));
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "AccessDenied".into())));
     // The watch fails independently of the reconcile.

@@ -25,7 +25,7 @@ fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
     let flags =
         app.flags().map(|flag| if flag == "--restart-delay=1s" { "--restart-delay=8s" } else { flag });
     let _controller = Controller::start(&app.namespace, &flags);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
     let mut salt = 0;
     wait_until("the restart", || {
@@ -41,9 +41,9 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
     app.allow_restarts();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
-    app.until("False", "RestartPending");
+    app.until_pods_current("False", "RestartPending");
     app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     assert_eq!(app.until_ignored(&json!(["HASH"]))["workloads"][0]["reason"], "RestartPending");
     first.kill();
@@ -73,7 +73,7 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     let controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     // The first list of each watch enqueues the contract, which must not be counted below.
     controller.ready();
-    let contract = app.until("True", "AllPodsCurrent");
+    let contract = app.until_pods_current("True", "AllPodsCurrent");
     assert!(
         contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),
         "{contract}"
@@ -102,11 +102,11 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
     app.fake_kubelet(LONG_AGO);
     app.edit(&json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}));
     let controller = Controller::alone(&app.namespace);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
-    app.until("False", "PodsOutdated");
+    app.until_pods_current("False", "PodsOutdated");
     app.kubectl("delete statefulset ledger --cascade=orphan").success();
-    app.until("Unknown", "NotEvaluated");
+    app.until_pods_current("Unknown", "NotEvaluated");
     controller.kill();
 
     // Take the Pod from its new owner just before each list, so that the count always comes before the adoption.
@@ -130,10 +130,10 @@ fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
     app.allow_restarts();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.write(&json!({"stringData": {"proxy": ""}}));
     first.kill();
-    let mut workload = app.until("False", "RestartBlocked")["status"]["workloads"][0].take();
+    let mut workload = app.until_pods_current("False", "RestartBlocked")["status"]["workloads"][0].take();
     workload.as_object_mut().unwrap().retain(|field, _| field != "waitingSince" && field != "block");
     let content = json!({"envFromKeys": null, "addedKeys": null, "faultyKeys": null, "faults": null, "faultTime": null});
     let earlier = json!({"status": {"content": content, "workloads": [workload]}});

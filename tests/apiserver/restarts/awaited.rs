@@ -25,6 +25,6 @@ fn a_pod_that_has_waited_for_a_key_of_its_volume_is_not_restarted() {
     let content = app.write(&json!({"stringData": {"license": "made-up"}}))["content"].take();
     assert_eq!(content["addedKeys"], json!([{"key": "license", "time": content["changedTime"]}]));
     app.fake_kubelet(FUTURE);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);
 }

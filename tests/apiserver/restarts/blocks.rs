@@ -162,7 +162,7 @@ fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
     app.fake_kubelet(FUTURE);
     let is_lifted = |contract: &Value| contract["status"]["content"]["faultyKeys"].is_null();
     app.cluster.wait_for("sctr", &app.namespace, "web", is_lifted);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 3);
 }
 

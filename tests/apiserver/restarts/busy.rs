@@ -67,7 +67,7 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     app.fake_kubelet(LONG_AGO);
     app.until_ledger_restarts();
     app.fake_kubelet(LONG_AGO);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
 
     // Each reconcile begins with this read.
     let reads = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {

@@ -67,7 +67,7 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
     assert_eq!(workload["reason"], "RestartPending", "{workload}");
 
     gate.open();
-    app.until("False", "RestartBlocked");
+    app.until_pods_current("False", "RestartBlocked");
     assert_eq!(app.generation(), 2);
 }
 
@@ -87,7 +87,7 @@ fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
     };
     let flags = [&app.flags()[..], &["--restarts-at-once=1"]].concat();
     let first = Controller::start(&app.namespace, &flags);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     write_other(&label("1"));
 
     // This rollout runs until the test starts its Pod.
@@ -121,7 +121,7 @@ fn an_edit_counts_the_pods_again_although_all_were_current() {
         &json!({"containers": [container], "volumes": [{"name": "web", "secret": {"secretName": "web"}}]}),
     );
     let _controller = Controller::alone(&app.namespace);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     let changed = app.write(&json!({"stringData": {"password": "second"}}));
     assert_eq!(changed["workloads"][0]["reason"], "AllPodsCurrent", "the kubelet refreshes a mount");
 

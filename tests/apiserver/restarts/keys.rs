@@ -29,7 +29,7 @@ impl Application {
     #[track_caller]
     pub(super) fn finish_restart(&self, generation: u8) {
         self.fake_kubelet(LONG_AGO);
-        self.until("True", "AllPodsCurrent");
+        self.until_pods_current("True", "AllPodsCurrent");
         assert_eq!(self.generation(), generation);
     }
 }
@@ -39,7 +39,7 @@ fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
     let app = Application::new(false);
     app.set("mail", "old");
     let _controller = Controller::alone(&app.namespace);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.take(&["password", "mail"]);
     app.fake_kubelet(LONG_AGO);
     app.until_keys(&["mail", "password"]);
@@ -65,7 +65,7 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
     app.set("mail", "old");
     app.set("proxy", "");
     let first = Controller::start(&app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.write(&json!({"stringData": {"mail": ""}}));
     first.kill();
     let _second = Controller::start(&app.namespace, &app.flags());
@@ -88,7 +88,7 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
     let workloads =
         ["web", "late"].map(|name| json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": name}));
     app.edit(&json!({"workloadRefs": workloads}));
-    app.until("False", "PodsOutdated");
+    app.until_pods_current("False", "PodsOutdated");
     assert_eq!(app.cluster.get("deployment", &app.namespace, "late")["metadata"]["generation"], 1);
 }
 
@@ -97,7 +97,7 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
 fn status_advises_no_restart_onto_a_faulty_secret() {
     let app = Application::new(false);
     let _controller = Controller::alone(&app.namespace);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     let advises_restart = || {
         let report = app.status(&[]).out;
         assert!(report.contains("NoRecord"), "{report}");

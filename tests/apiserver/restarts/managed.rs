@@ -56,18 +56,18 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.assert_advice(&command);
 
     app.set("password", "second");
-    app.until("False", "RestartBlocked");
+    app.until_pods_current("False", "RestartBlocked");
     app.assert_advice(&command);
     app.assert_advice("without a surge");
 
     // Nothing that the controller watches changes when Argo replaces a Pod.
     app.kubectl("delete pods --all").success();
     app.fake_kubelet(FUTURE);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     let before = proxy.hits(lists);
     app.touch("1");
     assert_eq!(proxy.hits(lists), before, "current Pods are not counted again");
@@ -104,6 +104,6 @@ fn the_owner_of_a_workload_is_named_before_and_after_a_change() {
     app.assert_advice("through its owner");
 
     app.set("password", "second");
-    app.until("False", "RestartBlocked");
+    app.until_pods_current("False", "RestartBlocked");
     app.assert_advice("Shop \"main\"");
 }

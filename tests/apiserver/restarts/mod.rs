@@ -122,7 +122,7 @@ impl Application {
     }
 
     #[track_caller]
-    fn until(&self, status: &str, reason: &str) -> Value {
+    fn until_pods_current(&self, status: &str, reason: &str) -> Value {
         until(&["sctr", &self.namespace, "web"], "PodsCurrent", status, reason)
     }
 
@@ -153,12 +153,12 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let controller = Controller::start_with(cluster(), &proxy.kubeconfig, &app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.touch("1");
     assert_eq!(proxy.hits(lists), 1, "Pods are not listed again while nothing changes for them");
 
     app.set("password", "second");
-    app.until("False", "PodsOutdated");
+    app.until_pods_current("False", "PodsOutdated");
     let report = app.status(&[]);
     assert_eq!((report.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", report.out);
     assert!(
@@ -194,7 +194,7 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
     app.kubectl("scale deployment/web --replicas=1").success();
     let controller = Controller::start(&app.namespace, &app.flags());
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
     assert!(waited.code == 1 && waited.err.contains("a key that the Secret lacks"), "{}", waited.err);
     app.set("token", "present");
@@ -206,20 +206,26 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
 fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     let app = Application::new(true);
     let controller = Controller::start(&app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
-    assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("manifests/restarts"));
+    assert!(
+        app.until_pods_current("False", "RestartBlocked")["status"]
+            .to_string()
+            .contains("manifests/restarts")
+    );
     app.set("password", "bad");
     until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
     app.allow_restarts();
     app.touch("1");
-    assert!(app.until("False", "RestartBlocked")["status"].to_string().contains("faulty Secret"));
+    assert!(
+        app.until_pods_current("False", "RestartBlocked")["status"].to_string().contains("faulty Secret")
+    );
     assert_eq!(app.generation(), 1);
 
     app.set("password", "third");
     app.kubectl("wait deployment/web --for=jsonpath={.status.replicas}=2 --timeout=2m").success();
     app.kubectl("rollout undo deployment/web").success();
-    app.until("False", "RestartReverted");
+    app.until_pods_current("False", "RestartReverted");
     app.touch("2");
     assert_eq!(app.generation(), 3);
     assert_eq!(controller.stop(), Some(0));
@@ -248,7 +254,7 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
         .success();
     };
     let first = Controller::start(&app.namespace, &flags);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     revoke("2026-01-01T00:00:00.123456789Z");
     restarted(2);
 
@@ -261,7 +267,11 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
     let third = Controller::start(&format!("{}-3", app.namespace), &flags);
     app.touch("1");
     app.set("password", "ordinary");
-    assert!(app.until("False", "RestartPending")["status"].to_string().contains("the restart waits until"));
+    assert!(
+        app.until_pods_current("False", "RestartPending")["status"]
+            .to_string()
+            .contains("the restart waits until")
+    );
     assert_eq!(app.generation(), 3);
     third.kill();
 }
@@ -359,7 +369,7 @@ fn one_change_causes_one_restart_despite_crashes() {
             scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
             wait_until(marker, || proxy.hits(death) == 1 && proxy.is_answered());
             first.kill();
-            Controller::start_with(cluster(), &proxy.kubeconfig, &format!("{name}-again"), &app.flags())
+            Controller::start_with(cluster, &proxy.kubeconfig, &format!("{name}-again"), &app.flags())
         });
         assert_eq!(app.status(&["--wait=2m"]).code, 0);
         assert_eq!(app.generation(), round + 2, "{marker}, after: {is_after}");
@@ -378,11 +388,11 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     let spec = json!({"spec": {"workloadRefs": workloads, "policy": {"requirePlausibleValues": true}}});
     app.kubectl(&format!("patch sctr/web --type=merge -p {spec}")).success();
     let controller = Controller::start(&app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
         app.set("password", value);
         app.touch(value);
-        let status = app.until("False", "RestartBlocked")["status"].take();
+        let status = app.until_pods_current("False", "RestartBlocked")["status"].take();
         assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
     }
     assert_eq!(app.generation(), 1);

@@ -72,7 +72,7 @@ fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
     let app = Application::with_ledger();
     let first = app.control(&app.flags_with_long_interval());
     app.set("password", "wrong");
-    app.until("False", "RolloutStuck");
+    app.until_pods_current("False", "RolloutStuck");
     app.set("password", "repaired");
     app.until_message("because the last one was recent");
     app.assert_ledger_is_held();
@@ -174,7 +174,7 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let flags = app.flags_with_long_interval();
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "drawn-by-a-chart");
     app.finish_restart(2);
     let patches = proxy.requests().iter().filter(|write| write.target.contains("/deployments/")).count();
@@ -188,7 +188,7 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
         "deployment.apps/web restarted\n"
     );
     app.fake_kubelet(FUTURE);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 3);
 }
 
@@ -214,7 +214,7 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
     app.until_message("for a rollout to end");
     app.fake_kubelet(FUTURE);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);
 }
 
@@ -247,9 +247,9 @@ fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
     proxy.on_writes(usize::MAX, denial, |write| write.target.contains("/deployments/"));
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
-    app.until("False", "RestartBlocked");
+    app.until_pods_current("False", "RestartBlocked");
     app.until_message("freeze.example.com");
     app.assert_ledger_is_held();
 

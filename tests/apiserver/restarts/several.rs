@@ -119,7 +119,7 @@ fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_ne
     app.cluster.patch("pod", &app.namespace, &format!("{}/status", only_pod(&app)), &status);
     let _controller = app.control(&app.flags());
     // So far, this is a Pod that has waited for its Secret.
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
 
     let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
     assert_eq!(workload["outdatedPods"], 1, "{workload}");

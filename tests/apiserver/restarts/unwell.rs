@@ -107,7 +107,7 @@ impl Application {
         });
         let controller =
             Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
-        self.until("Unknown", "NoRecord");
+        self.until_pods_current("Unknown", "NoRecord");
         (proxy, controller)
     }
 }
@@ -120,12 +120,12 @@ fn a_pod_without_a_node_holds_the_next_workload_only_until_another_has_stayed_re
     app.fake_kubelet(LONG_AGO);
     let _controller = app.control(&app.flags());
     app.set("password", "second");
-    app.until("False", "RolloutStuck");
+    app.until_pods_current("False", "RolloutStuck");
     app.assert_ledger_is_held();
 
     app.report(&app.until_pending_pod(), &json!({"running": {"startedAt": next_second()}}));
     app.until_ledger_restarts();
-    app.until("False", "RolloutStuck");
+    app.until_pods_current("False", "RolloutStuck");
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn closing_the_old_login_ends_the_hold_of_a_stuck_restart() {
     let app = Application::with_ledger();
     let _controller = app.control(&app.flags());
     app.set("password", "second");
-    app.until("False", "RolloutStuck");
+    app.until_pods_current("False", "RolloutStuck");
     app.assert_ledger_is_held();
     app.close_old_login();
     app.until_ledger_restarts();
@@ -242,7 +242,7 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
         (pod, controller)
     });
     for (app, (pod, _)) in [&rolling, &recreating].into_iter().zip(&lost) {
-        app.until("False", "RestartBlocked");
+        app.until_pods_current("False", "RestartBlocked");
         let report = app.status(&[]).out.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(report.contains(&format!("Pod \"{pod}\" {OVERDUE}")), "{report}");
         assert!(!report.contains("rollout") && !report.contains("delete"), "{report}");
@@ -268,12 +268,12 @@ fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
-    app.until("Unknown", "NoRecord");
+    app.until_pods_current("Unknown", "NoRecord");
     app.set("password", "second");
     app.fake_kubelet(LONG_AGO);
     app.until_ledger_restarts();
     app.fake_kubelet(LONG_AGO);
-    app.until("True", "AllPodsCurrent");
+    app.until_pods_current("True", "AllPodsCurrent");
 
     app.change_deployment(&json!({"replicas": 2}));
     app.until_pending_pod();

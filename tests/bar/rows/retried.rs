@@ -71,7 +71,7 @@ fn retried(rig: &Rig) -> Outcome {
             .cluster
             .kubectl(&["patch", "validatingwebhookconfiguration/covenant", "--type=json", "-p", &patch])
             .success();
-        cluster.until("the full webhook is asked", &good_contract("again"), |answer| {
+        cluster.until_dry_run("the full webhook is asked", &good_contract("again"), |answer| {
             answer.code == 201 && VALIDATED.load(Ordering::Relaxed) > 0
         });
         let (before, refused_before) = (VALIDATED.load(Ordering::Relaxed), refused());

@@ -129,7 +129,7 @@ impl Installer {
 
     /// Calls the closure until it returns `Some`. On timeout, panics with the last line of the controller's log.
     #[track_caller]
-    fn until<T>(&self, what: &str, poll: impl FnMut() -> Option<T>) -> T {
+    fn eventually_or_log<T>(&self, what: &str, poll: impl FnMut() -> Option<T>) -> T {
         eventually_within(TIMEOUT, what, poll, || {
             let log = std::fs::read_to_string(self.cluster.processes().log_file("controller"));
             format!("; the controller: {}", log.unwrap_or_default().lines().last().unwrap_or_default())
@@ -174,7 +174,7 @@ impl Installer {
         file.extend([held, faulty_contract("faulty")]);
         let begun = Instant::now();
         let mut is_started = false;
-        self.until("everything is applied", || {
+        self.eventually_or_log("everything is applied", || {
             let applied = self.with_input(&["apply", "-f", "-"], &file);
             if !is_started && !is_slow {
                 is_started = true;
@@ -191,7 +191,7 @@ impl Installer {
         if !is_started {
             self.start_processes();
         }
-        self.until("failurePolicy is Fail", || self.is_strict().then_some(()));
+        self.eventually_or_log("failurePolicy is Fail", || self.is_strict().then_some(()));
         round.strict_after = begun.elapsed();
         let contracts = collection(Kind::SecretContract, "default");
         let refused =
@@ -202,7 +202,7 @@ impl Installer {
         let found = self.block_on(self.rest.get(&format!("{contracts}/faulty")));
         round.slipped_in = found.code == 200;
         if round.slipped_in {
-            self.until("the controller judges what slipped in", || {
+            self.eventually_or_log("the controller judges what slipped in", || {
                 let found = self.block_on(self.rest.get(&format!("{contracts}/faulty"))).body;
                 found["status"].to_string().contains("InvalidSpec").then_some(())
             });
@@ -244,7 +244,7 @@ impl Installer {
             ("controller", env!("CARGO_BIN_EXE_covenant-controller")),
         ] {
             let account = format!("covenant-{name}");
-            let kubeconfig = self.until("the account has a token", || {
+            let kubeconfig = self.eventually_or_log("the account has a token", || {
                 self.cluster.kubeconfig_for_service_account(SYSTEM, &account).ok()
             });
             let health = free_port();
@@ -322,7 +322,7 @@ impl Installer {
     }
 
     fn until_gone(&self, kind: &str, name: &str) {
-        self.until(&format!("{kind} {name} is gone"), || {
+        self.eventually_or_log(&format!("{kind} {name} is gone"), || {
             let found = self.cluster.kubectl(&["get", kind, name, "--ignore-not-found", "-o", "name"]);
             (found.is_success() && found.stdout.trim().is_empty()).then_some(())
         });

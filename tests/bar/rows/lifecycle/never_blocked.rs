@@ -320,17 +320,19 @@ fn enter_state(cluster: &Cluster, state: State, refusing: &Probe) {
     let covenant = &cluster.covenant;
     match state {
         State::Up => {
-            cluster.until("the webhook refuses", &faulty_contract("control"), |answer| answer.code == 422);
+            cluster.until_dry_run("the webhook refuses", &faulty_contract("control"), |answer| {
+                answer.code == 422
+            });
         }
         State::Down => {
             covenant.kill_webhook();
-            cluster.until("nothing passes", &good_contract("control"), |answer| {
+            cluster.until_dry_run("nothing passes", &good_contract("control"), |answer| {
                 answer.code == 500 && answer.body.to_string().contains("failed calling webhook")
             });
         }
         State::Slow => {
             covenant.configure("Fail", refusing.address.port(), &refusing.ca_pem);
-            cluster.until("nothing passes in time", &good_contract("control"), |answer| {
+            cluster.until_dry_run("nothing passes in time", &good_contract("control"), |answer| {
                 answer.code == 500 && answer.body.to_string().contains("deadline exceeded")
             });
         }

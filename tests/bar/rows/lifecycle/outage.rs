@@ -105,7 +105,7 @@ pub(super) fn check(_: &Rig) -> Outcome {
         }
         plane.wait_until_ready().unwrap();
         // First confirm that the webhook is unreachable. Any write that succeeds after this must have bypassed the webhook.
-        cluster.until("our kinds are not written", &good_contract("outage-new"), |answer| {
+        cluster.until_dry_run("our kinds are not written", &good_contract("outage-new"), |answer| {
             answer.code == 500 && answer.body.to_string().contains("failed calling webhook")
         });
         let (mut wrong, mut written) = (Vec::new(), 0);
