@@ -104,10 +104,21 @@ fn until_printed(covenant: &Installation, arguments: &[&str], expected: &str) {
     wait_until_or(expected, || output().contains(expected), || format!(": {}", output()));
 }
 
+/// Waits until a contract's condition, written as its status and then its message, contains `expected`.
+#[track_caller]
+fn until_condition(covenant: &Installation, namespace: &str, contract: &str, type_: &str, expected: &str) {
+    covenant.cluster.wait_for("sctr", namespace, contract, |found| {
+        let mut conditions = found["status"]["conditions"].as_array().into_iter().flatten();
+        conditions.any(|condition| {
+            let text = ["status", "message"].map(|field| condition[field].as_str().unwrap_or_default());
+            condition["type"] == type_ && text.join(" ").contains(expected)
+        })
+    });
+}
+
 #[track_caller]
 fn until_configured(covenant: &Installation, namespace: &str, contract: &str, expected: &str) {
-    let path = r#"-o=jsonpath={range .status.conditions[?(@.type=="WorkloadsConfigured")]}{.status} {.message}{end}"#;
-    until_printed(covenant, &["get", "sctr", contract, "-n", namespace, path], expected);
+    until_condition(covenant, namespace, contract, "WorkloadsConfigured", expected);
 }
 
 fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
@@ -261,9 +272,7 @@ fn a_pod_with_the_variables_of_an_earlier_contract_is_outdated() {
     covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
     covenant.apply(&deployment(namespace, "api", "db"));
     until_printed(covenant, &["get", "pods", "-n", namespace, "-o=name"], "pod/api-");
-    let path = r#"-o=jsonpath={.status.conditions[?(@.type=="PodsCurrent")].message}"#;
-    let until_pods =
-        |expected| until_printed(covenant, &["get", "sctr", "db", "-n", namespace, path], expected);
+    let until_pods = |expected| until_condition(covenant, namespace, "db", "PodsCurrent", expected);
     until_pods("No Pod of the declared workloads");
     covenant.apply(&contract(namespace, "db", "DATABASE_URL", "api", "app"));
     until_pods("1 of 1 Pods lack variables that the contract injects now");

@@ -22,6 +22,7 @@ mod load;
 mod rig;
 mod row;
 mod rows;
+mod waiting;
 mod webhook;
 
 use std::process::ExitCode;

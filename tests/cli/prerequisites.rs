@@ -5,11 +5,11 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
 use covenant::controlplane::Processes;
 use harness::environment::Command;
 use harness::program::{self, Run};
+use harness::wait_until;
 
 /// An empty cache, and a `PATH` with only a few basic programs.
 struct Machine(Processes);
@@ -76,14 +76,6 @@ impl Machine {
 
     fn has_temporary_files(&self) -> bool {
         fs::read_dir(self.path("tmp")).unwrap().next().is_some()
-    }
-}
-
-fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let end = Instant::now() + Duration::from_mins(2);
-    while !condition() {
-        assert!(Instant::now() < end, "timed out waiting until {what}");
-        std::thread::sleep(Duration::from_millis(20));
     }
 }
 

@@ -5,11 +5,12 @@ use std::net::TcpStream;
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use covenant::pki::{Authority, LeafRequest};
 use harness::corpus::{Case, Fault, NAMESPACE, Place, differ};
 use harness::environment::Command;
+use harness::eventually_within;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::{Value, json};
@@ -144,14 +145,10 @@ impl Webhook {
     }
 
     fn connect(&self) -> Connection {
-        let end = Instant::now() + Duration::from_secs(30);
-        let socket = loop {
-            match TcpStream::connect(("127.0.0.1", self.port)) {
-                Ok(socket) => break socket,
-                Err(error) => assert!(Instant::now() < end, "the webhook does not listen: {error}"),
-            }
-            std::thread::sleep(Duration::from_millis(20));
-        };
+        let connect = || TcpStream::connect(("127.0.0.1", self.port));
+        let error = || format!(": {:?}", connect());
+        let socket =
+            eventually_within(Duration::from_secs(30), "the webhook listens", || connect().ok(), error);
         socket.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
         socket.set_nodelay(true).unwrap();
         let session =

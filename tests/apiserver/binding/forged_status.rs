@@ -1,15 +1,13 @@
 //! Tests that a Tenant and its Database both report Conflict immediately when their references disagree, and recover once
 //! that is fixed. The tests either forge the Tenant's `status.databaseRef`, or point a second Database at the Tenant.
 
-use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_bound_shop};
-use serde_json::{Value, json};
+use harness::lab::{DATABASE, Lab, TENANT, message, uid, with_bound_shop};
+use serde_json::json;
 
 #[track_caller]
 fn until_recovered(lab: &Lab, name: &str) {
     lab.until_bound("shop");
-    let is_right =
-        |database: &Value| ready(database).is_some_and(|(_, reason)| reason == "ServerNotObserved");
-    lab.until(DATABASE, name, "out of conflict", is_right);
+    lab.until_reason(DATABASE, name, "ServerNotObserved");
 }
 
 #[test]

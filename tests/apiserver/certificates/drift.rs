@@ -14,9 +14,9 @@ const CONTROLLER: [&str; 2] = ["--certificates=self-managed", "--leader-elect=fa
 
 /// The messages of the DriftCorrected Events for the webhook configuration.
 fn drift_events(setup: &CertificateSetup) -> BTreeSet<String> {
-    let selector = "--field-selector=reason=DriftCorrected,involvedObject.name=covenant";
-    let events = setup.cluster.kubectl(&["-n", "default", "get", "events", selector, "-o", "json"]).success();
-    let events: Value = serde_json::from_str(&events).unwrap();
+    let path =
+        "/api/v1/namespaces/default/events?fieldSelector=reason=DriftCorrected,involvedObject.name=covenant";
+    let events = setup.cluster.get_path(path).success("the Events");
     let notes = events["items"].as_array().unwrap().iter();
     notes.map(|event| event["message"].as_str().unwrap().to_owned()).collect()
 }

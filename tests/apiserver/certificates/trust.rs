@@ -70,17 +70,12 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     let ours = authority();
     setup.put_pair(&good(&ours));
     setup.apply_configuration();
-    let role = setup.cluster.kubectl(&["get", "clusterrole", "covenant-webhook", "-o", "json"]).success();
-    let role: Value = serde_json::from_str(&role).unwrap();
+    let role = setup.cluster.get("clusterrole", "", "covenant-webhook");
     let rules: Vec<&Value> = role["rules"].as_array().unwrap().iter().collect();
     let less: Vec<&&Value> =
         rules.iter().filter(|rule| rule["resources"] != json!(["validatingwebhookconfigurations"])).collect();
     assert_eq!(less.len() + 1, rules.len());
-    let patch = json!({"rules": less}).to_string();
-    setup
-        .cluster
-        .kubectl(&["patch", "clusterrole", "covenant-webhook", "--type=merge", "-p", &patch])
-        .success();
+    setup.cluster.patch("clusterrole", "", "covenant-webhook", &json!({"rules": less}));
     let who = "--as=system:serviceaccount:covenant-system:covenant-webhook";
     let question = [
         "auth",

@@ -3,7 +3,7 @@
 
 use covenant::controlplane::Signal;
 use harness::environment::Command;
-use harness::{Cluster, Finished as _, eventually, wait_until};
+use harness::{Cluster, Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{WebhookCluster, database, dynamic, existing, instance, refused, start};
@@ -30,11 +30,6 @@ impl WebhookCluster {
         ]);
         self.cluster.processes().start("controller", controller).unwrap();
         Controller(self.cluster.as_static())
-    }
-
-    pub(super) fn get(&self, arguments: &[&str]) -> Option<Value> {
-        let output = self.cluster.kubectl(&[&["get", "-o", "json"], arguments].concat());
-        output.is_success().then(|| serde_json::from_str(&output.stdout).unwrap())
     }
 
     fn delete(&self, arguments: &[&str]) -> covenant::controlplane::Output {
@@ -67,10 +62,7 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
     covenant.create(&instance("main")).success();
     let uid = covenant.created(&dynamic(&shop, "bound", "main"));
     let name = format!("tenant-{uid}");
-    eventually("the Tenant is bound", || {
-        let tenant = covenant.get(&["postgresqltenant", "bound", "-n", &shop])?;
-        (tenant["status"]["phase"] == "Bound").then_some(())
-    });
+    covenant.cluster.wait_for("pgt", &shop, "bound", |tenant| tenant["status"]["phase"] == "Bound");
     for dry_run in [&["--dry-run=server"][..], &[]] {
         let printed = refused("the Database's deletion", || {
             covenant.delete(&[&["postgresqldatabase", &name], dry_run].concat())
@@ -84,22 +76,17 @@ fn bound_database_is_protected_until_its_tenant_is_deleted() {
         );
         assert_eq!(printed, denied(&text));
     }
-    let found = covenant.get(&["postgresqldatabase", &name]).unwrap();
+    let found = covenant.cluster.get("pgdb", "", &name);
     assert_eq!(found["metadata"]["deletionTimestamp"], Value::Null, "nothing was marked");
 
     // Deleting a Tenant is always allowed. Here it is deleted along with its namespace.
     covenant.cluster.kubectl(&["delete", "namespace", &shop, "--wait=false"]).success();
-    wait_until("the namespace is gone", || covenant.get(&["namespace", &shop]).is_none());
-    let phase = eventually("the Database is released", || {
-        let database = covenant.get(&["postgresqldatabase", &name])?;
-        let phase = database["status"]["phase"].as_str()?.to_owned();
-        (phase == "Released").then_some(phase)
-    });
-    assert_eq!(phase, "Released");
+    wait_until("the namespace is gone", || covenant.cluster.find("namespace", "", &shop).is_none());
+    covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Released");
     wait_until("a released Database may be deleted", || {
         covenant.delete(&["postgresqldatabase", &name]).is_success()
     });
-    wait_until("it is gone", || covenant.get(&["postgresqldatabase", &name]).is_none());
+    wait_until("it is gone", || covenant.cluster.find("pgdb", "", &name).is_none());
     wait_until("an Instance that nothing refers to may be deleted", || {
         covenant.delete(&["postgresqlinstance", "main"]).is_success()
     });
@@ -155,7 +142,7 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     covenant.kill_webhook();
     delete(&[]).success();
     covenant.delete(&["postgresqlinstance", "main"]).success();
-    let found = covenant.get(&["postgresqldatabase", "legacy"]).expect("its finalizer is the real guard");
+    let found = covenant.cluster.find("pgdb", "", "legacy").expect("its finalizer is the real guard");
     assert!(found["metadata"]["deletionTimestamp"].is_string());
     covenant.start_webhook();
     covenant.ready();

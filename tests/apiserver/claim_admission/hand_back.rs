@@ -67,16 +67,18 @@ fn annotate_as(covenant: &WebhookCluster, role: &str, namespace: &str) -> covena
 }
 
 fn hand_back(covenant: &WebhookCluster, namespace: &str) {
-    let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
-    for object in [&of_tenant[..], &["pgdb", KEPT]] {
-        covenant.until(object, "names the command", |found| ready(found).1.contains("covenant hand-back"));
+    for (kind, name) in [("pgt", "shop"), ("pgdb", KEPT)] {
+        covenant
+            .cluster
+            .wait_for(kind, namespace, name, |found| ready(found).1.contains("covenant hand-back"));
     }
     let refusal = annotate_as(covenant, "covenant-database-repair", namespace).failure();
     assert!(refusal.contains("must be allowed to reopen"), "{refusal}");
     annotate_as(covenant, "covenant-resource-admin", namespace).success();
-    let tenant =
-        covenant.until(&of_tenant, "is bound", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
-    let kept = covenant.until(&["pgdb", KEPT], "is bound", |kept| ready(kept).0 == "Bound");
+    let tenant = covenant
+        .cluster
+        .wait_for("pgt", namespace, "shop", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
+    let kept = covenant.cluster.wait_for("pgdb", "", KEPT, |kept| ready(kept).0 == "Bound");
     assert_eq!(kept["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
     assert!(kept["metadata"]["annotations"][HAND_BACK_ANNOTATION].is_null());
     assert_eq!(covenant.list("postgresqldatabases").len(), 1);
@@ -89,7 +91,7 @@ fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
     let namespace = covenant.namespace("restored-last");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&kept).success();
-    covenant.until(&["pgdb", KEPT], "is Released", |kept| ready(kept).0 == "Released");
+    covenant.cluster.wait_for("pgdb", "", KEPT, |kept| ready(kept).0 == "Released");
     wait_until("the webhook warns", || {
         let output = covenant.rehearse(&tenant);
         assert!(output.is_success(), "{output:?}");
@@ -106,8 +108,7 @@ fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
     let namespace = covenant.namespace("restored-first");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&tenant).success();
-    let of_tenant = ["postgresqltenant", "shop", "-n", &namespace];
-    covenant.until(&of_tenant, "finds the names taken", |tenant| ready(tenant).0 == "ProvisioningFailed");
+    covenant.cluster.wait_for("pgt", &namespace, "shop", |tenant| ready(tenant).0 == "ProvisioningFailed");
     covenant.create(&kept).success();
     hand_back(&covenant, &namespace);
 }

@@ -8,7 +8,7 @@ use covenant::controller::database::provision::ServerInfo;
 use harness::fault::Proxy;
 use harness::health::metric;
 use harness::lab::fake::{FakeBackend, FakeServers};
-use harness::{Finished as _, eventually, wait_until};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;
@@ -66,14 +66,6 @@ impl Drop for Verifying {
     }
 }
 
-impl WebhookCluster {
-    /// Polls `kubectl get` with the arguments in `object` until the result satisfies `holds`. Returns that result.
-    #[track_caller]
-    pub(super) fn until(&self, object: &[&str], what: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        eventually(&format!("{object:?} {what}"), || self.get(object).filter(|found| holds(found)))
-    }
-}
-
 pub(super) fn ready(object: &Value) -> (&str, &str) {
     let conditions = object["status"]["conditions"].as_array();
     let ready = conditions.into_iter().flatten().find(|condition| condition["type"] == "Ready");
@@ -96,8 +88,7 @@ fn not_reopened(name: &str, text: &str) -> String {
 fn bound(covenant: &WebhookCluster, namespace: &str) -> String {
     covenant.create(&instance("main")).success();
     let uid = covenant.created(&dynamic(namespace, "shop", "main"));
-    let of_tenant = ["postgresqltenant", "shop", "-n", namespace];
-    covenant.until(&of_tenant, "is bound", |tenant| tenant["status"]["phase"] == "Bound");
+    covenant.cluster.wait_for("pgt", namespace, "shop", |tenant| tenant["status"]["phase"] == "Bound");
     format!("tenant-{uid}")
 }
 
@@ -108,7 +99,6 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let shop = covenant.namespace("terminating");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
-    let of_database = ["postgresqldatabase", name.as_str()];
     let hold = r#"{"metadata": {"finalizers": ["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]}}"#;
     covenant
         .cluster
@@ -116,7 +106,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
         .success();
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
     let releasing =
-        covenant.until(&of_database, "is Releasing", |database| database["status"]["phase"] == "Releasing");
+        covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&covenant, &name).failure();
     assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
     // Set the Database's phase to Released, which falsely claims that its Tenant is gone. The webhook must still refuse to
@@ -133,7 +123,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
     wait_until("it is opened once the Tenant is gone", || reopen(&covenant, &name).is_success());
     let _controller = covenant.start_controller();
     let opened =
-        covenant.until(&of_database, "is opened", |database| database["status"]["release"].is_null());
+        covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["release"].is_null());
     assert!(!opened["status"]["lastRelease"].is_null());
 }
 
@@ -144,8 +134,7 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     let shop = covenant.namespace("unrecorded");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
-    let of_database = ["postgresqldatabase", name.as_str()];
-    covenant.until(&of_database, "is bound", |database| database["status"]["phase"] == "Bound");
+    covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Bound");
     drop(controller);
     let off = r#"{"metadata": {"finalizers": null}}"#;
     covenant
@@ -157,10 +146,10 @@ fn reopening_is_refused_before_the_release_is_recorded() {
                 delete the tenant, and wait for phase Released";
     assert_eq!(reopen(&covenant, &name).failure(), not_reopened(&name, text));
     let _controller = covenant.start_controller();
-    covenant.until(&of_database, "is Released", |database| database["status"]["phase"] == "Released");
+    covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Released");
     wait_until("it is opened then", || reopen(&covenant, &name).is_success());
     let opened =
-        covenant.until(&of_database, "is opened", |database| database["status"]["release"].is_null());
+        covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["release"].is_null());
     assert_eq!(opened["status"]["lastRelease"]["tenantRef"]["uid"], name.trim_start_matches("tenant-"));
 }
 
@@ -174,8 +163,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     let uid = covenant.created(&instance("main"));
     let _controllers = Verifying::start(&covenant, &uid);
     covenant.create(&database("lagging-legacy", "main", "old", "owner")).success();
-    let of_database = ["postgresqldatabase", "lagging-legacy"];
-    covenant.until(&of_database, "is Available", |found| ready(found).0 == "Available");
+    covenant.cluster.wait_for("pgdb", "", "lagging-legacy", |found| ready(found).0 == "Available");
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "lagging");
     covenant.restart_webhook_with(&proxy.kubeconfig);
     covenant.ready();
@@ -184,9 +172,8 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     // The webhook counts a review before it answers, but may log it later.
     let labels = r#"kind="PostgreSQLDatabase",operation="update",verdict="refused",dry_run="false""#;
     let refusals = || metric(covenant.health_port, &format!("covenant_webhook_reviews_total{{{labels}}}"));
-    let of_tenant = ["postgresqltenant", "asks", "-n", shop.as_str()];
     let reasons = std::cell::RefCell::new(Vec::new());
-    let reported = covenant.until(&of_tenant, "is told", |tenant| {
+    let reported = covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| {
         let reason = ready(tenant).0.to_owned();
         if !reason.is_empty() && reason != "Binding" {
             assert!(refusals() >= 3.0, "{reason} after {} times", refusals());
@@ -197,8 +184,9 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     assert!(!reasons.borrow().iter().any(|reason| reason == "AdmissionDenied"), "{reasons:?}");
     assert_eq!(reported["status"]["phase"], "Binding");
     proxy.release("postgresqltenants");
-    let tenant = covenant.until(&of_tenant, "is bound", |tenant| tenant["status"]["phase"] == "Bound");
-    let database = covenant.get(&of_database).unwrap();
+    let tenant =
+        covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| tenant["status"]["phase"] == "Bound");
+    let database = covenant.cluster.get("pgdb", "", "lagging-legacy");
     assert_eq!(database["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
 }
 

@@ -108,11 +108,7 @@ fn crds_of_another_version_stop_reconciliation() {
 
     define(cluster, &databases);
     wait_until("the right definitions are found without a restart", || controller.http("/readyz").0 == 200);
-    wait_until("the Tenant is bound", || {
-        let found = cluster.kubectl(&["get", "postgresqltenant", "shop", "-o", "json"]).success();
-        let found: Value = serde_json::from_str(&found).unwrap();
-        found["status"]["phase"] == "Bound"
-    });
+    cluster.wait_for("pgt", "default", "shop", |tenant| tenant["status"]["phase"] == "Bound");
     assert_eq!(controller.stop(), Some(0));
 }
 

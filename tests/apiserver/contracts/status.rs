@@ -255,15 +255,8 @@ fn controller_waits_for_a_missing_crd() {
     wait_until("it says what is missing", || controller.http("/readyz").1.contains(reason));
     cluster.apply_folder("crds");
     cluster.wait_for_definitions();
-    let run = |arguments: &[&str], input: Option<&str>| {
-        cluster.kubectl_with_input(arguments, input.unwrap_or_default()).success()
-    };
-    run(&["apply", "-f", "-"], Some(&contract("default", "web", &simple("web"))));
-    eventually("the contract is judged", || {
-        let found: Value =
-            serde_json::from_str(&run(&["get", "secretcontract", "web", "-o", "json"], None)).unwrap();
-        condition(&found, "SecretExists")
-    });
+    cluster.apply_text(&contract("default", "web", &simple("web")));
+    cluster.wait_for("sctr", "default", "web", |found| condition(found, "SecretExists").is_some());
     controller.ready();
     assert_eq!(controller.stop(), Some(0));
 }

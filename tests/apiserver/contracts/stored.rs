@@ -1,9 +1,9 @@
 //! An invalid contract can be stored if the webhook was down or another CRD version allowed it. The controller must report
 //! the error in that contract's status, and keep reconciling the other contracts.
 
-use harness::contracts::{condition, contract, secret, simple};
+use harness::contracts::{contract, secret, simple, until};
 use harness::controller::Controller;
-use harness::{Finished as _, cluster, eventually, wait_until};
+use harness::{Finished as _, cluster, wait_until};
 use serde_json::{Value, json};
 
 /// The invalid contracts. Each has a name, a spec, and the expected Ready condition: status, reason and part of the message.
@@ -76,7 +76,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
     let loose = json!([{"op": "replace", "path": "/spec/versions/0/schema/openAPIV3Schema",
         "value": open(json!({"spec": spec, "status": open(json!({}))}))}]);
     let definition = "secretcontracts.secrets.codepop.tech";
-    let strict: Value = serde_json::from_str(&run(&["get", "crd", definition, "-o", "json"], None)).unwrap();
+    let strict = cluster.get("crd", "", definition);
     run(&["patch", "crd", definition, "--type=json", "-p", &loose.to_string()], None);
 
     let object = |text: String| serde_json::from_str::<Value>(&text).unwrap();
@@ -93,11 +93,7 @@ fn invalid_stored_contracts_are_reported_and_do_not_block_others() {
         Controller::start_with(cluster, cluster.kubeconfig(), "stored", &["--leader-elect=false"]);
     controller.ready();
     let expect = |name: &str, [status, reason, text]: [&str; 3]| {
-        let found = eventually(&format!("{name} is {status}/{reason}"), || {
-            let found: Value =
-                serde_json::from_str(&run(&["get", "secretcontract", name, "-o", "json"], None)).unwrap();
-            (condition(&found, "Ready") == Some((status.to_owned(), reason.to_owned()))).then_some(found)
-        });
+        let found = until(&["sctr", "default", name], "Ready", status, reason);
         let conditions = found["status"]["conditions"].as_array().unwrap();
         let ready = conditions.iter().find(|condition| condition["type"] == "Ready").unwrap();
         assert!(ready["message"].as_str().unwrap().contains(text), "{name}: {ready}");

@@ -29,10 +29,7 @@ fn deleting_a_namespace_deletes_its_contents() {
     let namespace = namespace("deleted");
     cluster().kubectl(&["create", "configmap", "content", "-n", &namespace]).success();
     cluster().kubectl(&["delete", "namespace", &namespace, "--wait=false"]).success();
-    wait_until("the namespace is gone", || {
-        let output = cluster().kubectl(&["get", "namespace", &namespace]);
-        output.stderr.contains("NotFound")
-    });
+    wait_until("the namespace is gone", || cluster().find("namespace", "", &namespace).is_none());
 }
 
 #[test]
@@ -52,10 +49,7 @@ metadata:
     );
     cluster().kubectl_with_input(&["create", "-n", &namespace, "-f", "-"], &dependent).success();
     cluster().kubectl(&["delete", "configmap", "owner", "-n", &namespace]).success();
-    wait_until("the dependent object is gone", || {
-        let output = cluster().kubectl(&["get", "configmap", "dependent", "-n", &namespace]);
-        output.stderr.contains("NotFound")
-    });
+    wait_until("the dependent is gone", || cluster().find("configmap", &namespace, "dependent").is_none());
 }
 
 #[test]
@@ -70,10 +64,7 @@ rules:
 - {apiGroups: [aggregation.test], resources: [things], verbs: [get]}
 ";
     cluster().kubectl_with_input(&["create", "-f", "-"], role).success();
-    wait_until("the role view has the rule", || {
-        let view = cluster().kubectl(&["get", "clusterrole", "view", "-o", "json"]).success();
-        view.contains("aggregation.test")
-    });
+    cluster().wait_for("clusterrole", "", "view", |view| view.to_string().contains("aggregation.test"));
 }
 
 #[test]

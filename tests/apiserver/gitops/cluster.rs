@@ -9,7 +9,7 @@ use harness::environment::Command;
 use harness::health::free_port;
 use harness::installation::{shipped, wait_for_webhook};
 use harness::world::{instance_spec, majors, server};
-use harness::{ClusterGuard, Finished as _, eventually, eventually_or};
+use harness::{ClusterGuard, Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{DATABASE_API, SYSTEM};
@@ -115,19 +115,6 @@ impl GitOpsCluster {
             .kubectl_with_input(&line.split(' ').chain(["-f=-"]).collect::<Vec<_>>(), &list.to_string())
     }
 
-    /// Runs `kubectl get` with `words` as its arguments. Returns the object, or JSON null if it does not exist.
-    #[track_caller]
-    pub fn get(&self, words: &str) -> Value {
-        serde_json::from_str(&self.kubectl(&format!("get {words} --ignore-not-found -o=json")).success())
-            .unwrap_or_default()
-    }
-
-    /// Waits until `check` accepts the object, and returns it.
-    #[track_caller]
-    pub fn wait_for(&self, words: &str, check: impl Fn(&Value) -> bool) -> Value {
-        eventually_or(words, || Some(self.get(words)).filter(&check), || format!(": {:#}", self.get(words)))
-    }
-
     /// Runs Helm 4. The version matters, because its `--wait` uses kstatus to decide when custom resources are ready.
     pub fn helm(&self, arguments: &[&str]) -> Output {
         let mut helm = Command::new(binaries::helm(4).unwrap());
@@ -154,10 +141,10 @@ impl GitOpsCluster {
 
     /// Waits for a Pod in the namespace and patches its status to "running since 2020", as a kubelet would.
     pub fn fake_kubelet(&self, namespace: &str) {
-        let pods = || self.kubectl(&format!("get pods -n {namespace} -o=name")).success();
-        let pod = eventually("a Pod", || pods().lines().next().map(str::to_owned));
+        let pod = eventually("a Pod", || self.cluster.list("pods", namespace).into_iter().next());
+        let name = pod["metadata"]["name"].as_str().unwrap();
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}}]}});
-        self.kubectl(&format!("patch {pod} -n {namespace} --subresource=status -p {status}")).success();
+        self.kubectl(&format!("patch pod/{name} -n {namespace} --subresource=status -p {status}")).success();
     }
 }

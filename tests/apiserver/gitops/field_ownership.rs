@@ -34,10 +34,10 @@ impl Neighbour<'_> {
     }
 
     /// Waits for an object that the controller creates, then applies a label, an annotation and an owner reference to it.
-    fn adopt(&mut self, words: &str) {
-        let found = self.gitops.wait_for(words, Value::is_object);
+    fn adopt(&mut self, kind: &str, namespace: &str, name: &str) {
+        let found = self.gitops.cluster.wait_for(kind, namespace, name, Value::is_object);
         let owner = json!({"apiVersion": "v1", "kind": "Namespace", "name": "default",
-            "uid": self.gitops.get("namespace/default")["metadata"]["uid"]});
+            "uid": self.gitops.cluster.get("namespace", "", "default")["metadata"]["uid"]});
         self.apply(vec![json!({"apiVersion": found["apiVersion"], "kind": found["kind"], "metadata": {
             "namespace": found["metadata"]["namespace"], "name": found["metadata"]["name"], "ownerReferences": [owner]}})]);
     }
@@ -152,18 +152,18 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     gitops.start_controller(&["--leader-elect=true".to_owned()]);
     gitops.fake_kubelet("shop");
     gitops.kubectl("wait pgt/orders sctr/web -n shop --for=condition=Ready --timeout=2m").success();
-    gitops.wait_for("validatingwebhookconfiguration/covenant", |it| {
+    gitops.cluster.wait_for("validatingwebhookconfiguration", "", "covenant", |it| {
         it["webhooks"][0]["failurePolicy"] == "Fail"
     });
 
     // Revoke the password, so that the controller updates the stored credential and the Tenant's Secret, and restarts the
     // Deployment.
-    let uid = gitops.get("pgdb/orders")["metadata"]["uid"].take();
-    neighbour.adopt(&format!("secret/{} -n covenant-credentials", text(&uid)));
-    neighbour.adopt(&format!("secret/{DELIVERED} -n shop"));
-    let generation = gitops.get("deployment/web -n shop")["metadata"]["generation"].take();
+    let uid = gitops.cluster.get("pgdb", "", "orders")["metadata"]["uid"].take();
+    neighbour.adopt("secret", "covenant-credentials", uid.as_str().unwrap());
+    neighbour.adopt("secret", "shop", DELIVERED);
+    let generation = gitops.cluster.get("deployment", "shop", "web")["metadata"]["generation"].take();
     gitops.kubectl(&format!("annotate pgt/orders -n shop {REVOKE}=1")).success();
-    gitops.wait_for("deployment/web -n shop", |it| it["metadata"]["generation"] != generation);
+    gitops.cluster.wait_for("deployment", "shop", "web", |it| it["metadata"]["generation"] != generation);
     assert_eq!(
         neighbour.take_lost_fields(),
         ["claim.database.ayatori.ddupan.top", "contract.secrets.codepop.tech"].map(|webhook| format!(
@@ -179,19 +179,21 @@ fn every_kind_of_write_leaves_other_managers_their_fields() {
     let mut tenant = super::tenant("shop", "vault", "main");
     tenant["metadata"]["finalizers"] = json!([FINALIZER]);
     neighbour.apply(vec![tenant]);
-    let external = "externalsecret/main-vault-postgresql -n shop";
-    neighbour.adopt(external);
+    let external = "main-vault-postgresql";
+    neighbour.adopt("externalsecret", "shop", external);
     gitops
         .kubectl(r#"patch pgt/vault -n shop --type=merge -p {"spec":{"delivery":{"labels":{"new":"yes"}}}}"#)
         .success();
-    gitops.wait_for(external, |it| it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes");
+    gitops.cluster.wait_for("externalsecret", "shop", external, |it| {
+        it["spec"]["target"]["template"]["metadata"]["labels"]["new"] == "yes"
+    });
     let tenant = neighbour.applied[0].clone();
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
     // Delete the Tenant, so that the controller removes its finalizer.
     neighbour.applied.push(tenant);
     gitops.kubectl("delete pgt/vault -n shop --wait=false").success();
-    gitops.wait_for("pgt/vault -n shop", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
+    gitops.cluster.wait_for("pgt", "shop", "vault", |it| it["metadata"]["finalizers"] == json!([FINALIZER]));
     assert_eq!(neighbour.take_lost_fields(), [""; 0]);
 
     // Check that the controller has used each of its update and patch permissions in this test. Some are exempt:

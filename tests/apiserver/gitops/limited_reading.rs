@@ -3,7 +3,7 @@
 use covenant::controlplane::Output;
 use harness::environment::Command;
 use harness::installation::shipped;
-use harness::{Finished as _, eventually};
+use harness::{Finished as _, wait_until};
 
 use super::cluster::GitOpsCluster;
 use super::{SYSTEM, contract, namespace, tenant};
@@ -33,8 +33,8 @@ fn shell(gitops: &GitOpsCluster, script: &str) -> Output {
 }
 
 fn wait_for_answer(gitops: &GitOpsCluster, manual: &Manual, answer: &str) {
-    let is_answered = || (shell(gitops, &manual.check).stdout.trim() == answer).then_some(());
-    eventually(&format!("kubectl auth can-i says {answer}"), is_answered);
+    let is_answered = || shell(gitops, &manual.check).stdout.trim() == answer;
+    wait_until(&format!("kubectl auth can-i says {answer}"), is_answered);
 }
 
 /// Follows the manual from step 2, and checks that a Tenant and a contract work in the namespace `team`.
@@ -52,7 +52,7 @@ fn assert_limited_to(gitops: &GitOpsCluster, manual: &Manual, team: &str) {
     gitops
         .kubectl(&format!("wait --for=condition=Ready --timeout=2m -n {team} pgt/{team} sctr/web"))
         .success();
-    assert!(gitops.logs_in(&gitops.get(&format!("secret/{secret} -n {team}"))));
+    assert!(gitops.logs_in(&gitops.cluster.get("secret", team, &secret)));
     gitops.stop_controller();
 }
 

@@ -67,15 +67,12 @@ impl StoredRelease {
 
     /// Returns the `data` of every Secret in the cluster, keyed by `namespace/name`.
     fn secrets(&self) -> BTreeMap<String, Value> {
-        let list: Value =
-            serde_json::from_str(&self.cluster().kubectl(&["get", "secrets", "-A", "-o", "json"]).success())
-                .unwrap();
         let entry = |secret: &Value| {
             let [namespace, name] =
                 ["namespace", "name"].map(|key| secret["metadata"][key].as_str().unwrap());
             (format!("{namespace}/{name}"), secret["data"].clone())
         };
-        list["items"].as_array().unwrap().iter().map(entry).collect()
+        self.cluster().list("secrets", "").iter().map(entry).collect()
     }
 
     /// Points every Instance at a local test server, so that the controller never connects to the addresses in the etcd
@@ -252,12 +249,8 @@ fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     let opt_in =
         json!({"metadata": {"annotations": {names::ROTATE_ANNOTATION: "1"}}, "spec": {"rotation": {}}});
     release.edit(&tenant, &opt_in);
-    let rotated = eventually("a database of that release has a second login", || {
-        let found: Value = serde_json::from_str(
-            &release.cluster().kubectl(&[&["get", "-o", "json"], &tenant[..]].concat()).success(),
-        )
-        .ok()?;
-        (found["status"]["login"]["username"] == "_invoices").then_some(found)
-    });
+    let rotated = release
+        .cluster()
+        .wait_for("pgt", "shop", "invoices", |found| found["status"]["login"]["username"] == "_invoices");
     assert!(release.logs_in(&rotated, &main));
 }

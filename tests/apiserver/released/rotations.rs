@@ -41,14 +41,6 @@ impl StoredRelease {
     fn delivered(&self, tenant: &str) -> Login {
         login_in(&self.secrets()[&format!("shop/main-{tenant}-postgresql")])
     }
-
-    #[track_caller]
-    fn until_tenant(&self, tenant: &str, what: &str, holds: impl Fn(&Value) -> bool) {
-        wait_until(&format!("{tenant}: {what}"), || {
-            let found = self.cluster().kubectl(&["get", "pgt", tenant, "-n", "shop", "-o", "json"]).success();
-            holds(&serde_json::from_str(&found).unwrap())
-        });
-    }
 }
 
 /// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
@@ -107,7 +99,7 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
     for ((tenant, old), username) in
         TENANTS.into_iter().zip(&before).zip(["_plain", "once", "_twice", "_revoked", "midway"])
     {
-        release.until_tenant(tenant, "rotated", |found| {
+        release.cluster().wait_for("pgt", "shop", tenant, |found| {
             found["status"]["login"]["request"] == "next" && rotation(found)["status"] == "True"
         });
         let new = release.delivered(tenant);
@@ -120,7 +112,7 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
         &["pgt", "revoked", "-n", "shop"],
         &json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "2"}}}),
     );
-    release.until_tenant("revoked", "revoked again", |found| found["status"]["login"]["revoked"] == "2");
+    release.cluster().wait_for("pgt", "shop", "revoked", |found| found["status"]["login"]["revoked"] == "2");
     assert!(reads(main, &release.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
 }
 
@@ -135,7 +127,7 @@ fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) 
     let tenant = json!({"apiVersion": released["apiVersion"], "kind": "PostgreSQLTenant",
         "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
     release.cluster().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
-    release.until_tenant("next", "Ready", |found| found["status"]["phase"] == "Ready");
+    release.cluster().wait_for("pgt", "shop", "next", |found| found["status"]["phase"] == "Ready");
     assert!(reads(main, &release.delivered("next"), "released") && !reads(main, &former, "released"));
 }
 
@@ -228,7 +220,7 @@ fn assert_grants_are_kept(release: &StoredRelease, main: &PostgreSql) {
         Controller::start_as(release.cluster(), "covenant-controller", "sharing", &["--leader-elect=false"]);
     for tenant in ["shared", "viewer", "writer"] {
         let (stored, _) = objects.iter().find(|(stored, _)| stored["metadata"]["name"] == tenant).unwrap();
-        release.until_tenant(tenant, "it has the grants that it had", |now| {
+        release.cluster().wait_for("pgt", "shop", tenant, |now| {
             grants(now) == grants(stored)
                 && now["status"]["grantedAccess"] == stored["status"]["grantedAccess"]
         });
@@ -247,7 +239,7 @@ fn assert_pending_request_is_carried_out(release: &StoredRelease, main: &Postgre
         Controller::start_as(release.cluster(), "covenant-controller", "pending", &["--leader-elect=false"]);
     assert_reopening_ends_the_access(release, main);
     release.cluster().kubectl(&["delete", "pod", "midway", "-n", "shop"]).success();
-    release.until_tenant("midway", "rotated a second time", |found| {
+    release.cluster().wait_for("pgt", "shop", "midway", |found| {
         let status = &found["status"];
         status["login"]["request"] == "2"
             && status["pendingRequests"].is_null()

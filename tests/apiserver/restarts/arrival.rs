@@ -64,7 +64,7 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     let app = Application::new(false);
     app.kubectl("scale deployment/web --replicas=0").success();
-    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
+    wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);

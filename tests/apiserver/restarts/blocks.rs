@@ -48,12 +48,7 @@ impl Application {
     /// Waits until the workload's message in the contract `web` has this text.
     #[track_caller]
     pub(super) fn until_message(&self, text: &str) -> Value {
-        let says = |contract: &Value| {
-            contract["status"]["workloads"][0]["message"]
-                .as_str()
-                .is_some_and(|message| message.contains(text))
-        };
-        self.cluster.wait_for("sctr", &self.namespace, "web", says)["status"]["workloads"][0].take()
+        self.until_message_of("web", 0, text)
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use harness::controller::Controller;
 use harness::fault::{Fault, Proxy};
-use harness::program::covenant;
+use harness::program::{covenant, unwrapped};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -12,11 +12,6 @@ use super::{Application, FUTURE, LONG_AGO};
 
 fn owners(api_version: &str, kind: &str, name: &str) -> Value {
     json!([{"apiVersion": api_version, "kind": kind, "name": name, "uid": "made-up", "controller": true}])
-}
-
-/// The words of a report on one line.
-fn unwrapped(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 impl Application {

@@ -22,8 +22,8 @@ use covenant::controlplane::{Output, Signal};
 use harness::contracts::{MANIFESTS, apply, get, until};
 use harness::controller::Controller;
 use harness::fault::{Fault, Proxy};
-use harness::program::{Run, covenant};
-use harness::{Cluster, Finished as _, cluster, eventually, namespace, wait_until};
+use harness::program::{Run, covenant, unwrapped};
+use harness::{Cluster, Finished as _, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
 const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
@@ -63,15 +63,9 @@ impl Application {
 
     /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
     fn fake_kubelet(&self, time: &str) {
-        let pending = || {
-            self.cluster
-                .list("pods", &self.namespace)
-                .into_iter()
-                .find(|pod| pod["status"]["phase"] == "Pending")
-        };
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
-        let pod = eventually("a new Pod", pending);
+        let pod = self.until_pending_pod();
         self.cluster.patch(
             "pod",
             &self.namespace,
@@ -191,7 +185,7 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
         json!({"spec": {"replicas": 0, "template": template}})
     ))
     .success();
-    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
+    wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     app.kubectl("scale deployment/web --replicas=1").success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("True", "AllPodsCurrent");
@@ -281,11 +275,11 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
 fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
     let app = Application::new(true);
     app.kubectl("scale deployment/web --replicas=0").success();
-    wait_until("the old Pod is gone", || app.kubectl("get pods -o name").success().is_empty());
+    wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     let report = || {
         let run = app.status(&["--wait=2m"]);
         assert_eq!(run.code, 0, "{}", run.err);
-        run.out.split_whitespace().collect::<Vec<_>>().join(" ")
+        unwrapped(&run.out)
     };
     let first = Controller::start(&app.namespace, &app.flags());
     assert!(

@@ -4,7 +4,7 @@ use harness::contracts::condition;
 use harness::controller::Controller;
 use harness::fault::{Fault, Proxy, refuse_each_read, refuse_each_read_with};
 use harness::lab::uid;
-use harness::{Finished as _, wait_until, wait_until_or};
+use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, LONG_AGO};
@@ -43,7 +43,7 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
         round.allow();
         // After a refusal, the controller tries again only after minutes, or after a change.
         app.touch(&round.number.to_string());
-        wait_until_or(&format!("{round}: the restart completes"), is_done, status);
+        wait_until(&format!("{round}: the restart completes"), is_done);
         assert_eq!(app.generation(), round.number + 2, "{round}");
         controller.kill();
     });

@@ -6,6 +6,7 @@ use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::process::clock;
 use harness::controller::Controller;
 use harness::fault::{Fault, Proxy};
+use harness::program::unwrapped;
 use harness::{Finished as _, eventually, wait_until};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -69,8 +70,10 @@ impl Application {
     /// Waits until the message of the workload at `index` in a contract has this text, and returns the workload's entry.
     #[track_caller]
     pub(super) fn until_message_of(&self, contract: &str, index: usize, text: &str) -> Value {
-        let says =
-            |contract: &Value| contract["status"]["workloads"][index]["message"].to_string().contains(text);
+        let says = |contract: &Value| {
+            let message = contract["status"]["workloads"][index]["message"].as_str();
+            message.is_some_and(|message| message.contains(text))
+        };
         self.cluster.wait_for("sctr", &self.namespace, contract, says)["status"]["workloads"][index].take()
     }
 
@@ -243,7 +246,7 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
     });
     for (app, (pod, _)) in [&rolling, &recreating].into_iter().zip(&lost) {
         app.until_pods_current("False", "RestartBlocked");
-        let report = app.status(&[]).out.split_whitespace().collect::<Vec<_>>().join(" ");
+        let report = unwrapped(&app.status(&[]).out);
         assert!(report.contains(&format!("Pod \"{pod}\" {OVERDUE}")), "{report}");
         assert!(!report.contains("rollout") && !report.contains("delete"), "{report}");
     }

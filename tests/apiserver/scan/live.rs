@@ -2,7 +2,7 @@
 //! operator and no kubelet runs, so the tests write the statuses themselves.
 
 use harness::program::covenant;
-use harness::{Cluster, Finished as _, cluster, wait_until};
+use harness::{Cluster, Finished as _, cluster};
 use serde_json::{Value, json};
 
 use super::kinds::{create, definition, findings, free_form, object};
@@ -30,11 +30,8 @@ fn secrets_that_exist_are_not_always_fine() {
 }
 
 fn start(cluster: &Cluster, namespace: &str, objects: &[Value]) {
-    cluster.kubectl(&["create", "namespace", namespace]).success();
-    wait_until("the namespace has its ServiceAccount", || {
-        let output = cluster.kubectl(&["-n", namespace, "get", "serviceaccount", "default"]);
-        output.stdout.contains("default")
-    });
+    cluster.create_namespace(namespace);
+    cluster.wait_for("serviceaccount", namespace, "default", Value::is_object);
     create(cluster, namespace, objects);
 }
 

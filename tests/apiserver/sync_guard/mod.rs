@@ -7,7 +7,7 @@ mod speed;
 use harness::contracts::until;
 use harness::controller::Controller;
 use harness::operator::definition;
-use harness::program::covenant;
+use harness::program::{covenant, unwrapped};
 use harness::{Finished as _, cluster, eventually, namespace, wait_until};
 use serde_json::{Value, json};
 
@@ -75,10 +75,6 @@ impl Team {
 
 fn emptied() -> Value {
     json!({"stringData": {"token": ""}})
-}
-
-fn unwrapped(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]

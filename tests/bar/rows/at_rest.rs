@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use covenant::api::Kind;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::health::metric;
-use harness::{Finished as _, eventually_within, postgresql};
+use harness::{Finished as _, postgresql};
 use serde_json::json;
 
 use super::provisioning::{SCRAPE_INTERVAL, create, register};
@@ -16,6 +16,7 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{cpu, size};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::poll_slowly;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -94,14 +95,6 @@ impl Cost {
     }
 }
 
-fn until(what: &str, holds: impl Fn() -> bool) {
-    let poll = || {
-        std::thread::sleep(SCRAPE_INTERVAL);
-        holds().then_some(())
-    };
-    eventually_within(TIMEOUT, what, poll, String::new);
-}
-
 fn check(_: &Rig) -> Outcome {
     let tenants = size("COVENANT_TEST_TENANTS", 1_000);
     let time = Duration::from_secs(size("COVENANT_TEST_IDLE_SECONDS", 300).into());
@@ -116,12 +109,14 @@ fn check(_: &Rig) -> Outcome {
             let begun = Instant::now();
             (0..groups).for_each(|number| create_group(cluster, number));
             create(cluster, "rest", plain.try_into().unwrap());
-            until("all are Ready", || {
+            poll_slowly(TIMEOUT, SCRAPE_INTERVAL, "all are Ready", || {
                 metric(port, "covenant_tenants{phase=\"Ready\"}") >= f64::from(tenants)
             });
             std::thread::sleep(SETTLING);
             let before = logins(server, "rest");
-            until("the routine checks begin", || logins(server, "rest") > before);
+            poll_slowly(TIMEOUT, SCRAPE_INTERVAL, "the routine checks begin", || {
+                logins(server, "rest") > before
+            });
             assert!(begun.elapsed() >= INTERVAL, "a login was tested again too early");
             Cost::measure(cluster, server, time)
         });
@@ -130,7 +125,9 @@ fn check(_: &Rig) -> Outcome {
         let Ok(binary) = std::env::var("COVENANT_BAR_BASELINE") else { return Outcome::of(holds, figure) };
         let before = logins(server, "rest");
         let (baseline, _) = with_controller_binary(cluster, &binary, "info", |_| {
-            until("the first checks are done", || logins(server, "rest") >= before + plain);
+            poll_slowly(TIMEOUT, SCRAPE_INTERVAL, "the first checks are done", || {
+                logins(server, "rest") >= before + plain
+            });
             std::thread::sleep(SETTLING);
             Cost::measure(cluster, server, time)
         });

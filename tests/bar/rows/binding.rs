@@ -14,6 +14,7 @@ use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::holds_within;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -70,12 +71,8 @@ impl Counts {
 
 /// Polls until `holds` returns true. Returns an error on timeout.
 fn within(timeout: Duration, holds: impl Fn() -> bool) -> Result<(), String> {
-    let begun = Instant::now();
-    while !holds() {
-        if begun.elapsed() > timeout {
-            return Err(format!("not within {} s", timeout.as_secs()));
-        }
-        std::thread::sleep(Duration::from_millis(50));
+    if !holds_within(timeout, Duration::from_millis(50), holds) {
+        return Err(format!("not within {} s", timeout.as_secs()));
     }
     Ok(())
 }

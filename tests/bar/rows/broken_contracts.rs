@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use futures::future::join_all;
+use harness::eventually;
 use harness::health::{ask, metric};
-use harness::{eventually, eventually_within};
 use serde_json::json;
 
 use super::contracts::{contract, namespace, secret, secrets};
@@ -15,6 +15,7 @@ use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::figures::{memory, mib, size};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::poll_slowly;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -60,14 +61,10 @@ fn check(_: &Rig) -> Outcome {
         })));
         let ((during, after, series, most), log) = with_controller_at(cluster, "info", |port| {
             let until_reported = |count: u32| {
-                let poll = || {
-                    std::thread::sleep(SCRAPE_INTERVAL);
-                    (metric(port, "covenant_status_writes_total{kind=\"SecretContract\"}")
-                        >= f64::from(count)
-                        && metric(port, "covenant_contracts{ready=\"False\"}") >= f64::from(count))
-                    .then_some(())
-                };
-                eventually_within(TIMEOUT, "the contracts are reported", poll, String::new);
+                poll_slowly(TIMEOUT, SCRAPE_INTERVAL, "the contracts are reported", || {
+                    metric(port, "covenant_status_writes_total{kind=\"SecretContract\"}") >= f64::from(count)
+                        && metric(port, "covenant_contracts{ready=\"False\"}") >= f64::from(count)
+                });
             };
             until_leading(port);
             until_reported(contracts / 2);

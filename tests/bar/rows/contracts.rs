@@ -12,7 +12,7 @@ use covenant::cluster::client;
 use futures::StreamExt as _;
 use futures::future::{join, join_all};
 use futures::stream::BoxStream;
-use harness::health::ask;
+use harness::health::{ask, has_metric_line};
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, WatchEvent, WatchParams};
 use serde_json::{Value, json};
 
@@ -21,6 +21,7 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{cpu, memory, mib, millis, percentile, with_idle_share};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::holds_within;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -159,10 +160,8 @@ fn many(_: &Rig) -> Outcome {
             let (pid, api_server) = (cluster.pid("covenant-controller"), cluster.pid("kube-apiserver"));
             let all = format!("covenant_contracts{{ready=\"True\"}} {}", NAMESPACES * CONTRACTS);
             let begun = Instant::now();
-            while !ask(port, "/metrics").is_some_and(|(_, text)| text.lines().any(|line| line == all)) {
-                assert!(begun.elapsed() < TIMEOUT, "not all contracts were validated");
-                std::thread::sleep(Duration::from_millis(200));
-            }
+            let is_done = holds_within(TIMEOUT, Duration::from_millis(200), || has_metric_line(port, &all));
+            assert!(is_done, "not all contracts were validated");
             let listed = begun.elapsed();
             let (cpu_before, api_server_before) = (cpu(pid), cpu(api_server));
             let buckets = ["0.1", "+Inf"].map(|bound| (bound, dequeued(port, bound)));

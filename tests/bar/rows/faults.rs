@@ -12,6 +12,7 @@ use crate::caller::Endpoint;
 use crate::load::{Report, rate};
 use crate::rig::{NAME, Rig};
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::holds_within;
 use crate::webhook::{PATIENCE, Webhook};
 
 pub(super) fn rows() -> Vec<Row> {
@@ -95,10 +96,8 @@ fn swaps(rig: &Rig) -> Outcome {
     for number in 1..=SWAPS {
         let new = place(number);
         let begun = Instant::now();
-        while served(rig, &endpoint) != new {
-            assert!(begun.elapsed() < PATIENCE, "swap {number} was not noticed");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let is_served = holds_within(PATIENCE, Duration::from_millis(50), || served(rig, &endpoint) == new);
+        assert!(is_served, "swap {number} was not noticed");
         slowest = slowest.max(begun.elapsed());
         std::thread::sleep(Duration::from_millis(u64::from(number % 5) * 100));
         if load.is_finished() {
@@ -157,14 +156,10 @@ fn bad_certificates(rig: &Rig) -> Outcome {
     for (what, certificate, key) in bad_pairs {
         rig.write("tls.crt", &certificate);
         rig.write("tls.key", &key);
-        let begun = Instant::now();
         let failed = || webhook.metric("covenant_certificate_reloads_total", &["result=\"failed\""]);
         let before = failed();
-        while failed() < before + 1.0 {
-            if begun.elapsed() > PATIENCE {
-                return Outcome::of(false, format!("{what}: nobody noticed"));
-            }
-            std::thread::sleep(Duration::from_millis(100));
+        if !holds_within(PATIENCE, Duration::from_millis(100), || failed() >= before + 1.0) {
+            return Outcome::of(false, format!("{what}: nobody noticed"));
         }
         if served(rig, &endpoint) != first {
             return Outcome::of(false, format!("{what}: it is served"));
@@ -175,12 +170,10 @@ fn bad_certificates(rig: &Rig) -> Outcome {
     let logged = log.matches("keeping the certificate in use").count();
     let pair = rig.leaf(NAME);
     rig.serve(&pair);
-    let (begun, new) = (Instant::now(), pem::parse(pair.cert_pem).unwrap().into_contents());
-    while served(rig, &endpoint) != new {
-        if begun.elapsed() > Duration::from_secs(12) {
-            return Outcome::of(false, "it did not recover");
-        }
-        std::thread::sleep(Duration::from_millis(100));
+    let begun = Instant::now();
+    let new = pem::parse(pair.cert_pem).unwrap().into_contents();
+    if !holds_within(Duration::from_secs(12), Duration::from_millis(100), || served(rig, &endpoint) == new) {
+        return Outcome::of(false, "it did not recover");
     }
     // Allow up to two log lines per case. The certificate and the key are written separately, and a reload between the two
     // writes logs an extra error.

@@ -8,15 +8,17 @@ use std::time::{Duration, Instant};
 use covenant::api::{Kind, names};
 use covenant::controlplane::postgresql::{PostgreSql, newest};
 use futures::{StreamExt as _, stream};
-use harness::health::ask;
-use harness::{Finished as _, eventually_within, postgresql};
+use harness::health::has_metric_line;
+use harness::{Finished as _, postgresql};
 use serde_json::{Value, json};
 
+use super::contracts::secrets;
 use super::provisioning::{SCRAPE_INTERVAL, create, register};
 use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row, Verdict};
+use crate::waiting::poll_slowly;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -92,19 +94,11 @@ fn in_new_cluster(act: impl FnOnce(&Cluster, u16) -> Outcome) -> Outcome {
 /// Waits until the controller's metrics count `count` objects in this phase.
 fn until_all(port: u16, objects: &str, phase: &str, count: usize) {
     let wanted = format!("covenant_{objects}{{phase=\"{phase}\"}} {count}");
-    let is_reached = || {
-        std::thread::sleep(SCRAPE_INTERVAL);
-        ask(port, "/metrics")?.1.lines().any(|line| line == wanted).then_some(())
-    };
-    eventually_within(TIMEOUT, &wanted, is_reached, String::new);
+    poll_slowly(TIMEOUT, SCRAPE_INTERVAL, &wanted, || has_metric_line(port, &wanted));
 }
 
 fn list(cluster: &Cluster, path: &str) -> Vec<Value> {
     serde_json::from_value(cluster.block_on(cluster.rest.get(path)).success(path)["items"].take()).unwrap()
-}
-
-fn secrets(namespace: &str) -> String {
-    format!("/api/v1/namespaces/{namespace}/secrets")
 }
 
 fn name(object: &Value) -> String {

@@ -8,6 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use covenant::api::Kind;
 use covenant::controlplane::Signal;
 use harness::environment::Command;
+use harness::health::has_metric_line;
 use harness::installation::shipped;
 use harness::reviews::{Template, review};
 use harness::{eventually, wait_until};
@@ -142,10 +143,7 @@ pub(super) fn with_controller_binary<T>(
 
 /// Waits until the controller that serves metrics on `port` has become the leader.
 pub(super) fn until_leading(port: u16) {
-    eventually("the controller leads", || {
-        let (_, text) = harness::health::ask(port, "/metrics")?;
-        text.lines().any(|line| line == "covenant_leader 1").then_some(())
-    });
+    wait_until("the controller leads", || has_metric_line(port, "covenant_leader 1"));
 }
 
 /// Builds a SecretContract that rejects the value [`CANARY`] for its length, pattern and format. Also returns the names of

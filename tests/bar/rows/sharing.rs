@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use covenant::controlplane::postgresql::{PostgreSql, newest};
-use harness::{Finished as _, eventually_within, postgresql};
+use harness::{Finished as _, postgresql};
 use serde_json::{Value, json};
 
 use super::provisioning::{create, neighbour_waits, register};
@@ -15,6 +15,7 @@ use super::security::{until_leading, with_controller_at};
 use crate::cluster::{Cluster, collection, on_own_cluster};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::poll_slowly;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -79,11 +80,11 @@ fn measure(cluster: &Cluster, server: &PostgreSql, tables: usize) -> Outcome {
     let mut neighbour = None;
     let (took, migrations) = beside_migrations(server, OWNER, tables, || {
         edit(OWNER, json!({"grants": [{"tenantRef": {"name": GUEST}, "access": "ReadOnly"}]}));
-        until("the first table is granted", || {
+        poll_slowly(TIMEOUT, POLL_INTERVAL, "the first table is granted", || {
             server.psql(OWNER, &count_tables("relacl IS NOT NULL")).success().trim() != "0"
         });
         neighbour = Some((neighbour_waits(cluster), !is_active()));
-        until("the grant is Active", is_active);
+        poll_slowly(TIMEOUT, POLL_INTERVAL, "the grant is Active", is_active);
     });
     let (waited, is_neighbour_first) = neighbour.unwrap();
     let missed = server
@@ -101,14 +102,6 @@ fn measure(cluster: &Cluster, server: &PostgreSql, tables: usize) -> Outcome {
         if is_neighbour_first { "before" } else { "after" }
     );
     Outcome::of(ratio <= MAX_RATIO && missed == "0" && migrations.failed == 0 && is_neighbour_first, figure)
-}
-
-fn until(what: &str, holds: impl Fn() -> bool) {
-    let poll = || {
-        std::thread::sleep(POLL_INTERVAL);
-        holds().then_some(())
-    };
-    eventually_within(TIMEOUT, what, poll, String::new);
 }
 
 fn count_tables(condition: &str) -> String {

@@ -79,17 +79,8 @@ fn ctrl_c_stops_helm_and_removes_the_private_copy() {
     use std::path::PathBuf;
     use std::time::Duration;
 
+    use harness::{eventually, eventually_within};
     use rustix::process::{Pid, Signal, kill_process};
-
-    fn wait_for<T>(what: &str, probe: impl Fn() -> Option<T>) -> T {
-        for _ in 0..3000 {
-            if let Some(found) = probe() {
-                return found;
-            }
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        panic!("timed out waiting for {what}");
-    }
 
     let repository = Repository::with_chart("interrupt");
     repository.file("web/templates/loop.yaml", ENDLESS);
@@ -102,7 +93,7 @@ fn ctrl_c_stops_helm_and_removes_the_private_copy() {
             read("cmdline").contains(temporary.to_str().unwrap()) && read("limits").lines().any(is_limit)
         };
         let processes = || read_dir("/proc").unwrap().flatten().map(|entry| entry.path());
-        let process = wait_for("a render with a time limit", || processes().find(is_limited_render));
+        let process = eventually("a render with a time limit", || processes().find(is_limited_render));
         let copy = &repository.temporary_files()[0];
         assert_eq!(copy.metadata().unwrap().permissions().mode() & 0o777, 0o700);
 
@@ -111,6 +102,6 @@ fn ctrl_c_stops_helm_and_removes_the_private_copy() {
         assert!(repository.temporary_files().is_empty());
         // An ended process that nothing has reaped yet has an empty command line.
         let has_ended = || read_to_string(process.join("cmdline")).unwrap_or_default().is_empty();
-        wait_for("the end of Helm", || has_ended().then_some(()));
+        eventually_within(Duration::from_mins(1), "Helm ends", || has_ended().then_some(()), String::new);
     }
 }

@@ -1,6 +1,7 @@
 //! Tests how `covenant check` evaluates a SecretContract against its "facts": the Secrets, SealedSecrets, ExternalSecrets
 //! and workloads in the same input.
 
+use harness::program::unwrapped;
 use serde_json::{Value, json};
 
 use super::harness::{GOOD, SECRET, check_input, contract};
@@ -182,7 +183,7 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let run = check_input(&["-"], &[&there, sealed].map(str::to_owned).join("---\n"));
     let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, every required one is among them \
                 → values are not checked";
-    let words = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    let words = unwrapped(&run.out);
     assert!(run.code == 0 && words.contains(message), "{}", run.out);
     let missing = keys("{name: token}, {name: absent}");
     assert_eq!(
@@ -213,7 +214,7 @@ fn the_keys_that_an_external_secret_makes_are_known() {
     let data =
         "data: [{secretKey: API_TOKEN, remoteRef: {key: a}},\n    {secretKey: SA-JSON, remoteRef: {key: b}}]";
     let run = check_input(&["-"], &[contract.clone(), external("web", data)].join("---\n"));
-    let words = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    let words = unwrapped(&run.out);
     assert_eq!(run.code, 1, "{}", run.out);
     assert!(
         words.contains("\"SA_JSON\" is missing [KeysInvalid] → is \"SA-JSON\" meant, on line "),

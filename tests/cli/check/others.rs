@@ -1,6 +1,7 @@
 //! Tests how `covenant check` treats files that are not complete manifests, such as kustomize patches, Helm templates and
 //! other tools' configuration.
 
+use harness::program::unwrapped;
 use serde_json::json;
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
@@ -34,7 +35,7 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
         for arguments in [&["."][..], &["base/all.yaml", "overlays/prod/replicas.yaml"]] {
             let run = folder.check(arguments);
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
-            let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+            let output = unwrapped(&run.out);
             assert!(output.contains("contracts: 1 Ready") && !output.contains("given twice"), "{}", run.out);
             // Given a folder, `check` builds the kustomizations itself. Given individual files, it suggests piping in the
             // output of `kubectl kustomize`.
@@ -67,7 +68,7 @@ fn templates_of_a_chart_are_left_to_helm() {
     folder.file("web/templates/whole.yaml", GOOD);
     let run = folder.check(&["."]);
     assert_eq!(run.code, 0, "{}", run.out);
-    let output = run.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    let output = unwrapped(&run.out);
     assert!(output.contains("pass --helm to render it"), "{}", run.out);
     assert!(output.contains("1 object: 1 admitted") && !output.contains("service.yaml"), "{}", run.out);
     folder.file("deploy/contract.yaml", template);

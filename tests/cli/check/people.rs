@@ -2,15 +2,10 @@
 //! with its cause and the related lines.
 
 use harness::environment::Command;
-use harness::program;
+use harness::program::{self, unwrapped};
 use serde_json::json;
 
 use super::harness::{Folder, GOOD, SECRET, check_input, contract};
-
-/// Collapses all whitespace to single spaces, so that assertions do not depend on line wrapping.
-fn words(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
 
 #[test]
 fn every_workload_is_reported_and_each_container_once() {
@@ -24,7 +19,7 @@ fn every_workload_is_reported_and_each_container_once() {
                     envFrom: [{secretRef: {name: web}}]}, {name: sidecar}]}}}\n";
     let input = [&web, SECRET, workload].join("---\n");
     let run = check_input(&["-"], &input);
-    let message = words(&run.out);
+    let message = unwrapped(&run.out);
     for part in [
         "-:8: error: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
          \"web\" reaches neither ",
@@ -52,7 +47,7 @@ fn mistyped_workload_is_reported_even_if_ready_ignores_it() {
     assert!(!check_input(&["-"], &alone).out.contains("wbe"), "nobody has given a workload");
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[&alone, workload].join("---\n"));
-    let message = words(&run.out);
+    let message = unwrapped(&run.out);
     assert!(message.contains("-:4: unknown: Deployment \"wbe\" is not part of the input"), "{}", run.out);
     assert!(run.code == 0 && message.contains("1 Ready, 0 not Ready"), "{}", run.out);
 }
@@ -89,7 +84,7 @@ fn conflicting_objects_point_at_each_other() {
     };
     let folder = Folder::new("taken");
     folder.file("a.yaml", tenant("one", "one")).file("b.yaml", [GOOD, &tenant("two", "two")].join("---\n"));
-    let message = words(&folder.check(&["."]).out);
+    let message = unwrapped(&folder.check(&["."]).out);
     let taken = "Duplicate value: \"orders\": is taken on this Instance by another Tenant or Database \
                  [tenant/duplicate] → choose another name, or to move a Tenant, see docs/postgresql-change.md → PostgreSQLTenant";
     assert!(message.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{message}");
@@ -149,7 +144,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
     let message = "→ one with this name is in namespace shop, on line 6; give both the same namespace";
-    assert!(words(&run.out).contains(message), "{}", run.out);
+    assert!(unwrapped(&run.out).contains(message), "{}", run.out);
 }
 
 #[test]
@@ -160,7 +155,7 @@ fn external_secret_in_another_version_is_not_called_broken() {
     let run = check_input(&["-"], &[web.as_str(), SECRET, external].join("---\n"));
     let message = "ExternalSecret \"web\" has an API version that Covenant does not read → name its version with \
                 --external-secret-api-version, or change it on line 11";
-    assert!(words(&run.out).contains(message), "{}", run.out);
+    assert!(unwrapped(&run.out).contains(message), "{}", run.out);
 }
 
 #[test]
@@ -172,7 +167,7 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
         );
         let run = check_input(&["-"], &[&web, secret.as_str()].join("---\n"));
         assert!(run.code == 1 && !run.out.contains("Zk"), "{}", run.out);
-        words(&run.out)
+        unwrapped(&run.out)
     };
     let encode = "\"token\" is not an absolute URI [KeysInvalid] → percent-encode / ? # % @ and spaces in its user name and password";
     assert!(message("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
@@ -191,7 +186,7 @@ fn notes_are_shown_for_a_ready_contract() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web}}, {secretRef: {name: other}}]}]}}}\n";
     let run = check_input(&["-"], &[&web, secret, workload].join("---\n"));
-    let message = words(&run.out);
+    let message = unwrapped(&run.out);
     for part in [
         "would be Ready -:4: note: a line break ends the value of \"token\"",
         "-:4: note: Deployment \"web\", container \"app\": a later source",

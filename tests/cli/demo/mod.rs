@@ -8,9 +8,10 @@ mod settings;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use harness::environment::Command;
+use harness::eventually_within;
 use regex::Regex;
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -111,16 +112,9 @@ impl RunningDemo {
     }
 
     fn wait_until_nothing_is_left(&self) {
-        let end = Instant::now() + Duration::from_mins(1);
-        while self.folder.exists() || !self.processes().is_empty() {
-            assert!(
-                Instant::now() < end,
-                "a minute later: {:?}, {:?}",
-                self.folder.exists(),
-                self.processes()
-            );
-            std::thread::sleep(Duration::from_millis(100));
-        }
+        let is_clean = || (!self.folder.exists() && self.processes().is_empty()).then_some(());
+        let left = || format!("; folder: {}, processes: {:?}", self.folder.exists(), self.processes());
+        eventually_within(Duration::from_mins(1), "nothing is left", is_clean, left);
     }
 }
 

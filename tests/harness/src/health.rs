@@ -27,3 +27,8 @@ pub fn metric(port: u16, line: &str) -> f64 {
     let value = text.lines().find_map(|found| found.strip_prefix(line)?.trim().parse().ok());
     value.unwrap_or_default()
 }
+
+/// Whether the process on `port` answers, and its metrics have exactly this line.
+pub fn has_metric_line(port: u16, wanted: &str) -> bool {
+    ask(port, "/metrics").is_some_and(|(_, text)| text.lines().any(|line| line == wanted))
+}

@@ -41,3 +41,8 @@ pub fn covenant(kubeconfig: &Path, arguments: &[&str], input: &str) -> Run {
     command.args(arguments).env("KUBECONFIG", kubeconfig);
     program::run(&mut command, input)
 }
+
+/// Collapses all whitespace to single spaces, so that assertions do not depend on line wrapping.
+pub fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}

@@ -107,10 +107,8 @@ async fn constantly_changing_secret_costs_one_write_a_second() {
             .unwrap();
     }
     let changed = secrets.get("web").await.unwrap().metadata.resource_version;
-    eventually("the last state is told", || {
-        let found = get(&["secretcontract", &namespace, "web"]);
-        let seen = found["status"]["observedSecret"]["resourceVersion"].as_str();
-        (seen == changed.as_deref()).then_some(found)
+    cluster().wait_for("sctr", &namespace, "web", |found| {
+        found["status"]["observedSecret"]["resourceVersion"].as_str() == changed.as_deref()
     });
     until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
     let lasted = usize::try_from(begun.elapsed().as_secs()).unwrap() + 1;
@@ -209,10 +207,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
     // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
     let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
     cluster.kubectl_with_input(&["apply", "-f", "-"], &mark).success();
-    eventually("the mark is judged", || {
-        let found = cluster.kubectl(&["get", "secretcontract", "mark", "-o", "json"]).success();
-        condition(&serde_json::from_str(&found).ok()?, "Ready")
-    });
+    cluster.wait_for("sctr", "default", "mark", |found| condition(found, "Ready").is_some());
     let watching = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
     let controller = cluster_wide(cluster, "listing");

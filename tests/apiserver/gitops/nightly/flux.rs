@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use covenant::controlplane::Output;
 use harness::environment::Command;
-use harness::{Finished as _, eventually, go};
+use harness::{Finished as _, eventually, go, wait_until};
 use serde_json::{Value, json};
 
 use super::installed_by_flux;
@@ -71,11 +71,11 @@ fn the_overlay_does_not_drift_and_its_namespace_is_not_pruned_by_a_switch_to_the
     gitops.wait_for_webhook();
     assert_eq!(sync(&gitops, "covenant", &overlay), NO_CHANGES);
 
-    let ca = || gitops.get(&format!("secret/covenant-webhook-ca -n {SYSTEM}"))["data"].take();
+    let ca = || gitops.cluster.get("secret", SYSTEM, "covenant-webhook-ca")["data"].take();
     let before = ca();
     let changes = sync(&gitops, "covenant", &gitops.chart());
     assert!(changes.contains(&format!("Namespace/{SYSTEM} skipped")), "{changes:?}");
-    assert_eq!(gitops.get(&format!("namespace/{SYSTEM}"))["status"]["phase"], "Active");
+    assert_eq!(gitops.cluster.get("namespace", "", SYSTEM)["status"]["phase"], "Active");
     assert_eq!(ca(), before);
 }
 
@@ -97,14 +97,14 @@ fn a_folder_is_healthy_only_once_its_secret_logs_in() {
     gitops.stop_controller();
     assert_in_progress(&gitops, "wait", &folder, &waiting);
     gitops.start_controller(&[]);
-    gitops.wait_for("pgt/orders -n wait", |tenant| {
+    gitops.cluster.wait_for("pgt", "wait", "orders", |tenant| {
         tenant["status"]["conditions"][0]["reason"] == "InstanceNotFound"
     });
     assert_in_progress(&gitops, "wait", &folder, &waiting);
 
     sync(&gitops, "late", &[instance]);
     sync_until_healthy(&gitops, "wait", &folder);
-    assert!(gitops.logs_in(&gitops.get(&format!("secret/{secret} -n wait"))));
+    assert!(gitops.logs_in(&gitops.cluster.get("secret", "wait", secret)));
     assert_eq!(sync(&gitops, "wait", &folder), NO_CHANGES);
 }
 
@@ -154,14 +154,14 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
     }
     sync_until_healthy(&gitops, "removal", &marked);
     sync_until_healthy(&gitops, "removal", &plain);
-    let objects = ["pgt/removed -n removal", "sctr/web -n removal"];
-    for object in objects {
-        let metadata = &gitops.get(object)["metadata"];
+    let objects = [("pgt", "removed"), ("sctr", "web")];
+    for (kind, name) in objects {
+        let metadata = &gitops.cluster.get(kind, "removal", name)["metadata"];
         assert!(metadata["labels"]["team"].is_null() && metadata["annotations"].is_null(), "{metadata:#}");
     }
     sync(&gitops, "removal", &plain[..1]);
-    for object in objects {
-        gitops.wait_for(object, Value::is_null);
+    for (kind, name) in objects {
+        wait_until("it is pruned", || gitops.cluster.find(kind, "removal", name).is_none());
     }
 }
 
@@ -171,7 +171,7 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
     let gitops = installed_by_flux();
     let folder = [namespace("leak"), tenant("leak", "leaked", "main")];
     sync_until_healthy(&gitops, "leak", &folder);
-    let secret = || gitops.get("secret/main-leaked-postgresql -n leak");
+    let secret = || gitops.cluster.get("secret", "leak", "main-leaked-postgresql");
     let leaked = secret();
 
     // Stop the controller, so that Flux syncs before the controller has seen the `revoke` annotation.
@@ -183,7 +183,7 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
         .success();
     gitops.kubectl("annotate pgt leaked -n leak without-field-manager=1").success();
     sync(&gitops, "leak", &folder);
-    assert_eq!(gitops.get("pgt/leaked -n leak")["metadata"]["annotations"], json!({REVOKE: "1"}));
+    assert_eq!(gitops.cluster.get("pgt", "leak", "leaked")["metadata"]["annotations"], json!({REVOKE: "1"}));
 
     gitops.start_controller(&[]);
     gitops.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m").success();

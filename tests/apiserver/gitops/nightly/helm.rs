@@ -25,12 +25,12 @@ fn wait_returns_when_the_tenant_is_ready() {
     gitops.stop_controller();
     std::thread::scope(|scope| {
         let helm = scope.spawn(|| install(&gitops, "ready", "main", "2m"));
-        gitops.wait_for("pgt/ready -n ready", |tenant| !tenant.is_null());
+        gitops.cluster.wait_for("pgt", "ready", "ready", serde_json::Value::is_object);
         gitops.start_controller(&[]);
         helm.join().unwrap().success();
     });
-    assert_eq!(gitops.get("pgt/ready -n ready")["status"]["phase"], "Ready");
-    assert!(gitops.logs_in(&gitops.get("secret/main-ready-postgresql -n ready")));
+    assert_eq!(gitops.cluster.get("pgt", "ready", "ready")["status"]["phase"], "Ready");
+    assert!(gitops.logs_in(&gitops.cluster.get("secret", "ready", "main-ready-postgresql")));
 }
 
 #[test]

@@ -17,18 +17,16 @@ fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
         "stringData": {"password": "any"}});
     let folder = [namespace("replace"), secret, contract("replace", "db"), deployment("replace", "db", 0)];
     flux::sync(&gitops, "replace", &folder);
-    gitops.wait_for("sctr/web -n replace", |contract| contract["status"]["content"].is_object());
-    let [fingerprint, ca, leaf] = ["fingerprint", "webhook-ca", "webhook-tls"]
-        .map(|name| format!("secret/covenant-{name} -n {SYSTEM}"));
-    let key = gitops.get(&fingerprint)["data"]["key"].take();
+    gitops.cluster.wait_for("sctr", "replace", "web", |contract| contract["status"]["content"].is_object());
+    let key = gitops.cluster.get("secret", SYSTEM, "covenant-fingerprint")["data"]["key"].take();
     assert!(key.is_string());
 
     let chart = gitops.chart();
     let is_filled_in = |object: &&Value| object["kind"] == "Secret" || object["webhooks"].is_array();
     gitops.kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>()).success();
-    gitops.wait_for(&fingerprint, |secret| secret["data"]["key"] == key);
-    for secret in [ca, leaf] {
-        gitops.wait_for(&secret, |secret| secret["data"]["tls.key"].is_string());
+    gitops.cluster.wait_for("secret", SYSTEM, "covenant-fingerprint", |secret| secret["data"]["key"] == key);
+    for name in ["covenant-webhook-ca", "covenant-webhook-tls"] {
+        gitops.cluster.wait_for("secret", SYSTEM, name, |secret| secret["data"]["tls.key"].is_string());
     }
     // Sync the chart again, because the next test on this shared cluster expects Flux to manage these objects.
     flux::sync(&gitops, "covenant", &[vec![namespace(SYSTEM)], chart].concat());

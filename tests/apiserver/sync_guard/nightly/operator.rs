@@ -8,11 +8,12 @@ use harness::contracts::until;
 use harness::controller::Controller;
 use harness::environment::Command;
 use harness::operator::{Operator, real_or_built};
+use harness::program::unwrapped;
 use harness::vault::{IN_MEMORY, Vault};
 use harness::{Finished as _, cluster, eventually_or};
 use serde_json::{Value, json};
 
-use crate::sync_guard::{LABEL, Team, unwrapped};
+use crate::sync_guard::{LABEL, Team};
 
 fn create_store(team: &Team, vault: &Vault) {
     let token = vault.post("auth/token/create", &json!({"policies": ["covenant-reader"]}));

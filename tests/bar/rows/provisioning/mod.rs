@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use covenant::api::{Kind, names};
 use covenant::controlplane::postgresql::PostgreSql;
 use futures::future::join_all;
-use harness::health::ask;
+use harness::health::has_metric_line;
 use harness::{Finished as _, eventually_within, postgresql};
 use serde_json::json;
 
@@ -24,6 +24,7 @@ use crate::cluster::{Cluster, collection, object, on_own_cluster};
 use crate::figures::{memory, mib};
 use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
+use crate::waiting::poll_slowly;
 
 pub(super) fn rows() -> Vec<Row> {
     vec![Row {
@@ -114,12 +115,7 @@ fn most_connections(server: &PostgreSql, is_over: &AtomicBool) -> usize {
 /// Waits until the controller that serves metrics on `port` counts this many Ready Tenants.
 pub(super) fn until_ready(port: u16, count: usize) {
     let wanted = format!("covenant_tenants{{phase=\"Ready\"}} {count}");
-    let are_ready = || {
-        std::thread::sleep(SCRAPE_INTERVAL);
-        let (_, text) = ask(port, "/metrics")?;
-        text.lines().any(|line| line == wanted).then_some(())
-    };
-    eventually_within(TIMEOUT, "all Tenants are Ready", are_ready, String::new);
+    poll_slowly(TIMEOUT, SCRAPE_INTERVAL, &wanted, || has_metric_line(port, &wanted));
 }
 
 fn max_cpu_ratio() -> f64 {

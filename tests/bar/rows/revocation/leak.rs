@@ -10,6 +10,7 @@ use serde_json::json;
 use tokio_postgres::{Client, Config, NoTls};
 
 use crate::cluster::{Cluster, collection};
+use crate::waiting::holds_within;
 
 pub(super) const NAMESPACE: &str = "leaked";
 /// The name of the Tenant, its database and its role.
@@ -111,10 +112,6 @@ fn connect(cluster: &Cluster, server: &PostgreSql, user: &str, password: &str) -
     })
 }
 
-fn poll(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < PATIENCE, "{what}: not within {PATIENCE:?}");
-        std::thread::sleep(POLL);
-    }
+fn poll(what: &str, holds: impl FnMut() -> bool) {
+    assert!(holds_within(PATIENCE, POLL, holds), "{what}: not within {PATIENCE:?}");
 }
