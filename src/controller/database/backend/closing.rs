@@ -117,7 +117,7 @@ impl Closing {
         roles.iter().all(|role| self.roles.iter().any(|own| own == role))
     }
 
-    /// Takes the logins off the list that are over or somebody else's, and signals the others.
+    /// Removes finished logins and those of other roles from the list, and signals the rest.
     async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
         let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
         let started_at = Instant::now();

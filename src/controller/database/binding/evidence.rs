@@ -43,7 +43,7 @@ pub(crate) struct ReadyEvidence {
     /// Whether the Secret has what the spec asks for, if its own password and endpoint are taken as given. That is all that
     /// can be seen while the stored credential or the Instance's endpoint is unknown.
     pub(crate) fits_spec: bool,
-    /// What the team is told about access that Covenant has not given.
+    /// Notes for the team about access that Covenant has not given.
     pub(crate) exposure_notes: Vec<String>,
 }
 
