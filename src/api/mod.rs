@@ -19,6 +19,7 @@ pub mod postgresql_tenant;
 pub mod raw;
 pub mod refs;
 pub mod secret_contract;
+pub(crate) mod stored_phrases;
 pub mod texts;
 pub(crate) mod words;
 

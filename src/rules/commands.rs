@@ -5,7 +5,9 @@
 use std::ops::Range;
 
 use super::text;
-use crate::api::texts::{LOGIN_MAY_SURVIVE, OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN};
+use crate::api::stored_phrases::{
+    LOGIN_MAY_SURVIVE, NOTE_SEPARATOR, OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN,
+};
 
 /// The beginnings of shell commands. A message introduces them with a colon. Only earlier releases wrote the last one.
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
@@ -76,8 +78,7 @@ pub(crate) fn notes(message: &str) -> Vec<&str> {
 }
 
 fn split_at_note(message: &str) -> Option<(&str, &str)> {
-    unquoted(message, &["\""])
-        .find_map(|(before, rest)| Some((before, rest.strip_prefix(text::NOTE_SEPARATOR)?)))
+    unquoted(message, &["\""]).find_map(|(before, rest)| Some((before, rest.strip_prefix(NOTE_SEPARATOR)?)))
 }
 
 /// The notes of `message` that say who else can connect to a database.

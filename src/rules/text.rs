@@ -4,8 +4,6 @@ use std::fmt::Write as _;
 
 /// The suffix of a truncated text.
 pub(super) const ELLIPSIS: &str = "…";
-/// Introduces each note after a message. `covenant status` starts a new line there.
-pub(crate) const NOTE_SEPARATOR: &str = " Note: ";
 
 /// Truncates `text` at a character boundary to at most `limit` bytes, including the `…` that marks the truncation.
 pub fn cut(mut text: String, limit: usize) -> String {

@@ -8,7 +8,7 @@ use super::advice::Problem;
 use super::details::are_bound;
 use super::subject::Subject;
 use crate::api::conditions::DatabaseCondition;
-use crate::api::texts::DROP_PENDING;
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, conditions, text_at};
 use crate::cli::server::Server;

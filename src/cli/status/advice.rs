@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::texts::{AWAITS_LOGINS, DROP_PENDING, LAST_SEEN, NEVER_READY};
+use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_PENDING, LAST_SEEN, NEVER_READY};
 use crate::api::{Kind, names, raw};
 use crate::cli::json::{annotation, text_at};
 use crate::format::shell::quote;

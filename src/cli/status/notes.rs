@@ -11,7 +11,7 @@ use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::texts::LOGINS_CLOSED;
+use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, conditions, is_deleting, text_at};
 use crate::cli::server::Server;

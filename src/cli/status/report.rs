@@ -12,7 +12,7 @@ use crate::api::conditions::{
     PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
-use crate::api::texts::DROP_PENDING;
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::cli::json::{conditions, is_deleting};
 use crate::cli::words;
 use crate::rules::finding::Finding;
@@ -359,7 +359,12 @@ mod tests {
         for (kind, reason, message, part) in [
             (Kind::PostgreSQLDatabase, "ServerUnreachable", DROP_PENDING, "#undo-a-deletion"),
             (Kind::PostgreSQLTenant, "Conflict", DROP_PENDING, "#undo-a-deletion"),
-            (Kind::PostgreSQLTenant, "ExtensionPending", crate::api::texts::LAST_SEEN, "the failed check"),
+            (
+                Kind::PostgreSQLTenant,
+                "ExtensionPending",
+                crate::api::stored_phrases::LAST_SEEN,
+                "the failed check",
+            ),
         ] {
             let ready =
                 serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::objects::{Objects, Target, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
-use crate::api::texts::AWAITS_LOGINS;
+use crate::api::stored_phrases::AWAITS_LOGINS;
 
 /// A request that can apply to its object.
 pub(crate) trait Plan {

@@ -8,11 +8,12 @@ use super::plan::{Entry, Plan, RestartsOff, Workload};
 use crate::api::Message;
 use crate::api::conditions::{PodsCondition, PodsReason};
 use crate::api::secret_contract::{Restart, WorkloadStatus};
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 use crate::go::quote::quote_bounded;
 use crate::rules::conditions::Wanted;
 use crate::rules::facts::{Obstacle, Rollout};
 use crate::rules::restart_advice::{self, NO_SURGE};
-use crate::rules::text::{self, NOTE_SEPARATOR};
+use crate::rules::text;
 
 pub(super) const KEYS_IN_MESSAGE: usize = 5;
 pub(super) const REPLACING: &str = "its Pods are being replaced";

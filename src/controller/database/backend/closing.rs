@@ -23,7 +23,7 @@ use super::job::Worker;
 use super::logins::end_sessions;
 use super::pool::Connection;
 use super::stop::Stop;
-use crate::api::texts::LOGIN_MAY_SURVIVE;
+use crate::api::stored_phrases::LOGIN_MAY_SURVIVE;
 use crate::controller::database::postgres::{PgError, Session, Signal, UnfinishedLogin};
 use crate::rules::text::first_of;
 

@@ -2,8 +2,8 @@
 //!
 //! The backend's warnings arrive already joined into one note. The module `pending` appends its note to the rendered text.
 
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 use crate::rules::commands;
-use crate::rules::text::NOTE_SEPARATOR;
 
 /// A warning that does not decide the condition.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,9 +8,9 @@ use jiff::Timestamp;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
 };
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 use crate::rules::commands;
 use crate::rules::conditions::{Wanted, merged};
-use crate::rules::text::NOTE_SEPARATOR;
 
 const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
 /// The size limit for a note. It leaves room for the start of the Ready message.

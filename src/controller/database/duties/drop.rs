@@ -7,7 +7,7 @@ use super::{Action, Cause, ClusterView, DropVerdict, Duty, Remains, ServerView, 
 use crate::api::conditions::{DatabaseCondition, DatabaseReason};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::grants::Access;
-use crate::api::texts::DROP_PENDING;
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::{Attribution, Claimant, Ownership, UndecidedReason};
 use crate::format::sql::identifier;

@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::api::conditions::DatabaseReason;
-use crate::api::texts::{LOGIN_MAY_SURVIVE, OPEN_TO_ALL, OTHER_ROLES_UNKNOWN};
+use crate::api::stored_phrases::{LOGIN_MAY_SURVIVE, OPEN_TO_ALL, OTHER_ROLES_UNKNOWN};
 use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::Exposure;
 use crate::rules::commands;

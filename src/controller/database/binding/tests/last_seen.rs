@@ -4,7 +4,7 @@ use super::build::*;
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::api::texts::LAST_SEEN;
+use crate::api::stored_phrases::LAST_SEEN;
 use crate::controller::database::binding::{
     self, Context, Delivery, Graph, LoginResult, Object, Observation, ReadyEvidence, Step, Verification,
 };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::build::*;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason};
-use crate::api::texts::DROP_PENDING;
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::controller::database::binding::claims::{ClaimKind, lease_name};
 use crate::controller::database::binding::{
     self, Context, Crds, Graph, Lease, Object, Observation, Operation, Outcome, ReadyEvidence, Status, Step,

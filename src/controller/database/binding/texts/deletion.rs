@@ -6,7 +6,7 @@
 use super::{Conflict, NAMES, database, foreign, from_server, tenant};
 use crate::api::names;
 use crate::api::refs::TenantRef;
-use crate::api::texts::DROP_PENDING;
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::controller::database::duties::Spared;
 use crate::controller::database::objects::Database;
 use crate::format::sql::identifier;

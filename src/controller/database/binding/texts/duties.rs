@@ -3,7 +3,7 @@
 use super::deletion::with_abandon_command;
 use super::foreign_within;
 use crate::api::conditions::PasswordChangeReason;
-use crate::api::texts::LOGINS_CLOSED;
+use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::controller::database::binding::pending::PendingChange;
 use crate::controller::database::objects::Database;
 

@@ -5,7 +5,7 @@
 
 use super::from_server;
 use crate::api::conditions::TenantReason;
-use crate::api::texts::LAST_SEEN;
+use crate::api::stored_phrases::LAST_SEEN;
 
 /// `cause` is the message of the failed check.
 pub(crate) fn last_seen(reason: TenantReason, cause: &str) -> String {

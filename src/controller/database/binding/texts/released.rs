@@ -5,7 +5,7 @@ use super::{Conflict, database, tenant};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::refs::TenantRef;
-use crate::api::texts::NEVER_READY;
+use crate::api::stored_phrases::NEVER_READY;
 use crate::controller::database::objects::{Database, REVOKED};
 
 /// The message of a Released Database that is about to get `status`. `is_awaited` is true if a new Tenant of the same name is

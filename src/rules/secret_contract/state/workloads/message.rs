@@ -6,8 +6,9 @@ use super::container::Ways;
 use super::files::Miss;
 use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::secret_contract::effective::Consumption;
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 use crate::go::quote::quote_bounded;
-use crate::rules::text::{NOTE_SEPARATOR, counted, cut};
+use crate::rules::text::{counted, cut};
 
 /// The maximum number of names listed in a message. The rest are only counted.
 pub(super) const NAMES: usize = 5;
