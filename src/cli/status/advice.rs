@@ -4,11 +4,11 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
+use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
 use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_PENDING, LAST_SEEN, NEVER_READY};
 use crate::api::{Kind, names, raw};
-use crate::cli::json::{annotation, text_at};
 use crate::format::shell::quote;
 use crate::rules::restart_advice;
 
@@ -76,29 +76,29 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
 
 /// The warning for a deletion that will drop the data, and that the controller has not reported yet.
 pub(super) fn unreported_drop(kind: Kind, object: &Value) -> Option<Problem> {
-    let drops = if kind == Kind::PostgreSQLDatabase {
-        is_dropped_on_deletion(object)
-    } else {
-        text_at(object, "/status/reclaimPolicy") == ReclaimPolicy::Delete.as_str()
+    let may_drop = match kind {
+        Kind::PostgreSQLDatabase => database_may_drop(object),
+        Kind::PostgreSQLTenant => tenant_may_drop(object),
+        Kind::SecretContract | Kind::PostgreSQLInstance => false,
     };
-    if !drops {
-        return None;
-    }
+    if may_drop { pending_drop(object) } else { None }
+}
+
+/// The warning of a drop, if the object's deletion waits for the controller.
+pub(super) fn pending_drop(object: &Value) -> Option<Problem> {
     Some(Problem { faults: vec![DROP_PENDING.to_owned()], remedy: None, ..waiting_deletion(object)? })
 }
 
-/// Whether the controller drops the data of `database` once that is deleted.
-fn is_dropped_on_deletion(database: &Value) -> bool {
-    let delete = ReclaimPolicy::Delete.as_str();
-    let is_asked_for = text_at(database, "/spec/reclaimPolicy") == delete;
-    // The deletion of the Tenant freezes the policy. A later Delete in the spec does not count.
-    let is_frozen_otherwise =
-        database.pointer("/status/release/policy").is_some_and(|policy| policy != delete);
-    // Without either record, Covenant has nothing on the server.
-    let has_data =
-        database.pointer("/status/attempt").is_some() || database.pointer("/status/identity").is_some();
-    let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
-    is_asked_for && has_data && !is_frozen_otherwise && !is_abandoned
+/// Whether a deletion may drop the data. An unreadable Database counts, because a controller of another version may read it.
+pub(super) fn database_may_drop(database: &Value) -> bool {
+    matches!(Effect::of_object(database), None | Some(Effect::Drops))
+}
+
+/// Whether the Tenant's copy of its Database's policy is Delete, or cannot be read.
+fn tenant_may_drop(tenant: &Value) -> bool {
+    let Some(status) = raw::field(Some(tenant), "status") else { return false };
+    let policy = raw::field(Some(status), "reclaimPolicy");
+    !status.is_object() || policy.is_some_and(|policy| policy != ReclaimPolicy::Retain.as_str())
 }
 
 /// Returns a problem if the object is being deleted and still has one of Covenant's finalizers.
@@ -176,4 +176,27 @@ fn command(namespace: &str, reason: PodsReason, workloads: &[&WorkloadStatus]) -
         .map(|one| quote(&format!("{}/{}", one.kind.to_ascii_lowercase(), one.name)).into_owned())
         .collect();
     Some(format!("kubectl --namespace {} {verb} {}", quote(namespace), names.join(" ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_malformed_object_warns_of_a_drop_once_it_is_deleted() {
+        for (kind, finalizer) in [
+            (Kind::PostgreSQLDatabase, names::DATABASE_FINALIZER),
+            (Kind::PostgreSQLTenant, names::TENANT_FINALIZER),
+        ] {
+            for status in [json!(3), json!({"reclaimPolicy": 3, "release": 3})] {
+                let mut object =
+                    json!({"metadata": {"finalizers": [finalizer]}, "spec": {}, "status": status});
+                assert!(unreported_drop(kind, &object).is_none(), "{object}");
+                object["metadata"]["deletionTimestamp"] = json!("then");
+                assert_eq!(unreported_drop(kind, &object).unwrap().faults, [DROP_PENDING]);
+            }
+        }
+    }
 }

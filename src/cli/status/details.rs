@@ -5,6 +5,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::events::age;
+use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::{Kind, names};
 use crate::cli::json::text_at;
@@ -41,8 +42,7 @@ impl Details {
     /// The facts that a Database has itself, which are enough for a list.
     pub(super) fn of_database(database: &Value) -> Self {
         let mut policy = field(database, "/spec/reclaimPolicy");
-        let is_delete_suspended = policy.as_deref() == Some(ReclaimPolicy::Delete.as_str())
-            && text_at(database, "/status/release/policy") == ReclaimPolicy::Retain.as_str();
+        let is_delete_suspended = Effect::of_object(database) == Some(Effect::KeepsByRelease);
         if policy.is_none() || is_delete_suspended {
             policy = Some(ReclaimPolicy::Retain.as_str().to_owned());
         }
@@ -191,8 +191,10 @@ mod tests {
             ("Delete", "Delete", "Delete"),
             ("Delete", "Retain", "Retain (the spec's Delete applies again after a hand-back or re-opening)"),
         ] {
-            let database =
-                json!({"spec": {"reclaimPolicy": spec}, "status": {"release": {"policy": released_with}}});
+            let database = json!({
+                "spec": {"reclaimPolicy": spec, "tenantRef": {"uid": "a"}},
+                "status": {"release": {"policy": released_with, "tenantRef": {"uid": "a"}}},
+            });
             let lines =
                 Details::of_database(&database).lines(Kind::PostgreSQLDatabase, Timestamp::UNIX_EPOCH);
             assert!(lines.contains(&("Reclaim policy", expected.to_owned())), "{lines:?}");

@@ -4,7 +4,8 @@ use super::{Database, Instance, Metadata, Target, Tenant};
 use crate::api::names;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::Release;
-use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
+use crate::api::postgresql_database::deletion::{Deletion, Effect};
+use crate::api::postgresql_database::effective::Source;
 use crate::api::refs::TenantRef;
 
 impl Database {
@@ -146,18 +147,14 @@ impl Database {
 
     /// Whether deleting the Database or its Tenant drops the database.
     pub(crate) fn is_dropped_on_deletion(&self) -> bool {
-        self.has_policy_delete() && self.has_data() && !self.is_abandoned
-    }
-
-    fn has_policy_delete(&self) -> bool {
-        let release = self.tenant_ref.as_ref().and_then(|tenant| self.release_of(&tenant.uid));
-        let captured = release.and_then(|release| release.policy.as_deref());
-        self.reclaim_policy == ReclaimPolicy::Delete
-            && captured.is_none_or(|policy| policy == ReclaimPolicy::Delete.as_str())
-    }
-
-    fn has_data(&self) -> bool {
-        if self.is_import() { self.status.identity.is_some() } else { self.has_provisioning_record() }
+        let deletion = Deletion {
+            policy: self.reclaim_policy,
+            tenant_uid: self.tenant_ref.as_ref().map(|tenant| tenant.uid.as_str()),
+            is_import: self.is_import(),
+            is_abandoned: self.is_abandoned,
+            status: &self.status,
+        };
+        deletion.effect() == Effect::Drops
     }
 
     /// Whether the status shows that provisioning has begun, or that the database was verified. If not, the server may still

@@ -1,0 +1,148 @@
+//! Decides whether a deletion drops a database. The controller acts on the answer, and `covenant status` warns of it.
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::PostgreSQLDatabaseStatus;
+use super::effective::{EffectiveDatabase, ReclaimPolicy, Source};
+use crate::api::{names, raw};
+
+/// The fields of a Database that decide what happens to its data.
+pub(crate) struct Deletion<'a> {
+    /// `spec.reclaimPolicy`.
+    pub(crate) policy: ReclaimPolicy<'a>,
+    /// The UID in `spec.tenantRef`.
+    pub(crate) tenant_uid: Option<&'a str>,
+    pub(crate) is_import: bool,
+    /// Whether the Database has the annotation `abandon`.
+    pub(crate) is_abandoned: bool,
+    pub(crate) status: &'a PostgreSQLDatabaseStatus,
+}
+
+/// What deleting a Database or its Tenant does to the data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    Drops,
+    /// The spec says Delete, but another policy was recorded when the Tenant was deleted.
+    KeepsByRelease,
+    /// The spec says Retain, the Database is abandoned, or Covenant knows of no data.
+    Keeps,
+}
+
+impl Deletion<'_> {
+    /// Decides whether the data is dropped. The spec must say Delete, so a forged status alone cannot cause a drop.
+    pub(crate) fn effect(&self) -> Effect {
+        if self.policy != ReclaimPolicy::Delete {
+            return Effect::Keeps;
+        }
+        if self.frozen_policy().is_some_and(|policy| policy != ReclaimPolicy::Delete.as_str()) {
+            return Effect::KeepsByRelease;
+        }
+        // An import counts only once it is verified, because its name alone may refer to another team's database.
+        let has_data = self.status.identity.is_some() || (!self.is_import && self.status.attempt.is_some());
+        if has_data && !self.is_abandoned { Effect::Drops } else { Effect::Keeps }
+    }
+
+    /// The policy in `status.release`. It no longer applies once a hand-back or a re-opening has changed `spec.tenantRef`.
+    fn frozen_policy(&self) -> Option<&str> {
+        let release = self.status.release.as_ref()?;
+        let released = release.tenant_ref.as_ref()?;
+        if self.tenant_uid == Some(released.uid.as_str()) { release.policy.as_deref() } else { None }
+    }
+}
+
+impl Effect {
+    /// The effect for a Database in raw JSON. Returns `None` if its spec, policy or status cannot be read.
+    pub(crate) fn of_object(database: &Value) -> Option<Self> {
+        let spec = raw::object(Some(database), "spec")?;
+        if let Some(policy) = raw::field(Some(spec), "reclaimPolicy")
+            && !ReclaimPolicy::from_word(policy.as_str()?).is_known()
+        {
+            return None;
+        }
+        let status = match raw::field(Some(database), "status") {
+            Some(stored) => PostgreSQLDatabaseStatus::deserialize(stored).ok()?,
+            None => PostgreSQLDatabaseStatus::default(),
+        };
+        let effective = EffectiveDatabase::of_object(database);
+        let annotations = database.pointer("/metadata/annotations");
+        let deletion = Deletion {
+            policy: effective.reclaim_policy,
+            tenant_uid: effective.tenant.map(|tenant| tenant.uid.unwrap_or_default()),
+            is_import: effective.source == Some(Source::Import),
+            is_abandoned: raw::text(annotations, names::ABANDON_ANNOTATION).is_some(),
+            status: &status,
+        };
+        Some(deletion.effect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::Effect::{Drops, Keeps, KeepsByRelease};
+    use super::*;
+    use crate::api::names::ABANDON_ANNOTATION;
+
+    /// The effect for a Database that was released with the policy Delete, after replacing one field.
+    fn effect_with(pointer: &str, value: Value) -> Option<Effect> {
+        let mut database = json!({
+            "metadata": {"annotations": {}},
+            "spec": {"source": "Provision", "reclaimPolicy": "Delete", "tenantRef": {"uid": "a"}},
+            "status": {"attempt": {}, "release": {"policy": "Delete", "tenantRef": {"uid": "a"}}},
+        });
+        *database.pointer_mut(pointer).unwrap() = value;
+        Effect::of_object(&database)
+    }
+
+    #[test]
+    fn a_drop_needs_the_policy_delete_and_data_that_is_not_abandoned() {
+        for (pointer, value, expected) in [
+            ("/spec/reclaimPolicy", json!("Delete"), Drops),
+            ("/spec/reclaimPolicy", json!("Retain"), Keeps),
+            ("/spec/reclaimPolicy", Value::Null, Keeps),
+            ("/status", Value::Null, Keeps),
+            ("/status", json!({"identity": {}}), Drops),
+            ("/status/release/policy", json!("Retain"), KeepsByRelease),
+            ("/status/release/policy", json!("Archive"), KeepsByRelease),
+            ("/metadata/annotations", json!({ABANDON_ANNOTATION: ""}), Keeps),
+        ] {
+            assert_eq!(effect_with(pointer, value.clone()), Some(expected), "{pointer}: {value}");
+        }
+    }
+
+    /// In each of these cases, the mere presence of a field suggests the opposite answer.
+    #[test]
+    fn fields_that_do_not_apply_are_ignored() {
+        for (pointer, value, expected) in [
+            ("/status/release", json!({"policy": "Retain", "tenantRef": {"uid": "former"}}), Drops),
+            ("/status/release", json!({"policy": "Retain"}), Drops),
+            ("/status/release/policy", Value::Null, Drops),
+            ("/metadata/annotations", json!({ABANDON_ANNOTATION: true}), Drops),
+            ("/status/attempt", Value::Null, Keeps),
+            ("/spec/source", json!("Import"), Keeps),
+        ] {
+            assert_eq!(effect_with(pointer, value.clone()), Some(expected), "{pointer}: {value}");
+        }
+    }
+
+    #[test]
+    fn a_reopened_database_is_dropped_before_its_release_is_cleared() {
+        for source in Source::VALUES {
+            let database = json!({
+                "spec": {"source": source, "reclaimPolicy": "Delete"},
+                "status": {"identity": {}, "release": {"policy": "Retain", "tenantRef": {"uid": "a"}}},
+            });
+            assert_eq!(Effect::of_object(&database), Some(Drops), "{source}");
+        }
+    }
+
+    #[test]
+    fn the_effect_for_a_malformed_database_is_unknown() {
+        for pointer in ["/spec", "/spec/reclaimPolicy", "/status", "/status/release/policy"] {
+            assert_eq!(effect_with(pointer, json!(3)), None, "{pointer}");
+        }
+        assert_eq!(effect_with("/spec/reclaimPolicy", json!("Archive")), None);
+    }
+}
