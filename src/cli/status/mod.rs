@@ -1,11 +1,11 @@
 //! `covenant status`: describes objects of the cluster, and says why one is not Ready and what to do next. It reports the
 //! status and Events that the controller has written, and changes nothing.
 
-mod abandoned;
 mod advice;
 mod commands;
 mod controller;
 mod details;
+mod drop_warnings;
 mod events;
 mod grants;
 mod managed_secrets;
@@ -158,7 +158,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         Some(limit) => wait::wait(&server, limit, read)?,
         None => read()?,
     };
-    abandoned::withdraw_warnings(&server, &mut subjects);
+    drop_warnings::correct(&server, &mut subjects);
     managed_secrets::advise(&server, &mut subjects);
     restarts::advise(&server, &mut subjects);
     sync_guard::advise(&server, &mut subjects);
