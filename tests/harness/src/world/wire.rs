@@ -159,7 +159,7 @@ fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64,
     });
 }
 
-fn annotate(
+fn ask(
     client: &TcpStream,
     mut server: &TcpStream,
     plan: &Plan,
