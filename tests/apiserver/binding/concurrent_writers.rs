@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use covenant::api::names;
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::wait_until;
 use serde_json::{Value, json};
 
@@ -107,7 +107,7 @@ fn spec_mutated_by_admission_is_a_conflict() {
 #[test]
 #[ignore = "slow"]
 fn a_database_is_not_bound_if_admission_strips_the_binding() {
-    let lab = with_orders("stripped-binding");
+    let lab = lab_with_available_orders("stripped-binding");
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
     });

@@ -19,7 +19,7 @@ enum Asks {
 }
 
 /// Starts a test environment and its controllers. For `Asks::Existing`, also creates the Available Database `orders`.
-fn lab(id: &str, asks: Asks) -> Arc<Lab> {
+fn lab_for(id: &str, asks: Asks) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     if matches!(asks, Asks::Existing) {
         lab.fake_verified();
@@ -29,7 +29,7 @@ fn lab(id: &str, asks: Asks) -> Arc<Lab> {
     lab
 }
 
-fn ask(lab: &Lab, asks: Asks) {
+fn create_shop(lab: &Lab, asks: Asks) {
     match asks {
         Asks::New => lab.tenant("shop"),
         Asks::Existing => lab.tenant_for("shop", "orders"),
@@ -38,12 +38,12 @@ fn ask(lab: &Lab, asks: Asks) {
 
 /// Injects a fault at the write named `at`, and restarts the controllers if the fault killed them. Asserts that the Tenant
 /// still gets bound and that no object is duplicated.
-fn survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) -> Fault) {
-    let lab = lab(id, asks);
+fn assert_binding_survives(id: &str, asks: Asks, at: &'static str, fault: impl Fn(&Arc<Lab>) -> Fault) {
+    let lab = lab_for(id, asks);
     let fault = fault(&lab);
     let kills = matches!(fault, Fault::KillBefore(_) | Fault::KillAfter(_));
     let rule = lab.proxy.on_writes(1, fault, move |write| point(write) == at);
-    ask(&lab, asks);
+    create_shop(&lab, asks);
     wait_until("the fault is met", || lab.proxy.hits(rule) == 1);
     if kills {
         wait_until("it is killed", || !lab.is_running());
@@ -71,33 +71,33 @@ macro_rules! survives {
         $(#[test]
         #[ignore = "slow"]
         fn $name() {
-            survives(&stringify!($name).replace('_', "-"), Asks::$asks, $at, $fault);
+            assert_binding_survives(&stringify!($name).replace('_', "-"), Asks::$asks, $at, $fault);
         })+
     };
 }
 
 #[test]
 fn killed_after_the_binding_of_a_new_one() {
-    survives("killed-after-binding", Asks::New, "BindDatabase", |lab| lab.kill_at(true));
+    assert_binding_survives("killed-after-binding", Asks::New, "BindDatabase", Lab::kill_after_write);
 }
 
 survives! {
-    killed_before_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(false);
-    killed_after_the_finalizer: New, "AddTenantFinalizer", |lab| lab.kill_at(true);
-    killed_after_binding_began: New, "BeginBinding", |lab| lab.kill_at(true);
-    killed_after_binding_an_existing_one_began: Existing, "BeginBinding", |lab| lab.kill_at(true);
-    killed_after_the_binding: Existing, "BindDatabase", |lab| lab.kill_at(true);
+    killed_before_the_finalizer: New, "AddTenantFinalizer", Lab::kill_before_write;
+    killed_after_the_finalizer: New, "AddTenantFinalizer", Lab::kill_after_write;
+    killed_after_binding_began: New, "BeginBinding", Lab::kill_after_write;
+    killed_after_binding_an_existing_one_began: Existing, "BeginBinding", Lab::kill_after_write;
+    killed_after_the_binding: Existing, "BindDatabase", Lab::kill_after_write;
     the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
     the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
-    killed_after_the_binding_is_recorded: New, "RecordBinding", |lab| lab.kill_at(true);
-    killed_after_the_completion: New, "CompleteBinding", |lab| lab.kill_at(true);
+    killed_after_the_binding_is_recorded: New, "RecordBinding", Lab::kill_after_write;
+    killed_after_the_completion: New, "CompleteBinding", Lab::kill_after_write;
     the_answer_to_the_creation_is_lost: New, "BindDatabase", |_| Fault::LoseReply;
     the_binding_is_answered_with_429: New, "BindDatabase", |_| Fault::Answer(429);
     the_completion_is_answered_with_500: New, "CompleteBinding", |_| Fault::Answer(500);
-    killed_before_the_first_claim: New, "claim-database", |lab| lab.kill_at(false);
-    killed_between_the_claims: New, "claim-database", |lab| lab.kill_at(true);
+    killed_before_the_first_claim: New, "claim-database", Lab::kill_before_write;
+    killed_between_the_claims: New, "claim-database", Lab::kill_after_write;
     the_answer_to_the_first_claim_is_lost: New, "claim-database", |_| Fault::LoseReply;
-    killed_after_the_claims: New, "claim-role", |lab| lab.kill_at(true);
+    killed_after_the_claims: New, "claim-role", Lab::kill_after_write;
 }
 
 /// A fault that runs `act` just before a write reaches the API server.
@@ -113,12 +113,12 @@ pub(super) fn just_before(lab: &Arc<Lab>, act: impl Fn(&Lab) + Send + Sync + 'st
 #[test]
 #[ignore = "slow"]
 fn the_target_is_changed_before_binding_begins() {
-    let lab = lab("target-changed", Asks::New);
+    let lab = lab_for("target-changed", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
     });
     lab.proxy.on_writes(1, change, |write| point(write) == "BeginBinding");
-    ask(&lab, Asks::New);
+    create_shop(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["database"], "other");
     let name = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
@@ -129,12 +129,12 @@ fn the_target_is_changed_before_binding_begins() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_labelled_before_the_completion() {
-    let lab = lab("labelled", Asks::New);
+    let lab = lab_for("labelled", Asks::New);
     let change = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
     });
     lab.proxy.on_writes(1, change, |write| point(write) == "CompleteBinding");
-    ask(&lab, Asks::New);
+    create_shop(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["metadata"]["labels"]["team"], "a");
     lab.assert_invariants();
@@ -143,7 +143,7 @@ fn the_tenant_is_labelled_before_the_completion() {
 /// Force-deletes the Tenant just before the controller marks it Bound, then waits until the Database is Released. If `again`
 /// is true, a new Tenant with the same name is created right after the deletion. Also returns the deleted Tenant's UID.
 fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
-    let lab = lab(id, Asks::Existing);
+    let lab = lab_for(id, Asks::Existing);
     let vanish = just_before(&lab, move |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
@@ -200,11 +200,11 @@ fn a_foreign_database_has_the_generated_name() {
 #[test]
 #[ignore = "slow"]
 fn admission_denies_the_creation() {
-    let lab = lab("creation-denied", Asks::New);
+    let lab = lab_for("creation-denied", Asks::New);
     lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
-    ask(&lab, Asks::New);
+    create_shop(&lab, Asks::New);
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
     assert_eq!(tenant["status"]["phase"], "Pending", "the target can be put right");
     lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"loginRole": "shopkeeper"}}})).unwrap();
@@ -222,9 +222,9 @@ fn admission_denies_the_creation() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_completion() {
-    let lab = lab("database-deleted", Asks::New);
-    lab.proxy.on_writes(1, lab.kill_at(false), |write| point(write) == "CompleteBinding");
-    ask(&lab, Asks::New);
+    let lab = lab_for("database-deleted", Asks::New);
+    lab.proxy.on_writes(1, lab.kill_before_write(), |write| point(write) == "CompleteBinding");
+    create_shop(&lab, Asks::New);
     wait_until("it is killed", || !lab.is_running());
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let first = uid(&lab.get(DATABASE, &name));
@@ -242,9 +242,9 @@ fn the_database_is_deleted_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn the_status_of_the_database_cannot_be_written() {
-    let lab = lab("record-forbidden", Asks::New);
+    let lab = lab_for("record-forbidden", Asks::New);
     lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
-    ask(&lab, Asks::New);
+    create_shop(&lab, Asks::New);
     lab.until_bound("shop");
     lab.assert_invariants();
 }
@@ -252,7 +252,7 @@ fn the_status_of_the_database_cannot_be_written() {
 #[test]
 #[ignore = "slow"]
 fn a_restart_over_many_bound_pairs_writes_nothing() {
-    let lab = lab("restart-many", Asks::New);
+    let lab = lab_for("restart-many", Asks::New);
     for number in 0..50 {
         lab.tenant(&format!("shop{number}"));
     }
@@ -294,7 +294,7 @@ fn manual_binding_gets_finalizers_and_claims() {
 #[test]
 #[ignore = "slow"]
 fn the_tenant_is_deleted_before_the_finalizer() {
-    let lab = lab("deleted-early", Asks::New);
+    let lab = lab_for("deleted-early", Asks::New);
     let hold = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     let go = just_before(&lab, move |lab| {
         lab.patch(TENANT, "shop", &hold).unwrap();
@@ -302,7 +302,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
     });
     // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
     lab.proxy.on_writes(1, go, |write| point(write) == "AddTenantFinalizer");
-    ask(&lab, Asks::New);
+    create_shop(&lab, Asks::New);
     lab.until(TENANT, "shop", "deleting", |tenant| !tenant["metadata"]["deletionTimestamp"].is_null());
     lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty());
@@ -314,7 +314,7 @@ fn the_tenant_is_deleted_before_the_finalizer() {
 #[test]
 #[ignore = "slow"]
 fn two_tenants_race_for_one_name() {
-    let lab = lab("name-race", Asks::New);
+    let lab = lab_for("name-race", Asks::New);
     race_for_a_name(&lab, [("shop", "shop"), ("store", "store")]);
     let outcome = |name: &str| ready(&lab.get(TENANT, name)).map(|(_, reason)| reason);
     let reasons = eventually("one wins and one loses", || {
@@ -340,8 +340,8 @@ fn two_tenants_race_for_one_name() {
 #[test]
 #[ignore = "slow"]
 fn a_claim_that_is_removed_by_hand_comes_back() {
-    let lab = lab("lease-deleted", Asks::New);
-    ask(&lab, Asks::New);
+    let lab = lab_for("lease-deleted", Asks::New);
+    create_shop(&lab, Asks::New);
     lab.until_bound("shop");
     let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
     lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
@@ -353,8 +353,8 @@ fn a_claim_that_is_removed_by_hand_comes_back() {
 #[test]
 #[ignore = "slow"]
 fn a_claim_whose_holder_is_gone_is_taken_over() {
-    let lab = lab("stale-lease", Asks::New);
-    ask(&lab, Asks::New);
+    let lab = lab_for("stale-lease", Asks::New);
+    create_shop(&lab, Asks::New);
     lab.until_bound("shop");
     // Remove the owner references from the Leases that reserve the database and role names. The Leases are then not
     // garbage-collected when their Database is deleted.

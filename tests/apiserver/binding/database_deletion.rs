@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use harness::fault::point;
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::{eventually, wait_until};
 use serde_json::json;
 
 use super::crashes::just_before;
 
-fn bound(id: &str) -> Arc<Lab> {
-    let lab = with_orders(id);
+fn lab_with_bound_orders(id: &str) -> Arc<Lab> {
+    let lab = lab_with_available_orders(id);
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab
@@ -18,7 +18,7 @@ fn bound(id: &str) -> Arc<Lab> {
 
 #[test]
 fn deleting_a_bound_database_without_the_webhook_is_blocked() {
-    let lab = bound("delete-bound");
+    let lab = lab_with_bound_orders("delete-bound");
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(!database["metadata"]["deletionTimestamp"].is_null());
@@ -34,7 +34,7 @@ fn deleting_a_bound_database_without_the_webhook_is_blocked() {
 #[test]
 #[ignore = "slow"]
 fn a_lost_database_is_not_replaced() {
-    let lab = bound("database-lost");
+    let lab = lab_with_bound_orders("database-lost");
     lab.kill();
     lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(DATABASE, "orders");
@@ -58,8 +58,8 @@ fn a_lost_database_is_not_replaced() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_recreated_before_the_completion() {
-    let lab = with_orders("database-recreated");
-    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    let lab = lab_with_available_orders("database-recreated");
+    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     let first = uid(&lab.get(DATABASE, "orders"));
@@ -75,7 +75,7 @@ fn the_database_is_recreated_before_the_completion() {
 #[test]
 #[ignore = "slow"]
 fn an_unused_database_can_be_deleted() {
-    let lab = with_orders("delete-unused");
+    let lab = lab_with_available_orders("delete-unused");
     lab.delete(DATABASE, "orders");
     lab.until_gone(DATABASE, "orders");
     lab.database("goods");
@@ -93,7 +93,7 @@ fn an_unused_database_can_be_deleted() {
 #[test]
 #[ignore = "slow"]
 fn cached_state_is_confirmed_by_a_live_read() {
-    let lab = bound("live-read");
+    let lab = lab_with_bound_orders("live-read");
     lab.proxy.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
@@ -113,7 +113,7 @@ fn cached_state_is_confirmed_by_a_live_read() {
 #[test]
 #[ignore = "slow"]
 fn uncached_tenant_record_blocks_deletion() {
-    let lab = with_orders("uncached-record");
+    let lab = lab_with_available_orders("uncached-record");
     let hold = just_before(&lab, |lab| lab.proxy.hold("postgresqltenants"));
     lab.proxy.on_writes(1, hold, |write| point(write) == "CompleteBinding");
     lab.tenant_for("shop", "orders");
@@ -132,7 +132,7 @@ fn uncached_tenant_record_blocks_deletion() {
 
 #[test]
 fn an_instance_stays_while_it_is_referred_to() {
-    let lab = bound("instance-in-use");
+    let lab = lab_with_bound_orders("instance-in-use");
     lab.tenant_for("lost", "orders");
     lab.tenant("waits");
     lab.until_bound("waits");

@@ -89,7 +89,7 @@ fn a_forbidden_removal_does_not_block_deletion() {
 #[ignore = "slow"]
 fn killed_after_the_removal() {
     let (lab, tenant) = delivered("cleanup-crash");
-    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "RemoveDelivery");
+    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "RemoveDelivery");
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     assert_eq!(external_secrets(&lab), "");

@@ -3,13 +3,15 @@
 
 use std::sync::Arc;
 
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_bound_shop, with_orders};
+use harness::lab::{
+    DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_forgeable_shop, message, ready, uid,
+};
 use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Binds the Tenant `shop` to a new Database, then kills the controllers. Also returns the Database's name.
 fn bound_and_stopped(id: &str) -> (Arc<Lab>, String) {
-    let (lab, name) = with_bound_shop(id);
+    let (lab, name) = lab_with_forgeable_shop(id);
     lab.kill();
     (lab, name)
 }
@@ -265,7 +267,7 @@ fn tenant_with_wiped_status_is_treated_as_new() {
 #[test]
 #[ignore = "slow"]
 fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
-    let lab = with_orders("lost-and-emptied");
+    let lab = lab_with_available_orders("lost-and-emptied");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.allow_forged_status();

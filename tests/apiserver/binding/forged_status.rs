@@ -1,7 +1,7 @@
 //! Tests that a Tenant and its Database both report Conflict immediately when their references disagree, and recover once
 //! that is fixed. The tests either forge the Tenant's `status.databaseRef`, or point a second Database at the Tenant.
 
-use harness::lab::{DATABASE, Lab, TENANT, message, uid, with_bound_shop};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_forgeable_shop, message, uid};
 use serde_json::json;
 
 #[track_caller]
@@ -12,7 +12,7 @@ fn until_recovered(lab: &Lab, name: &str) {
 
 #[test]
 fn wrong_database_ref_is_a_conflict_on_both_sides() {
-    let (lab, name) = with_bound_shop("wrong-record");
+    let (lab, name) = lab_with_forgeable_shop("wrong-record");
     let before = lab.get(TENANT, "shop")["status"]["databaseRef"].clone();
     let other = uid(&lab.database("other"));
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
@@ -41,7 +41,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
 #[test]
 #[ignore = "slow"]
 fn a_second_database_is_noticed_by_the_first() {
-    let (lab, name) = with_bound_shop("extra-database");
+    let (lab, name) = lab_with_forgeable_shop("extra-database");
     let mut spec = Lab::database_spec("goods");
     let shop = uid(&lab.get(TENANT, "shop"));
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": shop});

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use harness::fault::{Gate, point};
-use harness::lab::{DATABASE, Lab, TENANT, ready, uid, with_orders, with_shop};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, lab_with_bound_shop, ready, uid};
 use harness::wait_until;
 use serde_json::json;
 
@@ -20,7 +20,7 @@ fn delete_claims(lab: &Lab) {
 /// Sets up a bound Tenant `shop`, and a Tenant `store` that is in Conflict because it requests the same database and role
 /// names. Also returns the name of `shop`'s Database.
 fn with_rival(id: &str) -> (Arc<Lab>, String) {
-    let (lab, name) = with_shop(id);
+    let (lab, name) = lab_with_bound_shop(id);
     let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
     lab.create(TENANT, "store", &json!({"provision": names}));
     lab.until_reason(TENANT, "store", "Conflict");
@@ -64,7 +64,7 @@ fn waiting_tenant_does_not_take_over_lost_claims() {
 #[test]
 #[ignore = "slow"]
 fn waiting_database_does_not_take_over_lost_claims() {
-    let lab = with_orders("lost-import");
+    let lab = lab_with_available_orders("lost-import");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.create(DATABASE, "copy", &Lab::database_spec("orders"));
@@ -82,7 +82,7 @@ fn waiting_database_does_not_take_over_lost_claims() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
-    let lab = with_orders("lost-early");
+    let lab = lab_with_available_orders("lost-early");
     lab.until_quiet();
     lab.kill();
     lab.tenant_for("shop", "orders");

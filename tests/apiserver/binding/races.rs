@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use harness::fault::{Fault, Gate, point};
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
@@ -41,7 +41,7 @@ pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
 
 /// Makes two Tenants in different namespaces race for the Database `orders`, by holding the writes until both have seen it
 /// as unbound. Returns the winner and the loser.
-fn race(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
+fn race_for_orders(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     let gate = Gate::default();
     lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
     let other = format!("{}-b", lab.namespace);
@@ -64,8 +64,8 @@ fn assert_unbound(tenant: &Value) {
 
 #[test]
 fn one_tenant_wins_and_the_other_reports_a_conflict() {
-    let lab = with_orders("one-winner");
-    let (winner, loser) = race(&lab, "shop", "store");
+    let lab = lab_with_available_orders("one-winner");
+    let (winner, loser) = race_for_orders(&lab, "shop", "store");
     lab.until_bound(&winner);
     let loser_now = lab.get(TENANT, &loser);
     assert_unbound(&loser_now);
@@ -78,8 +78,8 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
 #[test]
 #[ignore = "slow"]
 fn deleting_the_loser_leaves_the_database() {
-    let lab = with_orders("loser-deleted");
-    let (winner, loser) = race(&lab, "shop", "store");
+    let lab = lab_with_available_orders("loser-deleted");
+    let (winner, loser) = race_for_orders(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, &loser);
     lab.until_gone(TENANT, &loser);
@@ -91,8 +91,8 @@ fn deleting_the_loser_leaves_the_database() {
 #[test]
 #[ignore = "slow"]
 fn the_loser_gets_the_database_only_once_it_is_reopened() {
-    let lab = with_orders("loser-rebinds");
-    let (winner, loser) = race(&lab, "shop", "store");
+    let lab = lab_with_available_orders("loser-rebinds");
+    let (winner, loser) = race_for_orders(&lab, "shop", "store");
     let first = uid(&lab.get(TENANT, &winner));
     lab.delete(TENANT, &winner);
     lab.until_gone(TENANT, &winner);
@@ -111,8 +111,8 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
 #[test]
 #[ignore = "slow"]
 fn the_winner_is_deleted_with_the_database() {
-    let lab = with_orders("winner-deleted");
-    let (winner, loser) = race(&lab, "shop", "store");
+    let lab = lab_with_available_orders("winner-deleted");
+    let (winner, loser) = race_for_orders(&lab, "shop", "store");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.delete(TENANT, &winner);
     lab.until_gone(DATABASE, "orders");
@@ -125,8 +125,8 @@ fn the_winner_is_deleted_with_the_database() {
 #[test]
 #[ignore = "slow"]
 fn same_name_in_another_namespace_is_a_different_tenant() {
-    let lab = with_orders("same-name");
-    let (winner, loser) = race(&lab, "shop", "shop");
+    let lab = lab_with_available_orders("same-name");
+    let (winner, loser) = race_for_orders(&lab, "shop", "shop");
     lab.until_bound(&winner);
     assert_unbound(&lab.get(TENANT, &loser));
     lab.assert_invariants();
@@ -156,7 +156,7 @@ fn two_replicas_work_on_one_tenant() {
 #[test]
 #[ignore = "slow"]
 fn the_database_changes_after_it_was_validated() {
-    let lab = with_orders("changed-meanwhile");
+    let lab = lab_with_available_orders("changed-meanwhile");
     let label = just_before(&lab, |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
     });
@@ -176,7 +176,7 @@ fn the_database_changes_after_it_was_validated() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_is_no_longer_verified_is_not_bound() {
-    let lab = with_orders("unverified");
+    let lab = lab_with_available_orders("unverified");
     let change = just_before(&lab, |lab| lab.fake_unverified("orders"));
     lab.proxy.on_writes(1, change, |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
@@ -189,7 +189,7 @@ fn a_database_that_is_no_longer_verified_is_not_bound() {
 #[test]
 #[ignore = "slow"]
 fn the_instance_is_recreated_with_the_same_name() {
-    let lab = with_orders("instance-recreated");
+    let lab = lab_with_available_orders("instance-recreated");
     let renew = just_before(&lab, |lab| {
         lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(INSTANCE, "main");
@@ -207,7 +207,7 @@ fn the_instance_is_recreated_with_the_same_name() {
 #[test]
 #[ignore = "slow"]
 fn binding_decision_uses_live_reads() {
-    let lab = with_orders("stale-cache");
+    let lab = lab_with_available_orders("stale-cache");
     lab.proxy.hold("postgresqldatabases");
     // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
     lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
@@ -252,7 +252,7 @@ fn two_new_databases_want_one_name_on_the_server() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_it_is_bound() {
-    let lab = with_orders("deleted-unbound");
+    let lab = lab_with_available_orders("deleted-unbound");
     let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
     lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
@@ -265,8 +265,8 @@ fn the_database_is_deleted_before_it_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
-    let lab = with_orders("deleted-unrecorded");
-    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    let lab = lab_with_available_orders("deleted-unrecorded");
+    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(DATABASE, "orders");
@@ -307,7 +307,7 @@ fn two_databases_name_one_tenant() {
 #[test]
 #[ignore = "slow"]
 fn fifty_tenants_race_for_one_database() {
-    let lab = with_orders("fifty-tenants");
+    let lab = lab_with_available_orders("fifty-tenants");
     let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
     for name in &names {
         lab.tenant_for(name, "orders");

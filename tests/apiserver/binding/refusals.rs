@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, Lab, TENANT, message, with_orders, with_shop};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, lab_with_bound_shop, message};
 use harness::wait_until;
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ fn message_contains(database: &Value, words: &str) -> bool {
 #[test]
 #[ignore = "slow"]
 fn denied_deletion_is_reported_on_the_database() {
-    let (lab, name) = with_shop("refused-deletion");
+    let (lab, name) = lab_with_bound_shop("refused-deletion");
     lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
     lab.proxy.on_writes(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
@@ -80,7 +80,7 @@ fn uid_with_special_characters_does_not_block_release() {
 #[test]
 #[ignore = "slow"]
 fn corrected_database_reports_its_leftover_lease() {
-    let lab = with_orders("corrected");
+    let lab = lab_with_available_orders("corrected");
     let mut spec = Lab::database_spec("typo");
     spec["loginRole"] = json!("orders");
     lab.create(DATABASE, "goods", &spec);

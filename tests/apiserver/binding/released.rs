@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::wait_until;
 use serde_json::{Value, json};
 
 /// Binds the Database `orders` to a Tenant and deletes that Tenant, so that the Database is Released. Also returns the
 /// Tenant's UID.
-fn released(id: &str) -> (Arc<Lab>, String) {
-    let lab = with_orders(id);
+fn lab_with_released_orders(id: &str) -> (Arc<Lab>, String) {
+    let lab = lab_with_available_orders(id);
     lab.tenant_for("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
     lab.delete(TENANT, "shop");
@@ -29,7 +29,7 @@ fn refused(result: Result<impl std::fmt::Debug, kube::Error>, code: u16) -> Stri
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
-    let (lab, _) = released("wants-released");
+    let (lab, _) = lab_with_released_orders("wants-released");
     lab.tenant_for("store", "orders");
     let store = lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(!message(&store).contains("shop"), "{}", message(&store));
@@ -38,7 +38,7 @@ fn a_tenant_that_asks_for_a_released_database_waits_quietly() {
 
 #[test]
 fn a_reopened_database_is_verified_before_it_is_available() {
-    let (lab, first) = released("reopen-verified");
+    let (lab, first) = lab_with_released_orders("reopen-verified");
     let printed = message(&lab.get(DATABASE, "orders"));
     assert!(
         printed.ends_with("covenant reopen pgdb/orders") && printed.contains(&first),
@@ -59,7 +59,7 @@ fn a_reopened_database_is_verified_before_it_is_available() {
 #[test]
 #[ignore = "slow"]
 fn the_reopen_patch_tests_the_tenants_uid() {
-    let (lab, first) = released("reopen-uid");
+    let (lab, first) = lab_with_released_orders("reopen-uid");
     let text = refused(lab.reopen("orders", "another"), 422);
     assert!(text.contains("the server rejected our request"), "{text}");
     lab.reopen("orders", &first).unwrap();
@@ -73,7 +73,7 @@ fn the_reopen_patch_tests_the_tenants_uid() {
 fn a_live_tenant_keeps_its_database_whatever_was_edited() {
     // The webhook would reject removing `spec.tenantRef` from a Database that still has its Tenant, but these tests run
     // without the webhook.
-    let lab = with_orders("reopen-in-use");
+    let lab = lab_with_available_orders("reopen-in-use");
     lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.reopen("orders", &uid(&shop)).unwrap();
@@ -86,7 +86,7 @@ fn a_live_tenant_keeps_its_database_whatever_was_edited() {
 #[test]
 #[ignore = "slow"]
 fn reopening_requires_the_reopen_verb() {
-    let (lab, first) = released("reopen-verb");
+    let (lab, first) = lab_with_released_orders("reopen-verb");
     let edit = json!([
         {"op": "test", "path": "/spec/tenantRef/uid", "value": first},
         {"op": "remove", "path": "/spec/tenantRef"},
@@ -102,7 +102,7 @@ fn reopening_requires_the_reopen_verb() {
 #[test]
 #[ignore = "slow"]
 fn a_reopened_database_that_is_invalid_stays_unavailable() {
-    let (lab, first) = released("reopen-invalid");
+    let (lab, first) = lab_with_released_orders("reopen-invalid");
     *lab.observer.verified_mut() = vec!["another instance".to_owned()];
     lab.reopen("orders", &first).unwrap();
     lab.until(DATABASE, "orders", "told", |database| {
@@ -120,7 +120,7 @@ fn backup(object: &Value) -> Value {
 #[test]
 #[ignore = "slow"]
 fn restored_databases_become_released() {
-    let lab = with_orders("backup");
+    let lab = lab_with_available_orders("backup");
     lab.tenant_for("shop", "orders");
     let old = uid(&lab.until_bound("shop"));
     lab.tenant("store");
@@ -153,7 +153,7 @@ fn restored_databases_become_released() {
 #[test]
 #[ignore = "slow"]
 fn a_restored_status_is_not_trusted() {
-    let lab = with_orders("restored-status");
+    let lab = lab_with_available_orders("restored-status");
     lab.kill();
     lab.tenant_for("shop", "orders");
     lab.allow_forged_status();
@@ -174,7 +174,7 @@ fn a_restored_status_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn another_instance_of_that_name_is_not_trusted() {
-    let lab = with_orders("new-instance");
+    let lab = lab_with_available_orders("new-instance");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.kill();
@@ -202,7 +202,7 @@ fn another_instance_of_that_name_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn released_databases_cause_no_writes() {
-    let (lab, _) = released("released-idle");
+    let (lab, _) = lab_with_released_orders("released-idle");
     lab.assert_invariants();
     lab.until_at_rest();
     let before = lab.proxy.writes().len();
@@ -213,7 +213,7 @@ fn released_databases_cause_no_writes() {
 #[test]
 #[ignore = "slow"]
 fn a_replace_without_the_binding_reopens_too() {
-    let (lab, first) = released("reopen-by-replace");
+    let (lab, first) = lab_with_released_orders("reopen-by-replace");
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);

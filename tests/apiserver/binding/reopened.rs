@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
-use harness::lab::{DATABASE, Lab, TENANT, message, uid, with_orders};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, uid};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 const HOLD: &str = "example.com/hold";
 
 /// Binds the Database `orders` to the Tenant `shop`. Also returns the Tenant's UID.
-fn bound(id: &str) -> (Arc<Lab>, String) {
-    let lab = with_orders(id);
+fn lab_with_bound_orders(id: &str) -> (Arc<Lab>, String) {
+    let lab = lab_with_available_orders(id);
     lab.tenant_for("shop", "orders");
     let first = uid(&lab.until_bound("shop"));
     // Wait until the Database's status also shows that it is bound to the Tenant.
@@ -19,9 +19,9 @@ fn bound(id: &str) -> (Arc<Lab>, String) {
     (lab, first)
 }
 
-/// Like `bound`, but then deletes the Tenant, so that the Database is Released.
-fn released(id: &str) -> (Arc<Lab>, String) {
-    let (lab, first) = bound(id);
+/// Like `lab_with_bound_orders`, but then deletes the Tenant, so that the Database is Released.
+fn lab_with_released_orders(id: &str) -> (Arc<Lab>, String) {
+    let (lab, first) = lab_with_bound_orders(id);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
@@ -29,7 +29,7 @@ fn released(id: &str) -> (Arc<Lab>, String) {
 }
 
 /// A `tenantRef` value that points to the Tenant `shop`.
-fn shop(lab: &Lab, uid: &str) -> Value {
+fn tenant_ref_to_shop(lab: &Lab, uid: &str) -> Value {
     json!({"namespace": lab.namespace, "name": "shop", "uid": uid})
 }
 
@@ -49,7 +49,7 @@ fn denied(result: Result<(), kube::Error>) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_terminating_tenant_keeps_its_database() {
-    let (lab, first) = bound("reopen-releasing");
+    let (lab, first) = lab_with_bound_orders("reopen-releasing");
     add_foreign_finalizer(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
     lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
@@ -68,7 +68,7 @@ fn a_terminating_tenant_keeps_its_database() {
     assert!(database["status"]["lastRelease"].is_null(), "it was not re-opened");
     lab.assert_invariants();
     // Restore `tenantRef`, as the status message advises. The Database then becomes Released when the Tenant is deleted.
-    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
+    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": tenant_ref_to_shop(&lab, &first)}})).unwrap();
     lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
@@ -80,7 +80,7 @@ fn a_terminating_tenant_keeps_its_database() {
 #[test]
 #[ignore = "slow"]
 fn a_terminating_database_is_not_reopened() {
-    let (lab, first) = released("reopen-deleting");
+    let (lab, first) = lab_with_released_orders("reopen-deleting");
     add_foreign_finalizer(&lab, DATABASE, "orders");
     lab.delete(DATABASE, "orders");
     lab.until(DATABASE, "orders", "held by the other alone", |database| {
@@ -100,7 +100,7 @@ fn a_terminating_database_is_not_reopened() {
 #[test]
 #[ignore = "slow"]
 fn one_of_many_concurrent_reopens_succeeds() {
-    let (lab, first) = released("reopen-race");
+    let (lab, first) = lab_with_released_orders("reopen-race");
     let results: Vec<_> = std::thread::scope(|scope| {
         let admins: Vec<_> = (0..8).map(|_| scope.spawn(|| lab.reopen("orders", &first))).collect();
         admins.into_iter().map(|admin| admin.join().unwrap()).collect()
@@ -158,7 +158,7 @@ fn many_released_databases_are_not_polled() {
 #[test]
 #[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
-    let (lab, first) = bound("reopen-early");
+    let (lab, first) = lab_with_bound_orders("reopen-early");
     // While the controller is down, force-delete the Tenant and remove its Database's `spec.tenantRef`. The webhook would
     // reject that edit, but these tests run without it.
     lab.kill();
@@ -174,7 +174,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
     // To recover, restore `tenantRef`. The controller then records the Tenant's deletion in the Database's status, as usual.
-    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": shop(&lab, &first)}})).unwrap();
+    lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": tenant_ref_to_shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);
     lab.assert_invariants();
@@ -186,7 +186,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
 #[test]
 #[ignore = "slow"]
 fn invalid_namespace_in_record_does_not_block_reopening() {
-    let (lab, first) = released("invalid-namespace");
+    let (lab, first) = lab_with_released_orders("invalid-namespace");
     lab.kill();
     let record = json!({"namespace": "a b/c"});
     lab.patch_status(DATABASE, "orders", &json!({"release": {"tenantRef": record}, "tenantRef": record}));

@@ -112,18 +112,18 @@ impl FakeServer {
     /// Creates an Instance, and gives it a working fake server with this system identifier.
     fn instance(&self, name: &str, identifier: &str) {
         self.lab.instance(name);
-        self.seen(name, identifier);
+        self.set_working_server(name, identifier);
     }
 
     /// Puts a working fake server with this system identifier at the Instance's current endpoint.
-    fn seen(&self, name: &str, identifier: &str) {
+    fn set_working_server(&self, name: &str, identifier: &str) {
         let instance = self.lab.get(INSTANCE, name);
         let (identifier, version) = (identifier.to_owned(), "17.2".to_owned());
         let generation = instance["metadata"]["generation"].as_i64().unwrap();
-        self.found(name, Found::Server { identifier, version, generation, uid: uid(&instance) });
+        self.set_server(name, Found::Server { identifier, version, generation, uid: uid(&instance) });
     }
 
-    fn found(&self, name: &str, found: Found) {
+    fn set_server(&self, name: &str, found: Found) {
         self.controllers.servers.set(name, found);
     }
 
@@ -218,7 +218,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     lab.until_reason(INSTANCE, "main", "ServerNotObserved");
     lab.assert_invariants();
     assert_eq!(bindings(lab), before, "an edit moves nothing");
-    world.seen("main", "7002");
+    world.set_working_server("main", "7002");
     assert_identity_changed(&world, &before);
     // Make the server unresponsive and restart the controllers. The reason InstanceIdentityChanged must persist.
     world.controllers.servers.set("main", Found::Silence);
@@ -229,7 +229,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     lab.until_reason(DATABASE, "spare", "InstanceIdentityChanged");
     // Restore the original address, where the original server still runs. All objects must recover.
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.10"}}})).unwrap();
-    world.seen("main", "7001");
+    world.set_working_server("main", "7001");
     lab.until_reason(INSTANCE, "main", "Ready");
     lab.until_reason(DATABASE, "orders", "Bound");
     for name in ["clerk", "shop", "late", "later"] {
@@ -244,7 +244,7 @@ fn new_system_identifier_needs_confirmation() {
     let world = with_verified_server("new-identifier");
     let lab = &world.lab;
     let before = bindings(lab);
-    world.seen("main", "7002");
+    world.set_working_server("main", "7002");
     assert_identity_changed(&world, &before);
     let confirm = |identifier: &str| {
         let annotation = json!({"database.ayatori.ddupan.top/confirmed-system-identifier": identifier});
@@ -330,7 +330,7 @@ fn silent_instance_blocks_only_its_own_databases() {
 }
 
 /// An overlong message full of control characters, to check that the controller sanitizes and truncates text from a server.
-fn hostile() -> String {
+fn hostile_text() -> String {
     format!("no\r\nkind: Secret\u{1b}[31mred\u{1b}[0m\u{7}\0 \u{9b}2J end{}", "€".repeat(5000))
 }
 
@@ -346,7 +346,7 @@ fn server_messages_are_sanitized_and_truncated() {
     let world = FakeServer::new("hostile-text");
     let lab = &world.lab;
     lab.instance("main");
-    world.found("main", Found::Fault(hostile()));
+    world.set_server("main", Found::Fault(hostile_text()));
     database(lab, "main", "orders");
     let until_sanitized = |kind: &str, name: &str, part: &str| {
         let object = lab.until(kind, name, part, |object| message(object).contains(part));
@@ -359,18 +359,18 @@ fn server_messages_are_sanitized_and_truncated() {
     let instance = lab.get(INSTANCE, "main");
     let server = Found::Server {
         identifier: format!("70\u{1b}[31m'; rm -rf ~\n{}", "1".repeat(500)),
-        version: hostile(),
+        version: hostile_text(),
         generation: instance["metadata"]["generation"].as_i64().unwrap(),
         uid: uid(&instance),
     };
-    world.found("main", server);
+    world.set_server("main", server);
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
     assert_sanitized(instance["status"]["postgresqlVersion"].as_str().unwrap());
     let identifier = instance["status"]["systemIdentifier"].as_str().unwrap();
     assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     // Denial messages from admission are sanitized too.
-    lab.proxy.on_writes(usize::MAX, Fault::Say(403, hostile()), |write| {
+    lab.proxy.on_writes(usize::MAX, Fault::Say(403, hostile_text()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
     lab.tenant("shop");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use covenant::api::names;
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::wait_until;
 use kube::api::{DeleteParams, PropagationPolicy};
 use serde_json::{Value, json};
@@ -13,9 +13,9 @@ use super::crashes::just_before;
 
 /// Kills the controllers at the write named `at` while they bind the Tenant `shop` to a new Database. Then deletes the
 /// Tenant and restarts the controllers.
-fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
+fn delete_shop_after_crash(id: &str, at: &'static str, kill: fn(&Arc<Lab>) -> Fault) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
-    lab.proxy.on_writes(1, lab.kill_at(after), move |write| point(write) == at);
+    lab.proxy.on_writes(1, kill(&lab), move |write| point(write) == at);
     lab.tenant("shop");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
@@ -28,28 +28,28 @@ fn deleted_after(id: &str, at: &'static str, after: bool) -> Arc<Lab> {
 #[test]
 #[ignore = "slow"]
 fn deleted_before_the_finalizer_is_added() {
-    let lab = deleted_after("before-finalizer", "AddTenantFinalizer", false);
+    let lab = delete_shop_after_crash("before-finalizer", "AddTenantFinalizer", Lab::kill_before_write);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_after_the_finalizer_is_added() {
-    let lab = deleted_after("after-finalizer", "AddTenantFinalizer", true);
+    let lab = delete_shop_after_crash("after-finalizer", "AddTenantFinalizer", Lab::kill_after_write);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_after_binding_has_begun() {
-    let lab = deleted_after("binding-begun", "BeginBinding", true);
+    let lab = delete_shop_after_crash("binding-begun", "BeginBinding", Lab::kill_after_write);
     assert!(lab.all(DATABASE).is_empty());
 }
 
 #[test]
 #[ignore = "slow"]
 fn deleted_after_a_new_database_is_bound() {
-    let lab = deleted_after("bound-new", "BindDatabase", true);
+    let lab = delete_shop_after_crash("bound-new", "BindDatabase", Lab::kill_after_write);
     wait_until("the Database that was never used is gone", || lab.all(DATABASE).is_empty());
     wait_until("its claims go with it", || lab.claims().is_empty());
 }
@@ -57,8 +57,8 @@ fn deleted_after_a_new_database_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn deleted_after_an_existing_database_is_bound() {
-    let lab = with_orders("bound-existing");
-    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "BindDatabase");
+    let lab = lab_with_available_orders("bound-existing");
+    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
     let shop = lab.tenant_for("shop", "orders");
     wait_until("it is killed", || !lab.is_running());
     lab.delete(TENANT, "shop");
@@ -72,7 +72,7 @@ fn deleted_after_an_existing_database_is_bound() {
 #[test]
 #[ignore = "slow"]
 fn deleted_between_validation_and_binding() {
-    let lab = with_orders("before-binding");
+    let lab = lab_with_available_orders("before-binding");
     let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
     lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
@@ -85,7 +85,7 @@ fn deleted_between_validation_and_binding() {
 #[test]
 #[ignore = "slow"]
 fn the_binding_lands_after_its_tenant_is_gone() {
-    let lab = with_orders("late-binding");
+    let lab = lab_with_available_orders("late-binding");
     let vanish = just_before(&lab, |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
         lab.delete(TENANT, "shop");
@@ -102,7 +102,7 @@ fn the_binding_lands_after_its_tenant_is_gone() {
 
 #[test]
 fn policy_retain_keeps_the_database() {
-    let lab = with_orders("policy-retain");
+    let lab = lab_with_available_orders("policy-retain");
     lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.delete(TENANT, "shop");
@@ -123,7 +123,7 @@ fn policy_retain_keeps_the_database() {
 
 #[test]
 fn policy_delete_deletes_the_database() {
-    let lab = with_orders("policy-delete");
+    let lab = lab_with_available_orders("policy-delete");
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.tenant_for("shop", "orders");
@@ -137,13 +137,13 @@ fn policy_delete_deletes_the_database() {
 /// Deletes a Tenant whose Database has the reclaim policy Delete, and kills the controllers right after the write named
 /// `at`. Asserts that they finish deleting both objects after a restart.
 fn assert_release_survives_kill(id: &str, at: &'static str) {
-    let lab = with_orders(id);
+    let lab = lab_with_available_orders(id);
     lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until_quiet();
-    lab.proxy.on_writes(1, lab.kill_at(true), move |write| point(write) == at);
+    lab.proxy.on_writes(1, lab.kill_after_write(), move |write| point(write) == at);
     lab.delete(TENANT, "shop");
     wait_until("it is killed", || !lab.is_running());
     lab.start();
@@ -178,7 +178,7 @@ fn killed_after_the_database_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn deleted_by_force() {
-    let lab = with_orders("force-deleted");
+    let lab = lab_with_available_orders("force-deleted");
     lab.tenant_for("shop", "orders");
     let shop = lab.until_bound("shop");
     lab.kill();
@@ -194,7 +194,7 @@ fn deleted_by_force() {
 #[test]
 #[ignore = "slow"]
 fn deleted_and_recreated_with_the_same_name() {
-    let lab = with_orders("recreated");
+    let lab = lab_with_available_orders("recreated");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.tenant("store");
@@ -217,7 +217,7 @@ fn deleted_and_recreated_with_the_same_name() {
 #[test]
 #[ignore = "slow"]
 fn policy_is_frozen_once_the_release_is_recorded() {
-    let lab = with_orders("policy-frozen");
+    let lab = lab_with_available_orders("policy-frozen");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.delete(TENANT, "shop");
@@ -233,7 +233,7 @@ fn policy_is_frozen_once_the_release_is_recorded() {
 #[test]
 #[ignore = "slow"]
 fn release_records_the_latest_policy() {
-    let lab = with_orders("last-policy");
+    let lab = lab_with_available_orders("last-policy");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     let change = just_before(&lab, |lab| {
@@ -250,7 +250,7 @@ fn release_records_the_latest_policy() {
 #[ignore = "slow"]
 fn a_server_that_is_down_does_not_block_deletion() {
     // No real PostgreSQL server runs in these tests. To simulate an outage, the fake server stops verifying the Database.
-    let lab = with_orders("server-down");
+    let lab = lab_with_available_orders("server-down");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
@@ -264,7 +264,7 @@ fn a_server_that_is_down_does_not_block_deletion() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_in_conflict_never_owned_anything() {
-    let lab = with_orders("in-conflict");
+    let lab = lab_with_available_orders("in-conflict");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.tenant_for("store", "orders");
@@ -281,7 +281,11 @@ fn a_tenant_in_conflict_never_owned_anything() {
 #[ignore = "slow"]
 fn every_propagation_policy_has_the_same_result() {
     for policy in [PropagationPolicy::Foreground, PropagationPolicy::Orphan] {
-        let lab = with_orders(if policy == PropagationPolicy::Orphan { "orphan" } else { "foreground" });
+        let lab = lab_with_available_orders(if policy == PropagationPolicy::Orphan {
+            "orphan"
+        } else {
+            "foreground"
+        });
         lab.tenant_for("shop", "orders");
         lab.until_bound("shop");
         lab.delete_with(
@@ -324,7 +328,7 @@ fn two_databases_name_a_deleted_tenant() {
 #[test]
 #[ignore = "slow"]
 fn only_the_recorded_database_is_deleted() {
-    let lab = with_orders("recorded-only");
+    let lab = lab_with_available_orders("recorded-only");
     let delete = json!({"spec": {"reclaimPolicy": "Delete"}});
     lab.patch(DATABASE, "orders", &delete).unwrap();
     lab.until_reason(DATABASE, "orders", "Available");
@@ -347,7 +351,7 @@ fn only_the_recorded_database_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn a_foreign_finalizer_keeps_the_database_releasing() {
-    let lab = with_orders("foreign-finalizer");
+    let lab = lab_with_available_orders("foreign-finalizer");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     let both = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER, "example.com/hold"]}});
@@ -367,7 +371,7 @@ fn a_foreign_finalizer_keeps_the_database_releasing() {
 #[test]
 #[ignore = "slow"]
 fn failed_release_blocks_tenant_deletion() {
-    let lab = with_orders("release-fails");
+    let lab = lab_with_available_orders("release-fails");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");

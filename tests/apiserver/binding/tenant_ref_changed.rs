@@ -4,15 +4,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::wait_until;
 use serde_json::{Value, json};
 
 use super::crashes::just_before;
 
 /// Binds the Tenant `shop` to the Database `orders`, and waits until both have the phase Bound.
-fn bound(id: &str) -> Arc<Lab> {
-    let lab = with_orders(id);
+fn lab_with_bound_orders(id: &str) -> Arc<Lab> {
+    let lab = lab_with_available_orders(id);
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
@@ -21,7 +21,7 @@ fn bound(id: &str) -> Arc<Lab> {
 
 /// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the Tenant in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
-    let lab = with_orders(id);
+    let lab = lab_with_available_orders(id);
     lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
@@ -69,7 +69,7 @@ fn restore_and_reopen(lab: &Lab) {
 #[test]
 #[ignore = "slow"]
 fn removed_without_the_webhook() {
-    let lab = bound("ref-removed");
+    let lab = lab_with_bound_orders("ref-removed");
     let whole = tenant_ref(&lab);
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(TENANT, "shop", "Conflict");
@@ -86,7 +86,7 @@ fn removed_without_the_webhook() {
 /// Intercepts the write that marks the Tenant `shop` as Bound, and delays it for up to four seconds. Meanwhile, removes the
 /// Database's `spec.tenantRef` and lets a second Tenant try to take the Database.
 fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
-    let lab = with_orders(id);
+    let lab = lab_with_available_orders(id);
     let taken_off = just_before(&lab, move |lab| {
         if is_emptied {
             lab.patch_status(DATABASE, "orders", &Value::Null);
@@ -123,7 +123,7 @@ fn removed_and_status_emptied_while_the_binding_completes() {
 #[test]
 #[ignore = "slow"]
 fn removed_and_the_tenant_is_deleted() {
-    let lab = bound("removed-deleted");
+    let lab = lab_with_bound_orders("removed-deleted");
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
     delete_original_tenant(&lab);
@@ -144,7 +144,7 @@ fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn removed_with_its_record_and_the_tenant_is_deleted() {
-    let lab = bound("removed-emptied");
+    let lab = lab_with_bound_orders("removed-emptied");
     lab.kill();
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
@@ -157,14 +157,14 @@ fn removed_with_its_record_and_the_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
-    let lab = bound("removed-offline");
+    let lab = lab_with_bound_orders("removed-offline");
     lab.kill();
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
     // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
-    lab.proxy.on_writes(1, lab.kill_at(true), |write| point(write) == "RecordBinding");
+    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "RecordBinding");
     lab.start();
     wait_until("it is killed", || !lab.is_running());
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
@@ -176,7 +176,7 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
 
 #[test]
 fn cannot_be_moved_to_another_tenant() {
-    let lab = bound("move-refused");
+    let lab = lab_with_bound_orders("move-refused");
     let other = json!({"spec": {"tenantRef": {"namespace": "a", "name": "b", "uid": "c"}}});
     let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("it is taken") };
     assert_eq!(status.code, 422);
@@ -244,7 +244,7 @@ fn delete_shop_and_reopen(lab: &Lab) {
 #[test]
 #[ignore = "slow"]
 fn moved_to_another_tenant_and_restored() {
-    let lab = bound("moved-restored");
+    let lab = lab_with_bound_orders("moved-restored");
     move_to_another_tenant(&lab);
     restore_to_shop(&lab);
 }
@@ -260,7 +260,7 @@ fn moved_before_it_is_recorded_and_restored() {
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_recorded_tenant_is_deleted() {
-    let lab = bound("moved-old-deleted");
+    let lab = lab_with_bound_orders("moved-old-deleted");
     move_to_another_tenant(&lab);
     delete_shop_and_reopen(&lab);
 }
@@ -276,7 +276,7 @@ fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn moved_to_a_tenant_that_is_then_deleted() {
-    let lab = bound("moved-new-deleted");
+    let lab = lab_with_bound_orders("moved-new-deleted");
     move_to_another_tenant(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete(TENANT, "thief");
@@ -293,7 +293,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_database_is_deleted() {
-    let lab = bound("moved-db-deleted");
+    let lab = lab_with_bound_orders("moved-db-deleted");
     move_to_another_tenant(&lab);
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use covenant::api::names;
 use harness::fault::{Fault, Request};
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid, with_orders};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::wait_until;
 use serde_json::{Value, json};
 
@@ -53,7 +53,7 @@ fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_cannot_be_read_is_not_gone() {
-    let lab = with_orders("unreadable-tenant");
+    let lab = lab_with_available_orders("unreadable-tenant");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.assert_invariants();
@@ -71,7 +71,7 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_cannot_be_read_is_not_lost() {
-    let lab = with_orders("unreadable-database");
+    let lab = lab_with_available_orders("unreadable-database");
     lab.tenant_for("shop", "orders");
     lab.until_bound("shop");
     lab.until_quiet();
@@ -89,7 +89,7 @@ fn a_database_that_cannot_be_read_is_not_lost() {
 #[test]
 #[ignore = "slow"]
 fn a_list_that_fails_is_not_empty() {
-    let lab = with_orders("failed-list");
+    let lab = lab_with_available_orders("failed-list");
     lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
     lab.until_quiet();
@@ -137,7 +137,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
 }
 
 /// Kills the controllers, clears the status of these objects, and starts the controllers again.
-fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
+fn restart_with_empty_status(lab: &Lab, objects: &[(&str, &str)]) {
     lab.allow_forged_status();
     lab.kill();
     for (kind, name) in objects {
@@ -149,14 +149,14 @@ fn emptied(lab: &Lab, objects: &[(&str, &str)]) {
 #[test]
 #[ignore = "slow"]
 fn emptied_records_grant_nothing() {
-    let lab = with_orders("emptied-records");
+    let lab = lab_with_available_orders("emptied-records");
     lab.tenant_for("shop", "orders");
     let bound = lab.until_bound("shop");
     lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     let both = [(TENANT, "shop"), (DATABASE, "orders")];
     for objects in [&both[..1], &both[1..], &both[..]] {
-        emptied(&lab, objects);
+        restart_with_empty_status(&lab, objects);
         let again = lab.until_bound("shop");
         assert_eq!(again["status"]["databaseRef"], bound["status"]["databaseRef"], "{objects:?}");
         lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
@@ -166,7 +166,7 @@ fn emptied_records_grant_nothing() {
     lab.delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
-    emptied(&lab, &[(DATABASE, "orders")]);
+    restart_with_empty_status(&lab, &[(DATABASE, "orders")]);
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["policy"], "Retain", "it follows from spec.tenantRef alone");
     lab.until_reason(TENANT, "thief", "NotAvailable");
@@ -176,9 +176,9 @@ fn emptied_records_grant_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_free_database_that_was_emptied_is_verified_again() {
-    let lab = with_orders("emptied-free");
+    let lab = lab_with_available_orders("emptied-free");
     *lab.observer.verified_mut() = Vec::new();
-    emptied(&lab, &[(DATABASE, "orders")]);
+    restart_with_empty_status(&lab, &[(DATABASE, "orders")]);
     lab.tenant_for("shop", "orders");
     lab.until_reason(DATABASE, "orders", "ServerNotObserved");
     lab.until_reason(TENANT, "shop", "NotAvailable");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid, with_orders};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, uid};
 use harness::wait_until;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -34,7 +34,7 @@ fn set_condition_times(lab: &Lab, kind: &str, name: &str, time: &str) {
 #[ignore = "slow"]
 fn clock_skew_changes_nothing() {
     for (id, time) in [("clock-past", "1970-01-01T00:00:00Z"), ("clock-future", "2999-12-31T23:59:59Z")] {
-        let lab = with_orders(id);
+        let lab = lab_with_available_orders(id);
         lab.tenant_for("shop", "orders");
         let first = uid(&lab.until_bound("shop"));
         lab.delete(TENANT, "shop");

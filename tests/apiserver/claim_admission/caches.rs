@@ -46,13 +46,13 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     // still rejects conflicts with the objects that it has cached.
     covenant.wait_until_asked();
     let shop = covenant.namespace("half");
-    let output = covenant.rehearse(&dynamic(&shop, "orders", "missing"));
+    let output = covenant.dry_run(&dynamic(&shop, "orders", "missing"));
     assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
-    let printed = covenant.rehearse(&database("new", "main", "old", "free")).failure();
+    let printed = covenant.dry_run(&database("new", "main", "old", "free")).failure();
     assert!(printed.contains("spec.database: Duplicate value"), "{printed}");
     covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));
     eventually("ready once all is listed", || (covenant.webhook_health("/readyz")?.0 == 200).then_some(()));
-    let output = covenant.rehearse(&dynamic(&shop, "orders", "missing"));
+    let output = covenant.dry_run(&dynamic(&shop, "orders", "missing"));
     assert_eq!(output.stderr, "Warning: spec.provision.instanceRef.name: Not found: \"missing\"\n");
 }
 
@@ -64,19 +64,19 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     for object in [instance("main"), database("before", "main", "before", "before")] {
         covenant.create(&object).success();
     }
-    refused("a name taken before", || covenant.rehearse(&dynamic(&shop, "before", "main")));
+    refused("a name taken before", || covenant.dry_run(&dynamic(&shop, "before", "main")));
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
     covenant.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
     covenant.cluster.processes().start_again(KUBE_APISERVER).unwrap();
     covenant.cluster.wait_until_ready().unwrap();
     covenant.wait_until_asked();
-    let known = covenant.rehearse(&dynamic(&shop, "before", "main")).failure();
+    let known = covenant.dry_run(&dynamic(&shop, "before", "main")).failure();
     assert!(known.contains("Duplicate value: \"before\""), "{known}");
     covenant.create(&database("after", "main", "after", "after")).success();
-    refused("a name taken after", || covenant.rehearse(&dynamic(&shop, "after", "main")));
+    refused("a name taken after", || covenant.dry_run(&dynamic(&shop, "after", "main")));
     covenant.cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
     wait_until("a name that is free again passes", || {
-        covenant.rehearse(&dynamic(&shop, "before", "main")).is_success()
+        covenant.dry_run(&dynamic(&shop, "before", "main")).is_success()
     });
 }

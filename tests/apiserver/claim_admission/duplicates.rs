@@ -33,10 +33,10 @@ fn all_are_refused(covenant: &WebhookCluster, cases: &[(Value, &[&str])]) {
         wait_until_or(
             &expected,
             || {
-                let output = covenant.rehearse(object);
+                let output = covenant.dry_run(object);
                 !output.is_success() && output.stderr == expected
             },
-            || format!(": {:?}", covenant.rehearse(object)),
+            || format!(": {:?}", covenant.dry_run(object)),
         );
     }
 }
@@ -75,7 +75,7 @@ fn names_on_a_server_are_taken_once() {
         ],
     );
     for free in [dynamic(&other, "orders", "second"), database("new", "second", "old", "owner")] {
-        let output = covenant.rehearse(&free);
+        let output = covenant.dry_run(&free);
         assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
     }
 }
@@ -118,8 +118,8 @@ fn secret_names_and_credential_paths_must_be_unique() {
         ],
     );
     let elsewhere = covenant.namespace("delivered-elsewhere");
-    covenant.rehearse(&with_secret(dynamic(&elsewhere, "two", "main"), "login")).success();
-    covenant.rehearse(&import("again", "team/other")).success();
+    covenant.dry_run(&with_secret(dynamic(&elsewhere, "two", "main"), "login")).success();
+    covenant.dry_run(&import("again", "team/other")).success();
 }
 
 #[test]
@@ -172,14 +172,14 @@ fn name_of_a_departing_holder_is_only_a_warning() {
         holder["metadata"]["finalizers"] = json!(["covenant.test/hold"]);
         covenant.create(&holder).success();
         let newcomer = dynamic(&shop, way, "main");
-        refused(way, || covenant.rehearse(&newcomer));
+        refused(way, || covenant.dry_run(&newcomer));
         if status.is_null() {
             covenant.cluster.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
         } else {
             covenant.set_status(&holder, &status);
         }
         let warned = eventually("the newcomer passes", || {
-            let output = covenant.rehearse(&newcomer);
+            let output = covenant.dry_run(&newcomer);
             output.is_success().then_some(output.stderr)
         });
         let line = |field: &str, text: &str| {

@@ -93,7 +93,7 @@ fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
     covenant.create(&kept).success();
     covenant.cluster.wait_for("pgdb", "", KEPT, |kept| ready(kept).0 == "Released");
     wait_until("the webhook warns", || {
-        let output = covenant.rehearse(&tenant);
+        let output = covenant.dry_run(&tenant);
         assert!(output.is_success(), "{output:?}");
         output.stderr.contains("of a former tenant of this name")
     });
@@ -119,6 +119,6 @@ fn a_tenant_that_is_a_hook_is_admitted_with_a_warning() {
     covenant.created(&instance("main"));
     let mut tenant = dynamic(&covenant.namespace("hook"), "shop", "main");
     tenant["metadata"]["annotations"] = serde_json::json!({"argocd.argoproj.io/hook": "PreSync"});
-    let output = covenant.rehearse(&tenant);
+    let output = covenant.dry_run(&tenant);
     assert!(output.is_success() && output.stderr.contains("Argo CD deletes a hook"), "{output:?}");
 }

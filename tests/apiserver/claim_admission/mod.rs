@@ -63,7 +63,7 @@ impl WebhookCluster {
 
     /// Creates an object as a server-side dry run.
     #[track_caller]
-    fn rehearse(&self, object: &Value) -> Output {
+    fn dry_run(&self, object: &Value) -> Output {
         self.cluster.kubectl_with_input(&["create", "--dry-run=server", "-f", "-"], &object.to_string())
     }
 

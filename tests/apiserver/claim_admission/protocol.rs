@@ -208,7 +208,7 @@ fn a_credential_location_belongs_to_one_database() {
     let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; each \
                 needs its own";
     let thief = import("path-thief", "kv", "team/orders");
-    let printed = refused("an import of another one's credential", || covenant.rehearse(&thief));
+    let printed = refused("an import of another one's credential", || covenant.dry_run(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));
     // Another Database cannot take the credential path through a later edit, or by spelling the path differently.
     covenant.create(&import("path-thief", "kv", "team/other")).success();
@@ -218,18 +218,18 @@ fn a_credential_location_belongs_to_one_database() {
     for path in
         ["team//orders", "team/./orders", "team/x/../orders", "/team/orders", "team/orders/", "team/%6frders"]
     {
-        covenant.rehearse(&import("path-other", "kv", path)).failure();
+        covenant.dry_run(&import("path-other", "kv", path)).failure();
     }
     // The duplicate check must not block edits to the Database that already uses the credential path. It must also allow the
     // same path under a different `mount`.
     covenant.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     covenant.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
-    covenant.rehearse(&import("path-other", "secret", "team/orders")).success();
+    covenant.dry_run(&import("path-other", "secret", "team/orders")).success();
     // The webhook must admit a Database that was restored from a backup, and only warn about its duplicate credential path.
     // It recognizes such a Database by its `spec.tenantRef`, which points to a Tenant that no longer exists.
     let gone = dynamic(&shop, "gone", "main");
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");
-    let output = covenant.rehearse(&restored);
+    let output = covenant.dry_run(&restored);
     assert!(output.is_success() && output.stderr.contains("spec.credentialRef.path"), "{output:?}");
 }

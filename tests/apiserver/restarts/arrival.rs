@@ -20,13 +20,13 @@ impl Application {
 #[test]
 #[ignore = "slow"]
 fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let flags =
         app.flags().map(|flag| if flag == "--restart-delay=1s" { "--restart-delay=8s" } else { flag });
     let _controller = Controller::start(&app.namespace, &flags);
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
+    app.set_key("password", "second");
     let mut salt = 0;
     wait_until("the restart", || {
         salt += 1;
@@ -37,14 +37,14 @@ fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
 
 #[test]
 fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "RestartPending");
-    app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
+    app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     assert_eq!(app.until_ignored(&json!(["HASH"]))["workloads"][0]["reason"], "RestartPending");
     first.kill();
     let _second = Controller::start(&app.namespace, &app.flags());
@@ -52,7 +52,7 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 
     let salted = app.write(&json!({"stringData": {"HASH": "salt"}}));
     assert_eq!(salted["workloads"][0]["reason"], "AllPodsCurrent");
-    app.edit(&json!({"rotation": {"ignoreKeys": null}}));
+    app.change_contract(&json!({"rotation": {"ignoreKeys": null}}));
     let counting = app.until_ignored(&Value::Null);
     assert_eq!(counting["workloads"][0]["reason"], "NoRecord");
     assert_eq!(counting["content"]["changedTime"], salted["content"]["changedTime"]);
@@ -62,10 +62,10 @@ fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     app.kubectl("scale deployment/web --replicas=0").success();
     wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
-    app.edit(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
+    app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let reads = proxy
@@ -78,7 +78,7 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
         contract["status"]["conditions"].to_string().contains(r#"Deployment \"web\" has no Pods"#),
         "{contract}"
     );
-    app.touch("1");
+    app.touch_secret("1");
 
     let writes = || proxy.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
     let requests = || [proxy.hits(reads), proxy.hits(lists), writes()];
@@ -92,18 +92,20 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
 #[test]
 #[ignore = "slow"]
 fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     let labels = json!({"app": "ledger"});
     let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet",
         "metadata": {"name": "ledger", "namespace": app.namespace},
         "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {
             "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}});
     app.cluster.create(&set);
-    app.fake_kubelet(LONG_AGO);
-    app.edit(&json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}));
+    app.start_pod(LONG_AGO);
+    app.change_contract(
+        &json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}),
+    );
     let controller = Controller::alone(&app.namespace);
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "PodsOutdated");
     app.kubectl("delete statefulset ledger --cascade=orphan").success();
     app.until_pods_current("Unknown", "NotEvaluated");
@@ -126,7 +128,7 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
 #[test]
 #[ignore = "slow"]
 fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
@@ -142,6 +144,6 @@ fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
     let _second = Controller::start(&app.namespace, &app.flags());
     let status = app.write(&json!({"metadata": {"labels": {"touched": "yes"}}}));
     assert_eq!(status["workloads"][0]["reason"], "RestartBlocked");
-    app.edit(&json!({"requiredKeys": [{"name": "proxy", "nonEmpty": false}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "proxy", "nonEmpty": false}]}));
     app.finish_restart(2);
 }

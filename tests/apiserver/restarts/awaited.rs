@@ -8,7 +8,7 @@ use super::{Application, FUTURE, LONG_AGO};
 #[test]
 #[ignore = "slow"]
 fn a_pod_that_has_waited_for_a_key_of_its_volume_is_not_restarted() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let volume = json!({"name": "web", "secret": {"secretName": "web", "items": [{"key": "license", "path": "license"}]}});
     let container =
@@ -20,11 +20,11 @@ fn a_pod_that_has_waited_for_a_key_of_its_volume_is_not_restarted() {
     });
     let status = format!("{}/status", waiting["metadata"]["name"].as_str().unwrap());
     app.cluster.patch("pod", &app.namespace, &status, &json!({"status": {"startTime": LONG_AGO}}));
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
 
     let content = app.write(&json!({"stringData": {"license": "made-up"}}))["content"].take();
     assert_eq!(content["addedKeys"], json!([{"key": "license", "time": content["changedTime"]}]));
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);
 }

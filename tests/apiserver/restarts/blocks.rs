@@ -12,7 +12,7 @@ use super::{Application, FUTURE, LONG_AGO};
 impl Application {
     /// Like `new`, but the Pod also takes the key `token` of the Secret `mail`, which has a contract of that name.
     pub(super) fn with_mail() -> Self {
-        let app = Self::new(true);
+        let app = Self::with_restart_on_change();
         app.allow_restarts();
         app.set_mail("first");
         let variable =
@@ -20,7 +20,7 @@ impl Application {
         let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
         app.kubectl(&format!("patch deployment/web -p {}", json!({"spec": {"template": template}})))
             .success();
-        app.fake_kubelet(LONG_AGO);
+        app.start_pod(LONG_AGO);
         app.kubectl("rollout status deployment/web").success();
         app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
             "metadata": {"name": "mail", "namespace": app.namespace}, "spec": {
@@ -36,7 +36,7 @@ impl Application {
     }
 
     /// Starts a controller, and waits until every contract has a record.
-    pub(super) fn control(&self, flags: &[&str]) -> Controller {
+    pub(super) fn start_controller(&self, flags: &[&str]) -> Controller {
         let controller = Controller::start(&self.namespace, flags);
         wait_until("all Secrets are recorded", || {
             let contracts = self.cluster.list("sctr", &self.namespace);
@@ -59,14 +59,14 @@ pub(super) fn revocation(data: &Value) -> Value {
 #[test]
 fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair() {
     let app = Application::with_mail();
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     app.set_mail("");
-    app.set("password", "second");
+    app.set_key("password", "second");
     let blocked = app.until_message("SecretContract \"mail\" blocks the restart");
     assert_eq!((&blocked["reason"], app.generation()), (&json!("RestartBlocked"), json!(2)));
 
     app.set_mail("second");
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m").success();
     assert_eq!(app.generation(), 3);
 }
@@ -75,10 +75,10 @@ fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair()
 #[ignore = "slow"]
 fn a_missing_secret_blocks_even_a_revocation_from_the_first_reconcile() {
     let app = Application::with_mail();
-    app.control(&app.flags()).kill();
+    app.start_controller(&app.flags()).kill();
     app.kubectl("delete secret mail").success();
     app.cluster.patch("secret", &app.namespace, "web", &revocation(&json!({"password": "second"})));
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     app.until_message("SecretContract \"mail\" blocks the restart, because new Pods could not start");
     assert_eq!(app.generation(), 2);
 
@@ -91,9 +91,9 @@ fn a_missing_secret_blocks_even_a_revocation_from_the_first_reconcile() {
 fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     let app = Application::with_mail();
     let flags = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
-    let first = app.control(&flags);
+    let first = app.start_controller(&flags);
     app.kubectl("delete secret mail").success();
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_message("blocks the restart");
     // A contract tells its peers of a block before it stores it, and only a stored block outlasts the controller.
     let is_stored = |contract: &Value| contract["status"]["workloads"][0]["block"].is_object();
@@ -102,7 +102,7 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     // The block must end in a later second than the wait for further changes, so that the message names it.
     std::thread::sleep(Duration::from_secs(1));
     app.set_mail("first");
-    let _second = app.control(&flags);
+    let _second = app.start_controller(&flags);
     app.until_message("after the repair of SecretContract \"mail\"");
 
     app.set_mail("");
@@ -119,9 +119,9 @@ fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() 
     let invalid = json!({"ignoreKeys": ["a b"]});
     for edit in [None, Some(json!({"workloadRefs": other})), Some(json!({"rotation": invalid}))] {
         let app = Application::with_mail();
-        let controller = app.control(&app.flags());
+        let controller = app.start_controller(&app.flags());
         app.set_mail("");
-        app.set("password", "second");
+        app.set_key("password", "second");
         app.until_message("blocks the restart");
         match edit {
             Some(spec) => drop(app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}))),
@@ -135,26 +135,26 @@ fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() 
 #[test]
 #[ignore = "slow"]
 fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
-    app.set("TOKEN", "made-up");
-    app.set("PROXY", "made-up");
-    let _controller = app.control(&app.flags());
+    app.set_key("TOKEN", "made-up");
+    app.set_key("PROXY", "made-up");
+    let _controller = app.start_controller(&app.flags());
     app.write(&json!({"data": {"TOKEN": null}}));
     let blocked = app.until_message("new Pods would lack \"TOKEN\"");
     assert_eq!((&blocked["reason"], app.generation()), (&json!("RestartBlocked"), json!(1)));
     app.until_message("roll the workload out yourself, or list the key with required: false");
-    app.edit(&json!({"requiredKeys": [{"name": "TOKEN", "required": false}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "TOKEN", "required": false}]}));
     app.finish_restart(2);
 
     // An ignored key makes no Pod outdated, but its removal blocks the restart for another key.
-    app.edit(&json!({"rotation": {"ignoreKeys": ["PROXY"]}}));
+    app.change_contract(&json!({"rotation": {"ignoreKeys": ["PROXY"]}}));
     app.until_ignored(&json!(["PROXY"]));
     assert_eq!(app.write(&json!({"data": {"PROXY": null}}))["workloads"][0]["reason"], "AllPodsCurrent");
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_message("new Pods would lack \"PROXY\"");
     app.kubectl("rollout restart deployment/web").success();
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     let is_lifted = |contract: &Value| contract["status"]["content"]["faultyKeys"].is_null();
     app.cluster.wait_for("sctr", &app.namespace, "web", is_lifted);
     app.until_pods_current("True", "AllPodsCurrent");
@@ -164,12 +164,12 @@ fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
 #[test]
 #[ignore = "slow"]
 fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     app.kubectl("delete secret web").success();
     app.cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "type": "servicebinding.io/postgresql",
         "metadata": {"name": "web", "namespace": app.namespace}, "stringData": {"password": "first", "URL": "made-up"}}));
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     app.write(&json!({"data": {"URL": null}}));
     app.finish_restart(2);
 }
@@ -177,15 +177,15 @@ fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
 #[test]
 #[ignore = "slow"]
 fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
-    app.set("pin", "short");
+    app.set_key("pin", "short");
     app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "forgotten", "namespace": app.namespace}, "spec": {
             "secretRef": {"name": "web"}, "requiredKeys": [{"name": "absent"}, {"name": "pin", "minLength": 20}],
             "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]}}));
-    let _controller = app.control(&app.flags());
-    app.set("password", "second");
+    let _controller = app.start_controller(&app.flags());
+    app.set_key("password", "second");
     app.until_generation(2);
     app.finish_restart(2);
 
@@ -197,7 +197,7 @@ fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
         let status = app.write(&json!({"metadata": {"annotations": {"round": round.to_string()}}}));
         status["lastCheckedTime"].as_str() > restarted_for.as_str()
     });
-    app.set("pin", "other");
+    app.set_key("pin", "other");
     app.until_message("SecretContract \"forgotten\" blocks the restart");
     assert_eq!(app.generation(), 2);
 }
@@ -209,7 +209,7 @@ fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
     let metadata =
         json!({"labels": {INJECT_LABEL: "true"}, "annotations": {CONTRACTS_ANNOTATION: "web,mail"}});
     app.change_deployment(&json!({"template": {"metadata": metadata}}));
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.kubectl("rollout status deployment/web").success();
     let injects = json!({"spec": {"injection": {"mode": "EnvVars"},
         "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "containers": ["web"]}]}});
@@ -219,7 +219,7 @@ fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
     // No webhook runs in this test.
     configuration["webhooks"][0]["rules"] = json!([]);
     app.cluster.create(&configuration);
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
 
     app.kubectl("delete sctr mail").success();
     let workload = app.revoke()["workloads"][0].take();

@@ -20,11 +20,11 @@ fn lists_web(read: &Request) -> bool {
 
 impl Application {
     /// Starts a controller behind a proxy, and waits until it has evaluated the contract `web`.
-    fn control_behind_proxy(&self) -> (Proxy, Controller) {
+    fn start_controller_behind_proxy(&self) -> (Proxy, Controller) {
         let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
         let controller =
             Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
-        self.touch("started");
+        self.touch_secret("started");
         (proxy, controller)
     }
 
@@ -50,9 +50,9 @@ impl Application {
 #[ignore = "slow"]
 fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     let app = Application::with_ledger();
-    let (proxy, _controller) = app.control_behind_proxy();
+    let (proxy, _controller) = app.start_controller_behind_proxy();
     let rule = proxy.on_reads(usize::MAX, BUSY, |read| read.resource() == ["deployments", "web"]);
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.hurry(|| proxy.hits(rule), || false);
     assert_eq!(app.ledger_generation(), 1);
     assert_eq!(app.until_message(ANSWER)["reason"], "NotEvaluated");
@@ -64,9 +64,9 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     );
 
     proxy.clear();
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.until_ledger_restarts();
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.until_pods_current("True", "AllPodsCurrent");
 
     // Each reconcile begins with this read.
@@ -88,20 +88,20 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
 fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_passes() {
     let app = Application::with_ledger();
     app.use_recreate();
-    let first = app.control(&app.flags_with_long_delay());
+    let first = app.start_controller(&app.flags_with_long_delay());
     app.write(&json!({"stringData": {"password": "wrong"}}));
     next_second();
     app.kubectl("set image deployment/web web=next").success();
     app.report(&app.until_pending_pod(), &json!({"waiting": {"reason": "CrashLoopBackOff"}}));
     first.kill();
-    let (proxy, _second) = app.control_behind_proxy();
+    let (proxy, _second) = app.start_controller_behind_proxy();
     let held = app.until_message_of("web", 1, "for the rollout of Deployment");
 
     proxy.on_reads(usize::MAX, BUSY, lists_web);
-    app.touch("1");
+    app.touch_secret("1");
     assert_eq!(app.until_message(ANSWER)["reason"], "PodsUnreadable");
     proxy.clear();
-    app.touch("2");
+    app.touch_secret("2");
     assert_eq!(app.ledger_generation(), 1);
     assert_eq!(app.until_message_of("web", 1, "for the rollout of Deployment"), held);
 
@@ -115,7 +115,7 @@ fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_
 fn the_block_of_an_unread_secret_stays_and_holds_a_revocation_only_if_pods_could_not_start() {
     for prevents_start in [false, true] {
         let app = Application::with_mail();
-        let (proxy, controller) = app.control_behind_proxy();
+        let (proxy, controller) = app.start_controller_behind_proxy();
         let patch_mail = |patch: Value| app.cluster.patch("secret", &app.namespace, "mail", &patch);
         app.until_message_of("mail", 0, "before the Secret was written");
         patch_mail(json!({"data": {"token": if prevents_start { None } else { Some("") }}}));

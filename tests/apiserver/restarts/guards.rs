@@ -41,14 +41,14 @@ fn label(value: &str) -> Value {
 /// Replaces the Pod of the Deployment `web` by an old one with this spec.
 pub(super) fn roll_out(app: &Application, pod: &Value) {
     app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"template": {"spec": pod}}}));
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.kubectl("rollout status deployment/web").success();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let secrets = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
     roll_out(&app, &json!({"containers": [{"name": "web", "image": "web", "envFrom": secrets}]}));
@@ -74,10 +74,10 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
 #[test]
 #[ignore = "slow"]
 fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     app.kubectl("create deployment other --image=web").success();
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     create_contract(app.cluster, &app.namespace, "other", "other");
     let write_other =
         |patch: &Value| write(app.cluster, &app.namespace, "other", patch)["workloads"][0].take();
@@ -103,17 +103,17 @@ fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
     gate.until_holding();
     assert_waits(&label("2"), "before the new leader has read the running restart");
     gate.open();
-    app.touch("1");
+    app.touch_secret("1");
     assert_waits(&label("3"), "after the new leader has read the running restart");
 
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.cluster.wait_for("deployment", &app.namespace, "other", |other| other["metadata"]["generation"] == 2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn an_edit_counts_the_pods_again_although_all_were_current() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     let container =
         json!({"name": "web", "image": "web", "volumeMounts": [{"name": "web", "mountPath": "/web"}]});
     roll_out(

@@ -16,7 +16,7 @@ impl Application {
         self.cluster.patch("deployment", &self.namespace, "web", &patch);
     }
 
-    pub(super) fn edit(&self, spec: &Value) {
+    pub(super) fn change_contract(&self, spec: &Value) {
         self.cluster.patch("sctr", &self.namespace, "web", &json!({"spec": spec}));
     }
 
@@ -28,7 +28,7 @@ impl Application {
 
     #[track_caller]
     pub(super) fn finish_restart(&self, generation: u8) {
-        self.fake_kubelet(LONG_AGO);
+        self.start_pod(LONG_AGO);
         self.until_pods_current("True", "AllPodsCurrent");
         assert_eq!(self.generation(), generation);
     }
@@ -36,12 +36,12 @@ impl Application {
 
 #[test]
 fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
-    let app = Application::new(false);
-    app.set("mail", "old");
+    let app = Application::without_restart_on_change();
+    app.set_key("mail", "old");
     let _controller = Controller::alone(&app.namespace);
     app.until_pods_current("Unknown", "NoRecord");
     app.take(&["password", "mail"]);
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.until_keys(&["mail", "password"]);
     assert!(app.write(&json!({"stringData": {"unused": "new"}}))["content"]["changedTime"].is_null());
 
@@ -51,7 +51,7 @@ fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
 
     // This rollout does not finish, so a Pod still takes `mail`.
     app.take(&["password", "unused"]);
-    app.edit(&json!({"requiredKeys": [{"name": "extra", "required": false}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "extra", "required": false}]}));
     let edited = app.until_keys(&["extra", "mail", "password", "unused"]);
     assert_eq!(edited["content"]["changedTime"], changed["content"]["changedTime"]);
     assert_eq!(edited["workloads"][0]["outdatedPods"].as_i64().map(i64::is_positive), Some(true));
@@ -60,10 +60,10 @@ fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
 #[test]
 #[ignore = "slow"]
 fn only_a_key_that_becomes_empty_blocks_the_restart() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
-    app.set("mail", "old");
-    app.set("proxy", "");
+    app.set_key("mail", "old");
+    app.set_key("proxy", "");
     let first = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.write(&json!({"stringData": {"mail": ""}}));
@@ -74,20 +74,20 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
     assert!(blocked["message"].as_str().unwrap().contains("an empty value for \"mail\": "), "{blocked}");
     assert_eq!(app.generation(), 1);
 
-    app.edit(&json!({"requiredKeys": [{"name": "mail", "nonEmpty": false}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "mail", "nonEmpty": false}]}));
     app.finish_restart(2);
 
     // The Pod now runs with the empty value, which therefore needs no rule any more.
-    app.edit(&json!({"requiredKeys": [{"name": "password"}]}));
-    app.set("proxy", "new");
+    app.change_contract(&json!({"requiredKeys": [{"name": "password"}]}));
+    app.set_key("proxy", "new");
     app.finish_restart(3);
 
     // A workload that is added later is not restarted for that change.
     app.kubectl("create deployment late --image=web").success();
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     let workloads =
         ["web", "late"].map(|name| json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": name}));
-    app.edit(&json!({"workloadRefs": workloads}));
+    app.change_contract(&json!({"workloadRefs": workloads}));
     app.until_pods_current("False", "PodsOutdated");
     assert_eq!(app.cluster.get("deployment", &app.namespace, "late")["metadata"]["generation"], 1);
 }
@@ -95,7 +95,7 @@ fn only_a_key_that_becomes_empty_blocks_the_restart() {
 #[test]
 #[ignore = "slow"]
 fn status_advises_no_restart_onto_a_faulty_secret() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     let _controller = Controller::alone(&app.namespace);
     app.until_pods_current("Unknown", "NoRecord");
     let advises_restart = || {
@@ -108,11 +108,11 @@ fn status_advises_no_restart_onto_a_faulty_secret() {
     };
     assert!(advises_restart());
 
-    app.edit(&json!({"requiredKeys": [{"name": "password", "minLength": 64}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "password", "minLength": 64}]}));
     until_ready("False");
     assert!(!advises_restart());
 
-    app.edit(&json!({"requiredKeys": [{"name": "password"}]}));
+    app.change_contract(&json!({"requiredKeys": [{"name": "password"}]}));
     until_ready("True");
     assert!(advises_restart());
 }

@@ -17,7 +17,7 @@ fn owners(api_version: &str, kind: &str, name: &str) -> Value {
 impl Application {
     /// Like `new`, but the Deployment is scaled to zero, and a ReplicaSet of the Argo Rollout `name` runs its template.
     fn with_fake_rollout(name: &str) -> Self {
-        let app = Self::new(true);
+        let app = Self::with_restart_on_change();
         app.allow_restarts();
         let deployment =
             app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"replicas": 0}}));
@@ -29,7 +29,7 @@ impl Application {
             "metadata": {"name": format!("{name}-5d"), "namespace": app.namespace, "ownerReferences": owners},
             "spec": {"selector": {"matchLabels": labels},
                 "template": {"metadata": {"labels": labels}, "spec": deployment["spec"]["template"]["spec"]}}}));
-        app.fake_kubelet(LONG_AGO);
+        app.start_pod(LONG_AGO);
         app
     }
 
@@ -54,17 +54,17 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     app.until_pods_current("Unknown", "NoRecord");
     app.assert_advice(&command);
 
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "RestartBlocked");
     app.assert_advice(&command);
     app.assert_advice("without a surge");
 
     // Nothing that the controller watches changes when Argo replaces a Pod.
     app.kubectl("delete pods --all").success();
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
     let before = proxy.hits(lists);
-    app.touch("1");
+    app.touch_secret("1");
     assert_eq!(proxy.hits(lists), before, "current Pods are not counted again");
     assert!(proxy.requests().iter().all(|write| !write.target.contains("/deployments/")));
 }
@@ -73,7 +73,7 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
 #[ignore = "slow"]
 fn a_rollout_of_another_name_keeps_the_wait_from_ending_also_after_an_upgrade() {
     let app = Application::with_fake_rollout("canary");
-    let first = app.control(&app.flags());
+    let first = app.start_controller(&app.flags());
     let status = app.write(&json!({"stringData": {"password": "second"}}));
     assert_eq!(status["workloads"][0]["reason"], "RestartBlocked");
     assert_eq!(app.status(&["--wait=0s"]).code, 1);
@@ -83,7 +83,7 @@ fn a_rollout_of_another_name_keeps_the_wait_from_ending_also_after_an_upgrade() 
     let uncounted = json!({"kind": "Deployment", "name": "web", "outdatedPods": 0, "reason": "AllPodsCurrent",
         "message": "it has no Pods"});
     app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": {"workloads": [uncounted]}}));
-    let _second = app.control(&app.flags());
+    let _second = app.start_controller(&app.flags());
     app.until_message("kubectl argo rollouts restart canary");
     assert_eq!(app.generation(), 2);
 }
@@ -91,14 +91,14 @@ fn a_rollout_of_another_name_keeps_the_wait_from_ending_also_after_an_upgrade() 
 #[test]
 #[ignore = "slow"]
 fn the_owner_of_a_workload_is_named_before_and_after_a_change() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     let owners = owners("example.com/v1", "Shop", "main");
     app.cluster.patch("deployment", &app.namespace, "web", &json!({"metadata": {"ownerReferences": owners}}));
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     app.until_message("Note: restartOnChange has no effect, because Shop \"main\" owns the workload");
     app.assert_advice("through its owner");
 
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "RestartBlocked");
     app.assert_advice("Shop \"main\"");
 }

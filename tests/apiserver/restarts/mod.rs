@@ -1,4 +1,4 @@
-//! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `fake_kubelet` marks Pods as
+//! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `start_pod` marks Pods as
 //! running. `tests/node/restarts.rs` tests restarts with real Pods.
 
 mod arrival;
@@ -37,6 +37,14 @@ struct Application {
 }
 
 impl Application {
+    fn with_restart_on_change() -> Self {
+        Self::new(true)
+    }
+
+    fn without_restart_on_change() -> Self {
+        Self::new(false)
+    }
+
     fn new(restart_on_change: bool) -> Self {
         let app = Self { namespace: namespace("restarts"), cluster: cluster() };
         let (metadata, labels) = (json!({"name": "web", "namespace": app.namespace}), json!({"app": "web"}));
@@ -52,7 +60,7 @@ impl Application {
                 "rotation": {"restartOnChange": restart_on_change}}},
         ]);
         apply(&json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
-        app.fake_kubelet("2020-01-01T00:00:00Z");
+        app.start_pod("2020-01-01T00:00:00Z");
         app
     }
 
@@ -62,7 +70,7 @@ impl Application {
     }
 
     /// Waits for a pending Pod and patches its status to "running since `time`", as a kubelet would.
-    fn fake_kubelet(&self, time: &str) {
+    fn start_pod(&self, time: &str) {
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
         let pod = self.until_pending_pod();
@@ -95,14 +103,14 @@ impl Application {
         ]
     }
 
-    fn set(&self, key: &str, value: &str) -> String {
+    fn set_key(&self, key: &str, value: &str) -> String {
         let patch = json!({"stringData": {key: value}});
         self.kubectl(&format!("patch secret web -p {patch} -o jsonpath={{.metadata.resourceVersion}}"))
             .success()
     }
 
     /// Changes an annotation of the Secret, and waits until the controller has reconciled that change.
-    fn touch(&self, value: &str) {
+    fn touch_secret(&self, value: &str) {
         self.write(&json!({"metadata": {"annotations": {"touched": value}}}));
     }
 
@@ -142,16 +150,16 @@ impl Application {
 #[test]
 #[ignore = "slow"]
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     app.kubectl("rollout status deployment/web").success();
     let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let controller = Controller::start_with(cluster(), &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    app.touch("1");
+    app.touch_secret("1");
     assert_eq!(proxy.hits(lists), 1, "Pods are not listed again while nothing changes for them");
 
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "PodsOutdated");
     let report = app.status(&[]);
     assert_eq!((report.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", report.out);
@@ -162,14 +170,14 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     );
     let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
     assert_eq!(app.kubectl(command).success(), "deployment.apps/web restarted\n");
-    app.fake_kubelet("2100-01-01T00:00:00Z");
+    app.start_pod("2100-01-01T00:00:00Z");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     let before = proxy.hits(lists);
-    app.touch("2");
+    app.touch_secret("2");
     assert_eq!(proxy.hits(lists), before);
 
     controller.kill();
-    app.set("password", "third");
+    app.set_key("password", "third");
     let stale = app.status(&["--wait=0s"]);
     assert!(stale.code == 1 && stale.err.contains("has not seen the latest Secret"), "{}", stale.err);
 }
@@ -177,7 +185,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
 #[test]
 #[ignore = "slow"]
 fn status_keeps_waiting_while_pods_need_a_missing_key() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     let variable = json!({"name": "TOKEN", "valueFrom": {"secretKeyRef": {"name": "web", "key": "token"}}});
     let template = json!({"spec": {"containers": [{"name": "web", "env": [variable]}]}});
     app.kubectl(&format!(
@@ -191,36 +199,36 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     app.until_pods_current("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
     assert!(waited.code == 1 && waited.err.contains("a key that the Secret lacks"), "{}", waited.err);
-    app.set("token", "present");
+    app.set_key("token", "present");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     controller.kill();
 }
 
 #[test]
 fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
+    app.set_key("password", "second");
     assert!(
         app.until_pods_current("False", "RestartBlocked")["status"]
             .to_string()
             .contains("manifests/restarts")
     );
-    app.set("password", "bad");
+    app.set_key("password", "bad");
     until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
     app.allow_restarts();
-    app.touch("1");
+    app.touch_secret("1");
     assert!(
         app.until_pods_current("False", "RestartBlocked")["status"].to_string().contains("faulty Secret")
     );
     assert_eq!(app.generation(), 1);
 
-    app.set("password", "third");
+    app.set_key("password", "third");
     app.kubectl("wait deployment/web --for=jsonpath={.status.replicas}=2 --timeout=2m").success();
     app.kubectl("rollout undo deployment/web").success();
     app.until_pods_current("False", "RestartReverted");
-    app.touch("2");
+    app.touch_secret("2");
     assert_eq!(app.generation(), 3);
     assert_eq!(controller.stop(), Some(0));
 }
@@ -228,7 +236,7 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
 #[test]
 #[ignore = "slow"]
 fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let flags = [
         "--leader-elect=false",
@@ -259,8 +267,8 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
 
     second.kill();
     let third = Controller::start(&format!("{}-3", app.namespace), &flags);
-    app.touch("1");
-    app.set("password", "ordinary");
+    app.touch_secret("1");
+    app.set_key("password", "ordinary");
     assert!(
         app.until_pods_current("False", "RestartPending")["status"]
             .to_string()
@@ -273,7 +281,7 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
 #[test]
 #[ignore = "slow"]
 fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.kubectl("scale deployment/web --replicas=0").success();
     wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     let report = || {
@@ -288,7 +296,7 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
         report()
     );
     app.allow_restarts();
-    app.touch("1");
+    app.touch_secret("1");
     assert!(!report().contains("restartOnChange"), "{}", report());
 
     first.kill();
@@ -296,14 +304,14 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
         &format!("{}-2", app.namespace),
         &[&app.flags()[..], &["--restarts-at-once=0"]].concat(),
     );
-    app.touch("2");
+    app.touch_secret("2");
     assert!(report().contains("--restarts-at-once=0"), "{}", report());
     second.kill();
 }
 
 #[test]
 fn controller_may_patch_only_the_restart_annotation() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let patch = |patch: &Value| {
         let arguments = [
@@ -338,7 +346,7 @@ fn controller_may_patch_only_the_restart_annotation() {
 #[test]
 #[ignore = "slow"]
 fn one_change_causes_one_restart_despite_crashes() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
     // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
@@ -348,7 +356,7 @@ fn one_change_causes_one_restart_despite_crashes() {
     for (round, (marker, is_after)) in points.enumerate() {
         let name = format!("{}-{round}", app.namespace);
         let first = Controller::start_with(cluster(), &proxy.kubeconfig, &name, &app.flags());
-        app.touch(&name);
+        app.touch_secret(&name);
         let (cluster, process) = (cluster(), first.name.clone());
         let kill = Arc::new(move || {
             cluster.processes().signal(&process, Signal::KILL);
@@ -358,9 +366,9 @@ fn one_change_causes_one_restart_despite_crashes() {
         let death = proxy.on_writes(1, fault, move |write| {
             !write.target.contains("dryRun") && write.body.to_string().contains(marker)
         });
-        app.set("password", &name);
+        app.set_key("password", &name);
         let second = std::thread::scope(|scope| {
-            scope.spawn(|| app.fake_kubelet("2020-01-01T00:00:00Z"));
+            scope.spawn(|| app.start_pod("2020-01-01T00:00:00Z"));
             wait_until(marker, || proxy.hits(death) == 1 && proxy.is_answered());
             first.kill();
             Controller::start_with(cluster, &proxy.kubeconfig, &format!("{name}-again"), &app.flags())
@@ -374,7 +382,7 @@ fn one_change_causes_one_restart_despite_crashes() {
 #[test]
 #[ignore = "slow"]
 fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
     let workloads = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"},
@@ -384,14 +392,14 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
-        app.set("password", value);
-        app.touch(value);
+        app.set_key("password", value);
+        app.touch_secret(value);
         let status = app.until_pods_current("False", "RestartBlocked")["status"].take();
         assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
     }
     assert_eq!(app.generation(), 1);
 
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m").success();
     assert_eq!(get(&["cronjob", &app.namespace, "web"])["metadata"]["generation"], 1);
     controller.kill();

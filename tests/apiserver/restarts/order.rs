@@ -12,7 +12,7 @@ use super::{Application, FUTURE, LONG_AGO};
 impl Application {
     /// Like `new`, but the contract lists the StatefulSet `ledger` second. A rollout of the Deployment is stuck after a second.
     pub(super) fn with_ledger() -> Self {
-        let app = Self::new(true);
+        let app = Self::with_restart_on_change();
         app.allow_restarts();
         app.cluster.patch(
             "deployment",
@@ -25,9 +25,11 @@ impl Application {
             "metadata": {"name": "ledger", "namespace": app.namespace},
             "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {
                 "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}}));
-        app.fake_kubelet(LONG_AGO);
-        app.edit(&json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
-            {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}));
+        app.start_pod(LONG_AGO);
+        app.change_contract(
+            &json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+            {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "ledger"}]}),
+        );
         app
     }
 
@@ -49,7 +51,7 @@ impl Application {
             let pending = pods.iter().filter(|pod| pod["status"]["phase"] == "Pending");
             pending.map(restarted_for).eq([restarted_for(&template)])
         });
-        self.fake_kubelet(LONG_AGO);
+        self.start_pod(LONG_AGO);
     }
 
     /// Waits until the StatefulSet is held back for the Secret's last change, and asserts that it was never restarted.
@@ -70,15 +72,15 @@ impl Application {
 #[ignore = "slow"]
 fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
     let app = Application::with_ledger();
-    let first = app.control(&app.flags_with_long_interval());
-    app.set("password", "wrong");
+    let first = app.start_controller(&app.flags_with_long_interval());
+    app.set_key("password", "wrong");
     app.until_pods_current("False", "RolloutStuck");
-    app.set("password", "repaired");
+    app.set_key("password", "repaired");
     app.until_message("because the last one was recent");
     app.assert_ledger_is_held();
 
     first.kill();
-    let _second = app.control(&app.flags());
+    let _second = app.start_controller(&app.flags());
     app.until_generation(4);
     app.assert_ledger_is_held();
     app.start_newest_pod();
@@ -98,13 +100,13 @@ fn with_unfinished_restart_by_zone() -> Application {
     app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "zone", "namespace": app.namespace},
         "spec": {"secretRef": {"name": "web"}, "workloadRefs": web, "rotation": {"restartOnChange": true}}}));
-    app.edit(&json!({"rotation": {"ignoreKeys": ["ZONE"]}}));
-    let first = app.control(&app.flags_with_long_interval());
-    app.set("ZONE", "wrong");
+    app.change_contract(&json!({"rotation": {"ignoreKeys": ["ZONE"]}}));
+    let first = app.start_controller(&app.flags_with_long_interval());
+    app.set_key("ZONE", "wrong");
     app.until_generation(4);
     first.kill();
 
-    app.set("password", "second");
+    app.set_key("password", "second");
     app
 }
 
@@ -112,7 +114,7 @@ fn with_unfinished_restart_by_zone() -> Application {
 #[ignore = "slow"]
 fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
     let app = with_unfinished_restart_by_zone();
-    let _second = app.control(&app.flags_with_long_interval());
+    let _second = app.start_controller(&app.flags_with_long_interval());
     app.until_message("for a rollout to end");
     app.assert_ledger_is_held();
 }
@@ -142,7 +144,7 @@ fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
         it["status"]["observedSecret"]["resourceVersion"] == version
     });
     dry_run.open();
-    app.touch("1");
+    app.touch_secret("1");
     app.assert_ledger_is_held();
 }
 
@@ -153,21 +155,21 @@ fn a_restart_is_not_done_before_min_ready_seconds() {
     // A rolling update would keep the old Pod, which holds the StatefulSet too.
     app.use_recreate();
     app.change_deployment(&json!({"minReadySeconds": 3000, "progressDeadlineSeconds": 3600}));
-    let _controller = app.control(&app.flags());
-    app.set("password", "wrong");
+    let _controller = app.start_controller(&app.flags());
+    app.set_key("password", "wrong");
     app.until_generation(5);
     app.start_newest_pod();
     app.cluster.wait_for("deployment", &app.namespace, "web", |it| {
         it["status"]["updatedReplicas"] == 1 && it["status"]["readyReplicas"] == 1
     });
-    app.touch("1");
+    app.touch_secret("1");
     app.assert_ledger_is_held();
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_interval() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     // A late update of the Deployment's status would make a patch conflict, and so be sent again.
     app.kubectl("rollout status deployment/web").success();
@@ -175,19 +177,19 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
     let flags = app.flags_with_long_interval();
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "drawn-by-a-chart");
+    app.set_key("password", "drawn-by-a-chart");
     app.finish_restart(2);
     let patches = proxy.requests().iter().filter(|write| write.target.contains("/deployments/")).count();
     assert_eq!(patches, 2, "a dry run and the restart");
 
-    app.set("password", "first");
+    app.set_key("password", "first");
     let waiting = app.until_message("To restart it now");
     let command = shell(waiting["message"].as_str().unwrap(), "rollout restart");
     assert_eq!(
         app.kubectl(command.strip_prefix("kubectl ").unwrap()).success(),
         "deployment.apps/web restarted\n"
     );
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 3);
 }
@@ -195,17 +197,17 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
 #[test]
 #[ignore = "slow"]
 fn a_release_that_ends_a_long_block_is_waited_for() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
-    let first = app.control(&app.flags());
+    let first = app.start_controller(&app.flags());
     let mut status = app.write(&json!({"stringData": {"password": "bad"}}));
     first.kill();
     // Move the change, and so the start of the block, back by years.
     status["workloads"][0]["waitingSince"] = json!("2021-01-01T00:00:00Z");
     app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
     app.kubectl("set image deployment/web web=next").success();
-    app.set("password", "repaired");
-    let _second = app.control(&app.flags());
+    app.set_key("password", "repaired");
+    let _second = app.start_controller(&app.flags());
     let is_decided = |contract: &Value| {
         let workload = &contract["status"]["workloads"][0];
         workload["restart"].is_object()
@@ -213,7 +215,7 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     };
     app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
     app.until_message("for a rollout to end");
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);
 }
@@ -224,9 +226,9 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
     let app = Application::with_ledger();
     let patience = json!({"spec": {"progressDeadlineSeconds": 600}});
     app.cluster.patch("deployment", &app.namespace, "web", &patience);
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     app.kubectl("set image deployment/web web=next").success();
-    app.set("password", "second");
+    app.set_key("password", "second");
     let is_decided = |contract: &Value| {
         let ledger = &contract["status"]["workloads"][1];
         ledger["restart"].is_object()
@@ -235,7 +237,7 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
     app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
     assert_eq!(app.ledger_generation(), 1);
 
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }
 
@@ -248,12 +250,12 @@ fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     proxy.on_writes(usize::MAX, denial, |write| write.target.contains("/deployments/"));
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
+    app.set_key("password", "second");
     app.until_pods_current("False", "RestartBlocked");
     app.until_message("freeze.example.com");
     app.assert_ledger_is_held();
 
     app.kubectl("rollout restart deployment/web").success();
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     wait_until("the StatefulSet restarts", || app.ledger_generation() == 2);
 }

@@ -12,9 +12,9 @@ use super::{Application, LONG_AGO};
 #[test]
 #[ignore = "slow"]
 fn one_change_causes_one_restart_when_each_read_is_refused() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
-    app.control(&app.flags()).kill();
+    app.start_controller(&app.flags()).kill();
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let contract = || app.cluster.get("sctr", &app.namespace, "web");
     let status = || contract()["status"].to_string();
@@ -28,7 +28,7 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
             let contract = contract();
             let pods = app.cluster.list("pods", &app.namespace);
             if pods.iter().any(|pod| pod["status"]["phase"] == "Pending") {
-                app.fake_kubelet(LONG_AGO);
+                app.start_pod(LONG_AGO);
             }
             let is_current = condition(&contract, "PodsCurrent").is_some_and(|(status, _)| status == "True");
             if !is_current || contract["status"] == before["status"] {
@@ -42,7 +42,7 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
 
         round.allow();
         // After a refusal, the controller tries again only after minutes, or after a change.
-        app.touch(&round.number.to_string());
+        app.touch_secret(&round.number.to_string());
         wait_until(&format!("{round}: the restart completes"), is_done);
         assert_eq!(app.generation(), round.number + 2, "{round}");
         controller.kill();
@@ -54,12 +54,12 @@ fn one_change_causes_one_restart_when_each_read_is_refused() {
 fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429() {
     let app = Application::with_ledger();
     app.change_deployment(&json!({"progressDeadlineSeconds": 600}));
-    app.control(&app.flags()).kill();
+    app.start_controller(&app.flags()).kill();
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let status = || app.cluster.get("sctr", &app.namespace, "web")["status"].take();
     let before = status();
     refuse_each_read_with(&proxy, 429, |round| {
-        app.set("password", &format!("wrong-{}", round.number));
+        app.set_key("password", &format!("wrong-{}", round.number));
         let controller = round.start_controller(app.cluster, &app.flags());
         let is_done = || {
             assert_eq!(app.ledger_generation(), 1, "{round}: {}", status());
@@ -72,14 +72,14 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
         round.until_done_or_explained(&controller, || status().to_string(), is_done);
 
         round.allow();
-        app.touch(&round.number.to_string());
+        app.touch_secret(&round.number.to_string());
         wait_until(&format!("{round}: the Deployment restarts"), is_done);
         app.assert_ledger_is_held();
         controller.kill();
         assert!(is_done(), "{round}: it has restarted twice");
 
         // Neither this restart nor the StatefulSet's wait may decide the order of the next round.
-        app.fake_kubelet(LONG_AGO);
+        app.start_pod(LONG_AGO);
         app.kubectl("rollout status deployment/web").success();
         for status in [&json!({"content": null}), &before] {
             app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
@@ -91,15 +91,15 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
 #[test]
 #[ignore = "slow"]
 fn a_restart_waits_until_its_record_is_stored() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
-    app.touch("1");
+    app.touch_secret("1");
     let conflicts = proxy.on_writes(usize::MAX, Fault::Answer(409), |write| {
         write.body["status"]["workloads"][0]["restart"]["state"] == "Running"
     });
-    app.set("password", "second");
+    app.set_key("password", "second");
     // The second attempt shows that the reconcile of the first is over.
     wait_until("the record is tried again", || proxy.hits(conflicts) >= 2 || app.generation() != 1);
     assert_eq!(app.generation(), 1, "the restart has no record");

@@ -17,13 +17,13 @@ fn only_pod(app: &Application) -> String {
 #[test]
 #[ignore = "slow"]
 fn the_limit_on_restarts_spans_the_watched_namespaces() {
-    let [first, second] = [Application::new(true), Application::new(true)];
+    let [first, second] = [Application::with_restart_on_change(), Application::with_restart_on_change()];
     first.allow_restarts();
     second.allow_restarts();
     let more = ["--restarts-at-once=1", "--watch-namespace", &second.namespace];
     let _controller = Controller::start(&first.namespace, &[&first.flags()[..], &more].concat());
-    first.touch("1");
-    second.touch("1");
+    first.touch_secret("1");
+    second.touch_secret("1");
 
     // This rollout runs until the test starts its Pod.
     first.write(&revocation());
@@ -32,14 +32,14 @@ fn the_limit_on_restarts_spans_the_watched_namespaces() {
     assert_eq!(workload["reason"], "RestartPending", "{workload}");
     assert_eq!(second.generation(), 1);
 
-    first.fake_kubelet(FUTURE);
+    first.start_pod(FUTURE);
     second.until_generation(2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let required = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
     let optional = json!({"name": "SALT", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "salt", "optional": true}}});
@@ -48,7 +48,7 @@ fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
         &json!({"containers": [{"name": "web", "image": "web", "envFrom": required, "env": [optional]}]}),
     );
     create_contract(app.cluster, &app.namespace, "mail", "web");
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
 
     app.kubectl("delete secret mail").success();
     app.write(&revocation());
@@ -64,7 +64,7 @@ fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
 #[test]
 #[ignore = "slow"]
 fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
-    let app = Application::new(false);
+    let app = Application::without_restart_on_change();
     let container = |name| json!({"name": name, "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]});
     roll_out(&app, &json!({"containers": [container("web"), container("worker")]}));
     let pod = only_pod(&app);
@@ -72,7 +72,7 @@ fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
     let status =
         json!({"status": {"containerStatuses": [running("web", LONG_AGO), running("worker", FUTURE)]}});
     app.cluster.patch("pod", &app.namespace, &format!("{pod}/status"), &status);
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
 
     let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
     assert_eq!(workload["reason"], "PodsOutdated", "{workload}");
@@ -81,32 +81,32 @@ fn a_pod_is_outdated_while_one_of_two_containers_is_old() {
 #[test]
 #[ignore = "slow"]
 fn a_stuck_restart_of_another_team_holds_back_only_ordinary_restarts() {
-    let [stuck, locked_out] = [Application::new(true), Application::new(true)];
+    let [stuck, locked_out] = [Application::with_restart_on_change(), Application::with_restart_on_change()];
     stuck.allow_restarts();
     locked_out.allow_restarts();
     let more = ["--restarts-at-once=1", "--watch-namespace", &locked_out.namespace];
-    let _controller = stuck.control(&[&stuck.flags()[..], &more].concat());
-    locked_out.touch("1");
-    stuck.set("password", "wrong");
+    let _controller = stuck.start_controller(&[&stuck.flags()[..], &more].concat());
+    locked_out.touch_secret("1");
+    stuck.set_key("password", "wrong");
     stuck.until_generation(2);
-    locked_out.set("password", "second");
+    locked_out.set_key("password", "second");
     locked_out.until_message("waits for its turn");
     locked_out.close_old_login();
-    locked_out.touch("2");
+    locked_out.touch_secret("2");
     assert_eq!(locked_out.generation(), 1, "the other restart is still running");
 
     stuck.change_deployment(&json!({"progressDeadlineSeconds": 1}));
     locked_out.until_generation(2);
     locked_out.write(&json!({"stringData": {"password": "third"}}));
     locked_out.until_message("waits for its turn");
-    stuck.fake_kubelet(FUTURE);
+    stuck.start_pod(FUTURE);
     locked_out.until_generation(3);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_newer() {
-    let app = Application::new(true);
+    let app = Application::with_restart_on_change();
     app.allow_restarts();
     let mount = json!({"name": "web", "mountPath": "/password", "subPath": "password"});
     roll_out(
@@ -117,7 +117,7 @@ fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_ne
     let status = json!({"status": {"startTime": LONG_AGO,
         "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": FUTURE}}}]}});
     app.cluster.patch("pod", &app.namespace, &format!("{}/status", only_pod(&app)), &status);
-    let _controller = app.control(&app.flags());
+    let _controller = app.start_controller(&app.flags());
     // So far, this is a Pod that has waited for its Secret.
     app.until_pods_current("True", "AllPodsCurrent");
 

@@ -102,7 +102,7 @@ impl Application {
     }
 
     /// Starts a controller behind a proxy that answers its patches of one resource as Gatekeeper's refusal does.
-    fn control_with_policy_against(&self, resource: &'static str) -> (Proxy, Controller) {
+    fn start_controller_with_policy_against(&self, resource: &'static str) -> (Proxy, Controller) {
         let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
         let denial = "admission webhook \"validation.gatekeeper.sh\" denied the request: frozen";
         proxy.on_writes(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| {
@@ -120,9 +120,9 @@ impl Application {
 fn a_pod_without_a_node_holds_the_next_workload_only_until_another_has_stayed_ready() {
     let app = Application::with_ledger();
     app.change_deployment(&json!({"replicas": 2}));
-    app.fake_kubelet(LONG_AGO);
-    let _controller = app.control(&app.flags());
-    app.set("password", "second");
+    app.start_pod(LONG_AGO);
+    let _controller = app.start_controller(&app.flags());
+    app.set_key("password", "second");
     app.until_pods_current("False", "RolloutStuck");
     app.assert_ledger_is_held();
 
@@ -135,8 +135,8 @@ fn a_pod_without_a_node_holds_the_next_workload_only_until_another_has_stayed_re
 #[ignore = "slow"]
 fn closing_the_old_login_ends_the_hold_of_a_stuck_restart() {
     let app = Application::with_ledger();
-    let _controller = app.control(&app.flags());
-    app.set("password", "second");
+    let _controller = app.start_controller(&app.flags());
+    app.set_key("password", "second");
     app.until_pods_current("False", "RolloutStuck");
     app.assert_ledger_is_held();
     app.close_old_login();
@@ -148,7 +148,7 @@ fn closing_the_old_login_ends_the_hold_of_a_stuck_restart() {
 fn a_recreate_release_that_crashes_holds_the_next_workload_beyond_its_deadline() {
     let app = Application::with_ledger();
     app.use_recreate();
-    let first = app.control(&app.flags_with_long_delay());
+    let first = app.start_controller(&app.flags_with_long_delay());
     let changed = time(&app.write(&json!({"stringData": {"password": "wrong"}}))["content"]["changedTime"]);
     next_second();
     app.kubectl("set image deployment/web web=next").success();
@@ -156,7 +156,7 @@ fn a_recreate_release_that_crashes_holds_the_next_workload_beyond_its_deadline()
     app.report(&pod, &json!({"waiting": {"reason": "CrashLoopBackOff"}}));
     first.kill();
 
-    let _second = app.control(&app.flags());
+    let _second = app.start_controller(&app.flags());
     // The second reconcile finds the Deployment current already.
     for round in ["1", "2"] {
         let status = app.write(&json!({"metadata": {"labels": {"touched": round}}}));
@@ -173,7 +173,7 @@ fn a_recreate_release_that_crashes_holds_the_next_workload_beyond_its_deadline()
 #[ignore = "slow"]
 fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
     let app = Application::with_mail();
-    let first = app.control(&app.flags_with_long_delay());
+    let first = app.start_controller(&app.flags_with_long_delay());
     app.write(&json!({"stringData": {"password": "second"}}));
     next_second();
     app.set_mail("second");
@@ -184,11 +184,11 @@ fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
     let created = time(&app.until_pending_pod()["metadata"]["creationTimestamp"]);
     first.kill();
 
-    let _second = app.control(&app.flags());
+    let _second = app.start_controller(&app.flags());
     let waiting = app.until_message_of("mail", 0, "for a rollout to end");
     let renewed = format!("until {}", created + SignedDuration::from_mins(10));
     assert!(waiting["message"].to_string().contains(&renewed), "{waiting}");
-    app.fake_kubelet(FUTURE);
+    app.start_pod(FUTURE);
     app.until_message_of("mail", 0, "no Pod runs with replaced content");
     assert_eq!(app.generation(), 3, "the variable, and one restart");
 }
@@ -197,14 +197,14 @@ fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
 #[ignore = "slow"]
 fn a_refused_restart_gives_only_the_answer_and_holds_back_no_earlier_workload() {
     let app = Application::with_ledger();
-    let _running = app.control_with_policy_against("/statefulsets/");
-    app.set("password", "second");
-    app.fake_kubelet(LONG_AGO);
+    let _running = app.start_controller_with_policy_against("/statefulsets/");
+    app.set_key("password", "second");
+    app.start_pod(LONG_AGO);
     let refused = app.until_message_of("web", 1, "was not accepted");
     assert!(refused["message"].as_str().unwrap().ends_with("denied the request: frozen"), "{refused}");
     assert!(!app.status(&[]).out.contains("restarts.enabled"));
 
-    app.set("password", "third");
+    app.set_key("password", "third");
     app.until_generation(4);
 }
 
@@ -212,7 +212,7 @@ fn a_refused_restart_gives_only_the_answer_and_holds_back_no_earlier_workload() 
 #[ignore = "slow"]
 fn a_revocation_passes_a_refused_restart() {
     let app = Application::with_ledger();
-    let _running = app.control_with_policy_against("/deployments/");
+    let _running = app.start_controller_with_policy_against("/deployments/");
     app.revoke();
     app.until_ledger_restarts();
 }
@@ -221,9 +221,9 @@ fn a_revocation_passes_a_refused_restart() {
 #[ignore = "slow"]
 fn a_revocation_does_not_wait_for_the_restart_of_a_later_workload() {
     let app = Application::with_ledger();
-    let _controller = app.control(&app.flags());
-    app.set("password", "second");
-    app.fake_kubelet(LONG_AGO);
+    let _controller = app.start_controller(&app.flags());
+    app.set_key("password", "second");
+    app.start_pod(LONG_AGO);
     app.until_ledger_restarts();
     app.revoke();
     app.until_generation(4);
@@ -232,16 +232,16 @@ fn a_revocation_does_not_wait_for_the_restart_of_a_later_workload() {
 #[test]
 #[ignore = "slow"]
 fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
-    let [rolling, recreating] = [(); 2].map(|()| Application::new(true));
+    let [rolling, recreating] = [(); 2].map(|()| Application::with_restart_on_change());
     recreating.use_recreate();
     // Both wait for the same minute.
     let lost = [&rolling, &recreating].map(|app| {
         app.allow_restarts();
-        let controller = app.control(&app.flags_with_long_delay());
+        let controller = app.start_controller(&app.flags_with_long_delay());
         app.write(&json!({"stringData": {"password": "second"}}));
         next_second();
         let pod = app.lose_node();
-        app.fake_kubelet(&next_second());
+        app.start_pod(&next_second());
         (pod, controller)
     });
     for (app, (pod, _)) in [&rolling, &recreating].into_iter().zip(&lost) {
@@ -260,7 +260,7 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
     assert!(blocked["message"].to_string().contains(&lost[1].0), "{blocked}");
     assert_eq!((&blocked["reason"], recreating.generation()), (&json!("RestartBlocked"), json!(2)));
     recreating.remove_node(&lost[1].0);
-    recreating.touch("1");
+    recreating.touch_secret("1");
     recreating.until_generation(3);
 }
 
@@ -272,15 +272,15 @@ fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    app.set("password", "second");
-    app.fake_kubelet(LONG_AGO);
+    app.set_key("password", "second");
+    app.start_pod(LONG_AGO);
     app.until_ledger_restarts();
-    app.fake_kubelet(LONG_AGO);
+    app.start_pod(LONG_AGO);
     app.until_pods_current("True", "AllPodsCurrent");
 
     app.change_deployment(&json!({"replicas": 2}));
     app.until_pending_pod();
     let before = proxy.hits(lists);
-    app.touch("1");
+    app.touch_secret("1");
     assert_eq!(proxy.hits(lists), before);
 }

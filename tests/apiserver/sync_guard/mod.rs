@@ -63,8 +63,8 @@ impl Team {
     }
 
     #[track_caller]
-    fn until_note(&self, name: &str, note: &str, is_present: bool) {
-        let holds = |contract: &Value| contract["status"].to_string().contains(note) == is_present;
+    fn until_note(&self, name: &str, note: &str) {
+        let holds = |contract: &Value| contract["status"].to_string().contains(note);
         cluster().wait_for("sctr", &self.namespace, name, holds);
     }
 
@@ -89,11 +89,12 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
     }
     cluster().wait_for_definitions();
     let _controller = Controller::alone(&team.namespace);
-    team.until_note("web", "the guard is not installed", true);
+    team.until_note("web", "the guard is not installed");
     assert!(team.status("web").contains("syncGuard.enabled"));
     cluster().apply_folder("sync-guard");
-    team.until_note("web", LABEL, false);
-    team.until_note("tenant", "never guarded", true);
+    cluster()
+        .wait_for("sctr", &team.namespace, "web", |contract| !contract["status"].to_string().contains(LABEL));
+    team.until_note("tenant", "never guarded");
 
     let refusal = team.until_guarded("web");
     let expected = "the sync would break these keys of SecretContract \"web\": \"token\"";
@@ -156,7 +157,7 @@ fn a_contract_that_guards_nothing_says_so() {
         team.until_guarded(name);
         until(&["sctr", &team.namespace, name], "SecretExists", "True", "SecretFound");
         cluster().patch("sctr", &team.namespace, name, &patch);
-        team.until_note(name, &format!("has no effect, because {cause}"), true);
+        team.until_note(name, &format!("has no effect, because {cause}"));
         wait_until(name, || team.sync(name, &emptied()).is_none());
     }
 }

@@ -116,16 +116,23 @@ impl Lab {
         self.start();
     }
 
-    /// Returns a fault that kills the controllers when they send a write. If `after` is true, they are killed after the API
-    /// server has stored the write. If false, they are killed before the write reaches the API server.
-    pub fn kill_at(self: &Arc<Self>, after: bool) -> Fault {
+    /// Returns a fault that kills the controllers before their write reaches the API server.
+    pub fn kill_before_write(self: &Arc<Self>) -> Fault {
+        Fault::KillBefore(self.kill_callback())
+    }
+
+    /// Returns a fault that kills the controllers after the API server has stored their write.
+    pub fn kill_after_write(self: &Arc<Self>) -> Fault {
+        Fault::KillAfter(self.kill_callback())
+    }
+
+    fn kill_callback(self: &Arc<Self>) -> Arc<dyn Fn() + Send + Sync> {
         let lab = Arc::downgrade(self);
-        let kill: Arc<dyn Fn() + Send + Sync> = Arc::new(move || {
+        Arc::new(move || {
             if let Some(lab) = lab.upgrade() {
                 lab.kill();
             }
-        });
-        if after { Fault::KillAfter(kill) } else { Fault::KillBefore(kill) }
+        })
     }
 
     /// Makes the fake server report every Database as verified on the current Instance `main`.
@@ -223,7 +230,7 @@ impl Drop for Lab {
 }
 
 /// Starts a test environment with an unbound Database `orders` in phase Available.
-pub fn with_orders(id: &str) -> Arc<Lab> {
+pub fn lab_with_available_orders(id: &str) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.fake_verified();
     lab.database("orders");
@@ -233,7 +240,7 @@ pub fn with_orders(id: &str) -> Arc<Lab> {
 
 /// Starts a test environment with a Tenant `shop` and its new Database, both in phase Bound. Also returns the Database's
 /// name.
-pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
+pub fn lab_with_bound_shop(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
     lab.tenant("shop");
     let shop = lab.until_bound("shop");
@@ -242,9 +249,9 @@ pub fn with_shop(id: &str) -> (Arc<Lab>, String) {
     (lab, name)
 }
 
-/// Like [`with_shop`], but relaxes the invariants so that the test can forge or clear the Tenant's `status.databaseRef`.
-pub fn with_bound_shop(id: &str) -> (Arc<Lab>, String) {
-    let (lab, name) = with_shop(id);
+/// Like [`lab_with_bound_shop`], but relaxes the invariants so that the test can forge or clear the Tenant's `status.databaseRef`.
+pub fn lab_with_forgeable_shop(id: &str) -> (Arc<Lab>, String) {
+    let (lab, name) = lab_with_bound_shop(id);
     lab.allow_forged_status();
     (lab, name)
 }
