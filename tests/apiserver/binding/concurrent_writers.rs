@@ -10,8 +10,6 @@ use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, re
 use harness::wait_until;
 use serde_json::{Value, json};
 
-use super::crashes::just_before;
-
 /// The name and spec of the Database that the controller would create for the Tenant `shop`.
 fn database_for_shop(lab: &Lab) -> (String, Value) {
     let shop = uid(&lab.get(TENANT, "shop"));
@@ -25,13 +23,11 @@ fn database_for_shop(lab: &Lab) -> (String, Value) {
 #[ignore = "slow"]
 fn the_tenants_own_database_already_exists() {
     let lab = Arc::new(Lab::running("already-exists"));
-    let make = just_before(&lab, |lab| {
+    let rule = lab.just_before("BindDatabase", |lab| {
         let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
     });
-    let rule = lab.proxy.on_writes(1, make, |write| point(write) == "BindDatabase");
-    lab.tenant("shop");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant("shop");
     lab.assert_invariants();
     assert_eq!(lab.proxy.hits(rule), 1, "its own creation came too late");
     let steps = lab.write_steps();
@@ -52,20 +48,19 @@ fn the_tenants_own_database_already_exists() {
 #[ignore = "slow"]
 fn the_tenants_own_database_already_exists_and_is_being_deleted() {
     let lab = Arc::new(Lab::running("exists-deleting"));
-    let make = just_before(&lab, |lab| {
+    lab.just_before("BindDatabase", |lab| {
         let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
         lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
         lab.delete(DATABASE, &name);
     });
-    lab.proxy.on_writes(1, make, |write| point(write) == "BindDatabase");
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
     let waiting = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert!(waiting["status"]["databaseRef"].is_null(), "it is not bound to what goes");
     let first = uid(&lab.get(DATABASE, &name));
     lab.assert_invariants();
-    lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.remove_finalizers(DATABASE, &name);
     let shop = lab.until_bound("shop");
     assert_ne!(
         shop["status"]["databaseRef"]["uid"], first,
@@ -80,9 +75,8 @@ fn a_label_that_admission_adds_does_not_block_binding() {
     let lab = Arc::new(Lab::running("mutated-label"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["metadata"]["labels"]["cost-centre"] = json!("a"));
-    lab.proxy.on_writes(1, Fault::Change(change), |write| point(write) == "BindDatabase");
-    lab.tenant("shop");
-    let shop = lab.until_bound("shop");
+    lab.proxy.inject_once("BindDatabase", Fault::Change(change));
+    let shop = lab.bound_tenant("shop");
     lab.assert_invariants();
     let database = lab.get(DATABASE, shop["status"]["databaseRef"]["name"].as_str().unwrap());
     assert_eq!(database["metadata"]["labels"]["cost-centre"], "a");
@@ -94,14 +88,14 @@ fn spec_mutated_by_admission_is_a_conflict() {
     let lab = Arc::new(Lab::running("mutated-spec"));
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> =
         Arc::new(|body| body["spec"]["database"] = json!("another"));
-    lab.proxy.on_writes(1, Fault::Change(change), |write| point(write) == "BindDatabase");
+    lab.proxy.inject_once("BindDatabase", Fault::Change(change));
     lab.tenant("shop");
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert!(message(&shop).contains("spec.database"), "{}", message(&shop));
     assert!(shop["status"]["databaseRef"].is_null());
     lab.assert_invariants();
     let names: Vec<String> = lab.claims().iter().map(|claim| claim["metadata"]["name"].to_string()).collect();
-    assert!(!lab.write_steps().contains(&"CompleteBinding".to_owned()), "{:?}, {names:?}", lab.write_steps());
+    assert!(!lab.has_sent("CompleteBinding"), "{:?}, {names:?}", lab.write_steps());
 }
 
 #[test]
@@ -132,8 +126,7 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     let change: Arc<dyn Fn(&mut Value) + Send + Sync> = Arc::new(|body| {
         body["metadata"].as_object_mut().unwrap().remove("finalizers");
     });
-    let rule =
-        lab.proxy.on_writes(usize::MAX, Fault::Change(change), |write| point(write) == "AddTenantFinalizer");
+    let rule = lab.proxy.inject_always("AddTenantFinalizer", Fault::Change(change));
     lab.tenant("shop");
     wait_until("it was tried in six passes", || lab.proxy.hits(rule) > 5 * 16);
     std::thread::sleep(Duration::from_secs(4));

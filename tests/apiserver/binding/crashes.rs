@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use covenant::api::names;
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, message, ready, uid};
+use harness::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
 use harness::{eventually, wait_until};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use serde_json::json;
@@ -20,13 +20,10 @@ enum Asks {
 
 /// Starts a test environment and its controllers. For `Asks::Existing`, also creates the Available Database `orders`.
 fn lab_for(id: &str, asks: Asks) -> Arc<Lab> {
-    let lab = Arc::new(Lab::running(id));
-    if matches!(asks, Asks::Existing) {
-        lab.fake_verified();
-        lab.database("orders");
-        lab.until_reason(DATABASE, "orders", "Available");
+    match asks {
+        Asks::New => Arc::new(Lab::running(id)),
+        Asks::Existing => lab_with_available_orders(id),
     }
-    lab
 }
 
 fn create_shop(lab: &Lab, asks: Asks) {
@@ -42,17 +39,14 @@ fn assert_binding_survives(id: &str, asks: Asks, at: &'static str, fault: impl F
     let lab = lab_for(id, asks);
     let fault = fault(&lab);
     let kills = matches!(fault, Fault::KillBefore(_) | Fault::KillAfter(_));
-    let rule = lab.proxy.on_writes(1, fault, move |write| point(write) == at);
+    let rule = lab.proxy.inject_once(at, fault);
     create_shop(&lab, asks);
     wait_until("the fault is met", || lab.proxy.hits(rule) == 1);
     if kills {
-        wait_until("it is killed", || !lab.is_running());
+        lab.until_killed();
         lab.start();
     }
-    let tenant = lab.until_bound("shop");
-    // Wait for the Database too. If a cache lags, the Database can become Bound later than the Tenant.
-    let database = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
-    lab.until(DATABASE, database, "Bound", |database| database["status"]["phase"] == "Bound");
+    let tenant = lab.until_both_bound("shop");
     lab.assert_invariants();
     let finalizers = tenant["metadata"]["finalizers"].as_array().unwrap();
     assert_eq!(finalizers.iter().filter(|one| *one == names::TENANT_FINALIZER).count(), 1);
@@ -100,24 +94,13 @@ survives! {
     killed_after_the_claims: New, "claim-role", Lab::kill_after_write;
 }
 
-/// A fault that runs `act` just before a write reaches the API server.
-pub(super) fn just_before(lab: &Arc<Lab>, act: impl Fn(&Lab) + Send + Sync + 'static) -> Fault {
-    let lab = Arc::downgrade(lab);
-    Fault::First(Arc::new(move || {
-        if let Some(lab) = lab.upgrade() {
-            act(&lab);
-        }
-    }))
-}
-
 #[test]
 #[ignore = "slow"]
 fn the_target_is_changed_before_binding_begins() {
     let lab = lab_for("target-changed", Asks::New);
-    let change = just_before(&lab, |lab| {
+    lab.just_before("BeginBinding", |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
     });
-    lab.proxy.on_writes(1, change, |write| point(write) == "BeginBinding");
     create_shop(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["database"], "other");
@@ -130,10 +113,9 @@ fn the_target_is_changed_before_binding_begins() {
 #[ignore = "slow"]
 fn the_tenant_is_labelled_before_the_completion() {
     let lab = lab_for("labelled", Asks::New);
-    let change = just_before(&lab, |lab| {
+    lab.just_before("CompleteBinding", |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
     });
-    lab.proxy.on_writes(1, change, |write| point(write) == "CompleteBinding");
     create_shop(&lab, Asks::New);
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["metadata"]["labels"]["team"], "a");
@@ -144,17 +126,15 @@ fn the_tenant_is_labelled_before_the_completion() {
 /// is true, a new Tenant with the same name is created right after the deletion. Also returns the deleted Tenant's UID.
 fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
     let lab = lab_for(id, Asks::Existing);
-    let vanish = just_before(&lab, move |lab| {
-        lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-        lab.delete(TENANT, "shop");
+    lab.just_before("CompleteBinding", move |lab| {
+        lab.force_delete(TENANT, "shop");
         if again {
             lab.tenant_for("shop", "orders");
         }
     });
-    lab.proxy.on_writes(1, vanish, |write| point(write) == "CompleteBinding");
     // A later read could already find the Tenant gone or replaced.
     let first = uid(&lab.tenant_for("shop", "orders"));
-    lab.until(DATABASE, "orders", "Released", |database| database["status"]["phase"] == "Released");
+    lab.until_phase(DATABASE, "orders", "Released");
     lab.assert_invariants();
     (lab, first)
 }
@@ -211,11 +191,7 @@ fn admission_denies_the_creation() {
     lab.proxy.clear();
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["loginRole"], "shopkeeper");
-    assert!(
-        lab.write_steps().contains(&"BindDatabase-dry".to_owned()),
-        "tried without a trace first: {:?}",
-        lab.write_steps()
-    );
+    assert!(lab.has_sent("BindDatabase-dry"), "tried without a trace first: {:?}", lab.write_steps());
     lab.assert_invariants();
 }
 
@@ -223,9 +199,9 @@ fn admission_denies_the_creation() {
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_completion() {
     let lab = lab_for("database-deleted", Asks::New);
-    lab.proxy.on_writes(1, lab.kill_before_write(), |write| point(write) == "CompleteBinding");
+    lab.proxy.inject_once("CompleteBinding", lab.kill_before_write());
     create_shop(&lab, Asks::New);
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let first = uid(&lab.get(DATABASE, &name));
     lab.delete(DATABASE, &name);
@@ -243,7 +219,7 @@ fn the_database_is_deleted_before_the_completion() {
 #[ignore = "slow"]
 fn the_status_of_the_database_cannot_be_written() {
     let lab = lab_for("record-forbidden", Asks::New);
-    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RecordBinding");
+    lab.proxy.inject_always("RecordBinding", Fault::Answer(403));
     create_shop(&lab, Asks::New);
     lab.until_bound("shop");
     lab.assert_invariants();
@@ -296,12 +272,11 @@ fn manual_binding_gets_finalizers_and_claims() {
 fn the_tenant_is_deleted_before_the_finalizer() {
     let lab = lab_for("deleted-early", Asks::New);
     let hold = json!({"metadata": {"finalizers": ["example.com/hold"]}});
-    let go = just_before(&lab, move |lab| {
+    // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
+    lab.just_before("AddTenantFinalizer", move |lab| {
         lab.patch(TENANT, "shop", &hold).unwrap();
         lab.delete(TENANT, "shop");
     });
-    // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.
-    lab.proxy.on_writes(1, go, |write| point(write) == "AddTenantFinalizer");
     create_shop(&lab, Asks::New);
     lab.until(TENANT, "shop", "deleting", |tenant| !tenant["metadata"]["deletionTimestamp"].is_null());
     lab.assert_invariants();
@@ -367,10 +342,8 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
     }
     let database = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     lab.kill();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(TENANT, "shop");
-    lab.patch(DATABASE, &database, &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, &database);
+    lab.force_delete(TENANT, "shop");
+    lab.force_delete(DATABASE, &database);
     lab.start();
     lab.create(
         TENANT,

@@ -2,31 +2,23 @@
 
 use std::sync::Arc;
 
-use harness::fault::point;
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
-use harness::{eventually, wait_until};
+use harness::lab::{
+    DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_orders_bound_to_shop, message,
+    ready, uid,
+};
+use harness::wait_until;
 use serde_json::json;
-
-use super::crashes::just_before;
-
-fn lab_with_bound_orders(id: &str) -> Arc<Lab> {
-    let lab = lab_with_available_orders(id);
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    lab
-}
 
 #[test]
 fn deleting_a_bound_database_without_the_webhook_is_blocked() {
-    let lab = lab_with_bound_orders("delete-bound");
+    let lab = lab_with_orders_bound_to_shop("delete-bound");
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(!database["metadata"]["deletionTimestamp"].is_null());
     let tenant = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert_eq!(tenant["status"]["databaseRef"]["name"], "orders");
     lab.assert_invariants();
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
 }
@@ -34,24 +26,21 @@ fn deleting_a_bound_database_without_the_webhook_is_blocked() {
 #[test]
 #[ignore = "slow"]
 fn a_lost_database_is_not_replaced() {
-    let lab = lab_with_bound_orders("database-lost");
+    let lab = lab_with_orders_bound_to_shop("database-lost");
     lab.kill();
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, "orders");
+    lab.force_delete(DATABASE, "orders");
     lab.start();
     let lost = lab.until_reason(TENANT, "shop", "DatabaseLost");
     assert_eq!(lost["status"]["phase"], "Lost");
     assert_eq!(lost["status"]["databaseRef"]["name"], "orders", "the record stays");
     lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
-    lab.database("orders");
-    lab.until_reason(DATABASE, "orders", "Available");
+    lab.available_database("orders");
     lab.assert_invariants();
     let still = lab.get(TENANT, "shop");
     assert_eq!(ready(&still).unwrap().1, "DatabaseLost", "a name is no identity");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.assert_invariants();
 }
 
@@ -59,12 +48,11 @@ fn a_lost_database_is_not_replaced() {
 #[ignore = "slow"]
 fn the_database_is_recreated_before_the_completion() {
     let lab = lab_with_available_orders("database-recreated");
-    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
+    lab.proxy.inject_once("BindDatabase", lab.kill_after_write());
     lab.tenant_for("shop", "orders");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     let first = uid(&lab.get(DATABASE, "orders"));
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, "orders");
+    lab.force_delete(DATABASE, "orders");
     lab.database("orders");
     lab.start();
     let tenant = lab.until_bound("shop");
@@ -76,16 +64,12 @@ fn the_database_is_recreated_before_the_completion() {
 #[ignore = "slow"]
 fn an_unused_database_can_be_deleted() {
     let lab = lab_with_available_orders("delete-unused");
-    lab.delete(DATABASE, "orders");
-    lab.until_gone(DATABASE, "orders");
-    lab.database("goods");
-    lab.until_reason(DATABASE, "goods", "Available");
-    lab.tenant_for("shop", "goods");
-    lab.until_bound("shop");
+    lab.delete_and_wait(DATABASE, "orders");
+    lab.available_database("goods");
+    lab.bound_tenant_for("shop", "goods");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, "goods", "Released");
-    lab.delete(DATABASE, "goods");
-    lab.until_gone(DATABASE, "goods");
+    lab.delete_and_wait(DATABASE, "goods");
     lab.assert_invariants();
     wait_until("their claims go with them", || lab.claims().is_empty());
 }
@@ -93,7 +77,7 @@ fn an_unused_database_can_be_deleted() {
 #[test]
 #[ignore = "slow"]
 fn cached_state_is_confirmed_by_a_live_read() {
-    let lab = lab_with_bound_orders("live-read");
+    let lab = lab_with_orders_bound_to_shop("live-read");
     lab.proxy.hold("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
@@ -114,10 +98,8 @@ fn cached_state_is_confirmed_by_a_live_read() {
 #[ignore = "slow"]
 fn uncached_tenant_record_blocks_deletion() {
     let lab = lab_with_available_orders("uncached-record");
-    let hold = just_before(&lab, |lab| lab.proxy.hold("postgresqltenants"));
-    lab.proxy.on_writes(1, hold, |write| point(write) == "CompleteBinding");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    lab.just_before("CompleteBinding", |lab| lab.proxy.hold("postgresqltenants"));
+    lab.bound_tenant_for("shop", "orders");
     lab.until_quiet();
     lab.allow_forged_status();
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
@@ -125,25 +107,22 @@ fn uncached_tenant_record_blocks_deletion() {
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(message(&database).contains("/shop"), "{}", message(&database));
     lab.proxy.release("postgresqltenants");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
 }
 
 #[test]
 fn an_instance_stays_while_it_is_referred_to() {
-    let lab = lab_with_bound_orders("instance-in-use");
+    let lab = lab_with_orders_bound_to_shop("instance-in-use");
     lab.tenant_for("lost", "orders");
-    lab.tenant("waits");
-    lab.until_bound("waits");
+    lab.bound_tenant("waits");
     lab.delete(INSTANCE, "main");
     let instance = lab.until_reason(INSTANCE, "main", "DeletionBlocked");
     assert!(!message(&instance).is_empty());
     lab.tenant("late");
     lab.until_reason(TENANT, "late", "InstanceDeleting");
     for tenant in ["shop", "lost", "waits"] {
-        lab.delete(TENANT, tenant);
-        lab.until_gone(TENANT, tenant);
+        lab.delete_and_wait(TENANT, tenant);
     }
     lab.assert_invariants();
     assert!(lab.find(INSTANCE, "main").is_some(), "Released Databases and the waiting Tenant still hold it");
@@ -168,17 +147,11 @@ fn a_released_import_is_reported_as_retained() {
     spec["credentialRef"] = json!({"mount": "secret", "path": "databases/orders"});
     lab.create(DATABASE, "legacy", &spec);
     lab.until_reason(DATABASE, "legacy", "Available");
-    lab.tenant_for("shop", "legacy");
-    lab.until_bound("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.bound_tenant_for("shop", "legacy");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "legacy", "Released");
-    lab.delete(DATABASE, "legacy");
-    lab.until_gone(DATABASE, "legacy");
-    let note = eventually("an Event says so", || {
-        let events = lab.events_in("default");
-        events.into_iter().find(|event| event["reason"] == "DatabaseRetained")
-    });
+    lab.delete_and_wait(DATABASE, "legacy");
+    let note = lab.until_cluster_event(|event| event["reason"] == "DatabaseRetained");
     let note = note["note"].as_str().unwrap();
     for part in ["\"orders\"", "PostgreSQLInstance \"main\"", "left as they are"] {
         assert!(note.contains(part), "it says what is kept and where: {note}");
@@ -197,12 +170,8 @@ fn longest_name_still_gets_events() {
     spec["credentialRef"] = json!({"mount": "secret", "path": "databases/orders"});
     let made = uid(&lab.create(DATABASE, &name, &spec));
     lab.until_reason(DATABASE, &name, "Available");
-    lab.delete(DATABASE, &name);
-    lab.until_gone(DATABASE, &name);
-    let retained_event = eventually("an Event says so", || {
-        let events = lab.events_in("default");
-        events.into_iter().find(|event| event["regarding"]["uid"] == made.as_str())
-    });
+    lab.delete_and_wait(DATABASE, &name);
+    let retained_event = lab.until_cluster_event(|event| event["regarding"]["uid"] == made.as_str());
     assert_eq!(
         (&retained_event["reason"], &retained_event["regarding"]["name"]),
         (&json!("DatabaseRetained"), &json!(name))
@@ -214,8 +183,7 @@ fn longest_name_still_gets_events() {
 #[ignore = "slow"]
 fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     let lab = Arc::new(Lab::running("pending-tenant"));
-    lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.bound_tenant("shop");
     // Both new Tenants request the login role that `shop` already has, so they stay unbound.
     let spec = |name: &str| json!({"provision": {"instanceRef": {"name": "main"}, "database": name, "loginRole": "shop"}});
     for name in ["waits", "goes"] {
@@ -224,8 +192,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     }
     lab.patch(TENANT, "goes", &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
     lab.delete(TENANT, "goes");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     let kept = lab.all(DATABASE).remove(0);
     let kept = kept["metadata"]["name"].as_str().unwrap();
     lab.until_reason(DATABASE, kept, "Released");
@@ -236,8 +203,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     };
     let both = until_message(&format!("1 PostgreSQLDatabase (\"{kept}\")"));
     assert!(both.contains(&format!("1 unbound PostgreSQLTenant (\"{}/waits\")", lab.namespace)), "{both}");
-    lab.delete(DATABASE, kept);
-    lab.until_gone(DATABASE, kept);
+    lab.delete_and_wait(DATABASE, kept);
     lab.until_reason(TENANT, "waits", "InstanceDeleting");
     lab.until(INSTANCE, "main", "without the Database", |instance| !message(instance).contains(kept));
     lab.assert_invariants();
@@ -256,15 +222,12 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
 #[ignore = "slow"]
 fn a_tenant_that_lost_its_database_holds_no_instance() {
     let lab = Arc::new(Lab::running("lost-tenant"));
-    lab.tenant("shop");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant("shop");
     let name = shop["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     lab.kill();
-    lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, &name);
+    lab.force_delete(DATABASE, &name);
     lab.start();
     lab.until_reason(TENANT, "shop", "DatabaseLost");
-    lab.delete(INSTANCE, "main");
-    lab.until_gone(INSTANCE, "main");
+    lab.delete_and_wait(INSTANCE, "main");
     lab.assert_invariants();
 }

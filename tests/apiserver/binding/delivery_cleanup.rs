@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::api::names;
-use harness::fault::{Fault, Request, point};
+use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, Lab, TENANT, message, uid};
 use harness::operator::definition;
 use harness::{Finished as _, wait_until};
@@ -59,11 +59,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     lab.delete(TENANT, "shop");
     wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
-    assert!(
-        !lab.write_steps().contains(&"RecordRelease".to_owned()),
-        "nothing is released before: {:?}",
-        lab.write_steps()
-    );
+    assert!(!lab.has_sent("RecordRelease"), "nothing is released before: {:?}", lab.write_steps());
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
     lab.proxy.clear();
@@ -77,9 +73,8 @@ fn delivered_objects_are_deleted_before_the_tenant() {
 #[ignore = "slow"]
 fn a_forbidden_removal_does_not_block_deletion() {
     let (lab, tenant) = delivered("cleanup-forbidden");
-    lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.proxy.inject_always("RemoveDelivery", Fault::Answer(403));
+    lab.delete_and_wait(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "main-shop-postgresql", "it is left to the garbage collection");
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.assert_invariants();
@@ -89,9 +84,9 @@ fn a_forbidden_removal_does_not_block_deletion() {
 #[ignore = "slow"]
 fn killed_after_the_removal() {
     let (lab, tenant) = delivered("cleanup-crash");
-    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "RemoveDelivery");
+    lab.proxy.inject_once("RemoveDelivery", lab.kill_after_write());
     lab.delete(TENANT, "shop");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     assert_eq!(external_secrets(&lab), "");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -124,8 +119,7 @@ fn register_unreachable_webhook(lab: &Lab) {
 fn the_operators_webhook_is_unreachable() {
     let (lab, tenant) = delivered("cleanup-no-webhook");
     register_unreachable_webhook(&lab);
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.cluster().kubectl(&["delete", "validatingwebhookconfiguration", "externalsecret-validate"]).success();
     lab.until_reason(DATABASE, &format!("tenant-{tenant}"), "Released");
     lab.assert_invariants();
@@ -135,10 +129,8 @@ fn the_operators_webhook_is_unreachable() {
 #[ignore = "slow"]
 fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
     let (lab, _) = delivered("cleanup-retries");
-    let refused =
-        lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| point(write) == "RemoveDelivery");
-    let unanswered =
-        lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "RemoveTenantFinalizer");
+    let refused = lab.proxy.inject_always("RemoveDelivery", Fault::Answer(403));
+    let unanswered = lab.proxy.inject_always("RemoveTenantFinalizer", Fault::Answer(500));
     lab.delete(TENANT, "shop");
     wait_until("it is tried again", || lab.proxy.hits(unanswered) > 2);
     let (tried, times) = (lab.proxy.hits(refused), lab.proxy.hits(unanswered));

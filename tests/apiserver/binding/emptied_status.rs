@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use harness::lab::{
-    DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_forgeable_shop, message, ready, uid,
+    DATABASE, INSTANCE, Lab, TENANT, lab_with_forgeable_shop, lab_with_orders_bound_to_shop, message, ready,
+    uid,
 };
 use harness::wait_until;
 use serde_json::{Value, json};
@@ -30,8 +31,7 @@ fn assert_kept_until_tenant_is_deleted(lab: &Lab, name: &str) {
     lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, name)), before, "nothing was recreated");
     assert_eq!(lab.all(DATABASE).len(), 1);
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, name);
     wait_until("its claims go with it", || lab.claims().is_empty());
     lab.until_quiet();
@@ -86,12 +86,11 @@ fn database_is_retained_if_tenant_record_was_emptied() {
 fn a_forged_record_of_release_deletes_nothing() {
     let (lab, name) = bound_and_stopped("forged-release");
     lab.start();
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, &name, "Released");
     for release in [json!({"completed": false}), json!({"policy": "Delete"}), json!({"policy": "Wipe"})] {
         lab.patch_status(DATABASE, &name, &json!({"release": release, "phase": "Releasing"}));
-        lab.until(DATABASE, &name, "Released again", |database| database["status"]["phase"] == "Released");
+        lab.until_phase(DATABASE, &name, "Released");
         lab.until_quiet();
         assert_eq!(lab.get(DATABASE, &name)["metadata"]["deletionTimestamp"], Value::Null, "{release}");
     }
@@ -110,13 +109,11 @@ fn database_is_retained_without_tenant_status_and_instance() {
     let (lab, name) = bound_and_stopped("empty-no-instance");
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &Value::Null);
-    lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(INSTANCE, "main");
+    lab.force_delete(INSTANCE, "main");
     lab.start();
     let shop = lab.until_reason(TENANT, "shop", "InstanceNotFound");
     assert_eq!(shop["status"]["phase"], "Bound", "it does not look like a binding that never was complete");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, &name, "Released");
     assert_eq!((uid(&database), &database["metadata"]["deletionTimestamp"]), (before, &Value::Null));
     assert_eq!(database["status"]["release"]["completed"], Value::Null);
@@ -215,8 +212,7 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     lab.restart();
     lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, &name)), before);
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
 }
 
@@ -226,8 +222,7 @@ fn database_deleted_while_its_tenants_status_says_pending() {
 #[ignore = "slow"]
 fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     let (lab, name) = bound_and_stopped("no-replacement");
-    lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, &name);
+    lab.force_delete(DATABASE, &name);
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
@@ -238,10 +233,8 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
     lab.until_quiet();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
     // Do what the status message advises: delete the Tenant and create a new one.
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
-    lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.delete_and_wait(TENANT, "shop");
+    lab.bound_tenant("shop");
 }
 
 /// A known limitation: if a Tenant loses both its Database and its whole status, it gets a new Database. The controller
@@ -251,8 +244,7 @@ fn a_tenant_whose_record_was_emptied_gets_no_other_database() {
 fn tenant_with_wiped_status_is_treated_as_new() {
     let (lab, name) = bound_and_stopped("wiped-status");
     let before = uid(&lab.get(DATABASE, &name));
-    lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, &name);
+    lab.force_delete(DATABASE, &name);
     lab.patch_status(TENANT, "shop", &Value::Null);
     assert_eq!(
         lab.get(TENANT, "shop")["status"],
@@ -267,20 +259,16 @@ fn tenant_with_wiped_status_is_treated_as_new() {
 #[test]
 #[ignore = "slow"]
 fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
-    let lab = lab_with_available_orders("lost-and-emptied");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("lost-and-emptied");
     lab.allow_forged_status();
     lab.kill();
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, "orders");
+    lab.force_delete(DATABASE, "orders");
     lab.start();
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.kill();
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
-    lab.database("orders");
-    lab.until_reason(DATABASE, "orders", "Available");
+    lab.available_database("orders");
     let has_message = |shop: &Value| {
         message(shop).contains("status.databaseRef of this tenant names no PostgreSQLDatabase")
     };
@@ -291,10 +279,8 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     );
     lab.until_quiet();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    lab.delete_and_wait(TENANT, "shop");
+    lab.bound_tenant_for("shop", "orders");
 }
 
 /// A forged status makes a Tenant look as if it was never fully bound to its Database. Deleting the Tenant must not delete

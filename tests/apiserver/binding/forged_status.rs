@@ -30,8 +30,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
     // Cause the conflict again. This time, resolve it by deleting the Tenant, as both status messages advise.
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": {"name": "other", "uid": other}}));
     lab.until_reason(DATABASE, &name, "Conflict");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, &name, "Released");
     assert_eq!(database["status"]["release"]["policy"], "Retain");
     assert_eq!(uid(&lab.get(DATABASE, "other")), other);
@@ -50,8 +49,7 @@ fn a_second_database_is_noticed_by_the_first() {
         lab.until_reason(kind, object, "Conflict");
     }
     lab.until_quiet();
-    lab.patch(DATABASE, "second", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, "second");
+    lab.force_delete(DATABASE, "second");
     lab.patch_if_there(DATABASE, "second", &json!({"metadata": {"finalizers": null}}));
     lab.until_gone(DATABASE, "second");
     until_recovered(&lab, &name);

@@ -44,31 +44,22 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     lab.assert_invariants();
     assert_eq!(lab.write_steps(), steps, "a restart writes nothing");
 
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
-    lab.until(DATABASE, &name, "Released", |database| database["status"]["phase"] == "Released");
+    lab.delete_and_wait(TENANT, "shop");
+    lab.until_phase(DATABASE, &name, "Released");
     lab.assert_invariants();
-    lab.delete(DATABASE, &name);
-    lab.until_gone(DATABASE, &name);
-    lab.delete(INSTANCE, "main");
-    lab.until_gone(INSTANCE, "main");
+    lab.delete_and_wait(DATABASE, &name);
+    lab.delete_and_wait(INSTANCE, "main");
 }
 
 #[test]
 #[ignore = "slow"]
 fn nothing_is_written_while_nothing_changes() {
     let lab = Lab::running("undisturbed-idle");
-    for number in 0..20 {
-        lab.tenant(&format!("shop{number}"));
-    }
-    for number in 0..20 {
-        lab.until_bound(&format!("shop{number}"));
-    }
+    lab.bound_tenants("shop", 20);
     // Add a Tenant without a Database, and a Database whose Tenant was deleted. They must not cause writes either.
     lab.tenant_for("nobody", "nothing");
     lab.until_reason(TENANT, "nobody", "NotAvailable");
-    lab.delete(TENANT, "shop0");
-    lab.until_gone(TENANT, "shop0");
+    lab.delete_and_wait(TENANT, "shop0");
     // A new Tenant's wait becomes a problem after half a minute.
     eventually("its one Event", || lab.events().into_iter().find(|event| event["reason"] == "NotAvailable"));
     lab.assert_invariants();

@@ -7,7 +7,10 @@
 use std::sync::Arc;
 
 use harness::fault::{Gate, point};
-use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, lab_with_bound_shop, ready, uid};
+use harness::lab::{
+    DATABASE, Lab, TENANT, lab_with_available_orders, lab_with_bound_shop, lab_with_orders_bound_to_shop,
+    ready, uid,
+};
 use harness::wait_until;
 use serde_json::json;
 
@@ -64,9 +67,7 @@ fn waiting_tenant_does_not_take_over_lost_claims() {
 #[test]
 #[ignore = "slow"]
 fn waiting_database_does_not_take_over_lost_claims() {
-    let lab = lab_with_available_orders("lost-import");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("lost-import");
     lab.create(DATABASE, "copy", &Lab::database_spec("orders"));
     lab.until_reason(DATABASE, "copy", "Conflict");
     lab.tenant_for("store", "copy");

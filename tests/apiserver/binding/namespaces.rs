@@ -14,12 +14,7 @@ use serde_json::json;
 fn a_namespace_is_deleted_with_all_its_tenants() {
     let lab = Arc::new(Lab::running("namespace"));
     lab.another_namespace("doomed");
-    for number in 0..5 {
-        lab.tenant(&format!("doomed/shop{number}"));
-    }
-    for number in 0..5 {
-        lab.until_bound(&format!("doomed/shop{number}"));
-    }
+    lab.bound_tenants("doomed/shop", 5);
     lab.delete_namespace("doomed");
     lab.until_namespace_gone("doomed");
     wait_until("every Database is released", || {
@@ -42,8 +37,7 @@ fn events_sent(lab: &Lab, namespace: &str) -> usize {
 fn a_namespace_is_deleted_while_the_controller_is_down() {
     let lab = Arc::new(Lab::running("controller-down"));
     lab.another_namespace("doomed-offline");
-    lab.tenant("doomed-offline/bound");
-    lab.until_bound("doomed-offline/bound");
+    lab.bound_tenant("doomed-offline/bound");
     wait_until("the binding is told", || events_sent(&lab, "doomed-offline") > 0);
     lab.until_at_rest();
     lab.kill();
@@ -69,8 +63,7 @@ fn a_namespace_is_deleted_while_the_controller_is_down() {
 fn a_namespace_is_deleted_while_the_webhook_is_down() {
     let lab = Arc::new(Lab::running("webhook-down"));
     lab.another_namespace("doomed-no-webhook");
-    lab.tenant("doomed-no-webhook/shop");
-    lab.until_bound("doomed-no-webhook/shop");
+    lab.bound_tenant("doomed-no-webhook/shop");
     lab.until_quiet();
     let away = lab.webhook_outage(Narrowing::None);
     lab.delete_namespace("doomed-no-webhook");
@@ -108,8 +101,7 @@ fn keep_tenants(lab: &Lab) {
 fn a_namespace_is_gone_before_its_tenants() {
     let lab = Arc::new(Lab::running("namespace-first"));
     lab.another_namespace("doomed-first");
-    lab.tenant("doomed-first/bound");
-    lab.until_bound("doomed-first/bound");
+    lab.bound_tenant("doomed-first/bound");
     wait_until("the binding is told", || events_sent(&lab, "doomed-first") > 0);
     lab.until_at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());

@@ -17,8 +17,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
     lab.until_bound("shop");
     lab.patch(DATABASE, &format!("tenant-{}", uid(&shop)), &json!({"spec": {"reclaimPolicy": "Delete"}}))
         .unwrap();
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     wait_until("the Database is gone", || lab.all(DATABASE).is_empty());
     lab.assert_invariants();
     second.stop();
@@ -28,7 +27,7 @@ fn two_replicas_without_an_election_bind_and_release_once() {
 #[ignore = "slow"]
 fn binding_survives_an_admission_outage() {
     let lab = Arc::new(Lab::running("admission-outage"));
-    let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "BindDatabase");
+    let rule = lab.proxy.inject_always("BindDatabase", Fault::Answer(500));
     lab.tenant("shop");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionUnavailable");
     assert_eq!(tenant["status"]["phase"], "Binding", "whether it was done is not known");
@@ -45,8 +44,7 @@ fn binding_survives_an_admission_outage() {
 fn admission_denies_the_binding_of_an_existing_database() {
     let lab = Arc::new(Lab::running("binding-denied"));
     lab.fake_verified();
-    lab.database("orders");
-    lab.until_reason(DATABASE, "orders", "Available");
+    lab.available_database("orders");
     let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
@@ -80,8 +78,7 @@ fn only_the_controller_creates_a_bound_database() {
 #[ignore = "slow"]
 fn a_forged_record_of_a_tenant_grants_nothing() {
     let lab = Arc::new(Lab::running("forged-record"));
-    lab.tenant("shop");
-    let bound = lab.until_bound("shop");
+    let bound = lab.bound_tenant("shop");
     let record = bound["status"]["databaseRef"].clone();
     lab.tenant_for("thief", record["name"].as_str().unwrap());
     lab.until_reason(TENANT, "thief", "Conflict");
@@ -120,13 +117,10 @@ fn names_cannot_be_probed() {
     let lab = Arc::new(Lab::running("name-probing"));
     lab.fake_verified();
     for name in ["taken", "spare"] {
-        lab.database(name);
-        lab.until_reason(DATABASE, name, "Available");
+        lab.available_database(name);
     }
-    lab.tenant_for("owner", "taken");
-    let owner = lab.until_bound("owner");
-    lab.tenant_for("former", "spare");
-    lab.until_bound("former");
+    let owner = lab.bound_tenant_for("owner", "taken");
+    lab.bound_tenant_for("former", "spare");
     lab.delete(TENANT, "former");
     lab.until_reason(DATABASE, "spare", "Released");
     let texts: Vec<String> = [("a", "taken"), ("b", "spare"), ("c", "absent")]
@@ -147,8 +141,7 @@ fn names_cannot_be_probed() {
 #[ignore = "slow"]
 fn a_conflict_names_the_other_tenant_to_the_administrator() {
     let lab = Arc::new(Lab::running("tenant-column"));
-    lab.tenant("shop");
-    let bound = lab.until_bound("shop");
+    let bound = lab.bound_tenant("shop");
     let name = bound["status"]["databaseRef"]["name"].as_str().unwrap();
     let column = format!("{}/shop", lab.namespace);
     lab.until(DATABASE, name, "told", |database| database["status"]["tenant"] == column.as_str());
@@ -169,8 +162,7 @@ fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
 #[ignore = "slow"]
 fn a_role_of_another_database_is_not_given_twice() {
     let lab = Arc::new(Lab::running("role-taken"));
-    lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.bound_tenant("shop");
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "other", "loginRole": "shop"}});
     lab.create(TENANT, "thief", &spec);

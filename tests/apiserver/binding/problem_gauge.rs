@@ -35,8 +35,7 @@ fn a_deleted_tenant_leaves_the_gauge() {
     let _running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         FakeBackend::controller(client, lab.observer.clone()).with_metrics(&mut registry)
     });
-    lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.bound_tenant("shop");
     for name in ["goes", "stays"] {
         let provision = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": "shop"});
         lab.create(TENANT, name, &json!({"provision": provision}));

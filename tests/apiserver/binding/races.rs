@@ -3,12 +3,10 @@
 
 use std::sync::Arc;
 
-use harness::fault::{Fault, Gate, point};
+use harness::fault::{Fault, Gate};
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
-use harness::{eventually, wait_until};
+use harness::{assert_contains, eventually, wait_until};
 use serde_json::{Value, json};
-
-use super::crashes::just_before;
 
 /// Waits until the reasons of the Tenants' Ready conditions, when sorted, equal `expected`. Returns the reasons in the order
 /// of `tenants`.
@@ -26,8 +24,8 @@ fn until_reasons(lab: &Lab, tenants: &[&str], expected: &[&str]) -> Vec<String> 
 /// Creates two Tenants, each with a name and a role, that want the database `orders`. Neither sees the other in time.
 pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
     let (databases, leases) = (Gate::default(), Gate::default());
-    lab.proxy.on_writes(usize::MAX, databases.fault(), |write| point(write) == "BindDatabase");
-    lab.proxy.on_writes(usize::MAX, leases.fault(), |write| point(write) == "claim-database");
+    lab.proxy.inject_always("BindDatabase", databases.fault());
+    lab.proxy.inject_always("claim-database", leases.fault());
     for (name, role) in tenants {
         let provision = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": role});
         lab.create(TENANT, name, &json!({"provision": provision}));
@@ -43,7 +41,7 @@ pub(super) fn race_for_a_name(lab: &Lab, tenants: [(&str, &str); 2]) {
 /// as unbound. Returns the winner and the loser.
 fn race_for_orders(lab: &Arc<Lab>, first: &str, second: &str) -> (String, String) {
     let gate = Gate::default();
-    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write) == "BindDatabase");
+    lab.proxy.inject_always("BindDatabase", gate.fault());
     let other = format!("{}-b", lab.namespace);
     lab.another_namespace(&other);
     let second = format!("{other}/{second}");
@@ -80,9 +78,8 @@ fn one_tenant_wins_and_the_other_reports_a_conflict() {
 fn deleting_the_loser_leaves_the_database() {
     let lab = lab_with_available_orders("loser-deleted");
     let (winner, loser) = race_for_orders(&lab, "shop", "store");
-    lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-    lab.delete(TENANT, &loser);
-    lab.until_gone(TENANT, &loser);
+    lab.set_reclaim_policy("orders", "Delete");
+    lab.delete_and_wait(TENANT, &loser);
     lab.until_bound(&winner);
     lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["metadata"]["deletionTimestamp"].is_null());
@@ -94,8 +91,7 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
     let lab = lab_with_available_orders("loser-rebinds");
     let (winner, loser) = race_for_orders(&lab, "shop", "store");
     let first = uid(&lab.get(TENANT, &winner));
-    lab.delete(TENANT, &winner);
-    lab.until_gone(TENANT, &winner);
+    lab.delete_and_wait(TENANT, &winner);
     lab.until_reason(DATABASE, "orders", "Released");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
     assert_unbound(&waiting);
@@ -113,7 +109,7 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
 fn the_winner_is_deleted_with_the_database() {
     let lab = lab_with_available_orders("winner-deleted");
     let (winner, loser) = race_for_orders(&lab, "shop", "store");
-    lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.set_reclaim_policy("orders", "Delete");
     lab.delete(TENANT, &winner);
     lab.until_gone(DATABASE, "orders");
     let waiting = lab.until_reason(TENANT, &loser, "NotAvailable");
@@ -137,12 +133,7 @@ fn same_name_in_another_namespace_is_a_different_tenant() {
 fn two_replicas_work_on_one_tenant() {
     let lab = Arc::new(Lab::running("two-replicas"));
     let second = lab.second_replica();
-    for number in 0..5 {
-        lab.tenant(&format!("shop{number}"));
-    }
-    for number in 0..5 {
-        lab.until_bound(&format!("shop{number}"));
-    }
+    lab.bound_tenants("shop", 5);
     lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 5);
     let events = lab.events();
@@ -157,14 +148,12 @@ fn two_replicas_work_on_one_tenant() {
 #[ignore = "slow"]
 fn the_database_changes_after_it_was_validated() {
     let lab = lab_with_available_orders("changed-meanwhile");
-    let label = just_before(&lab, |lab| {
+    lab.just_before("BindDatabase", |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
     });
-    lab.proxy.on_writes(1, label, |write| point(write) == "BindDatabase");
-    let status = just_before(&lab, |lab| {
+    lab.just_before("BindDatabase", |lab| {
         lab.patch_status(DATABASE, "orders", &json!({"tenant": "forged/one"}));
     });
-    lab.proxy.on_writes(1, status, |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
     lab.assert_invariants();
@@ -177,10 +166,9 @@ fn the_database_changes_after_it_was_validated() {
 #[ignore = "slow"]
 fn a_database_that_is_no_longer_verified_is_not_bound() {
     let lab = lab_with_available_orders("unverified");
-    let change = just_before(&lab, |lab| lab.fake_unverified("orders"));
-    lab.proxy.on_writes(1, change, |write| point(write) == "BindDatabase");
+    lab.just_before("BindDatabase", |lab| lab.fake_unverified("orders"));
     lab.tenant_for("shop", "orders");
-    wait_until("the binding was sent", || lab.write_steps().contains(&"BindDatabase".to_owned()));
+    wait_until("the binding was sent", || lab.has_sent("BindDatabase"));
     lab.until_reason(TENANT, "shop", "NotAvailable");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.assert_invariants();
@@ -190,13 +178,11 @@ fn a_database_that_is_no_longer_verified_is_not_bound() {
 #[ignore = "slow"]
 fn the_instance_is_recreated_with_the_same_name() {
     let lab = lab_with_available_orders("instance-recreated");
-    let renew = just_before(&lab, |lab| {
-        lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
-        lab.delete(INSTANCE, "main");
+    lab.just_before("BindDatabase", |lab| {
+        lab.force_delete(INSTANCE, "main");
         lab.patch_if_there(INSTANCE, "main", &json!({"metadata": {"finalizers": null}}));
         lab.instance("main");
     });
-    lab.proxy.on_writes(1, renew, |write| point(write) == "BindDatabase");
     lab.tenant_for("shop", "orders");
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.assert_invariants();
@@ -210,12 +196,12 @@ fn binding_decision_uses_live_reads() {
     let lab = lab_with_available_orders("stale-cache");
     lab.proxy.hold("postgresqldatabases");
     // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
-    lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordRelease");
+    lab.proxy.inject_always("RecordRelease", Fault::FailBefore);
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
     lab.patch(DATABASE, "orders", &stranger).unwrap();
     lab.tenant_for("shop", "orders");
     lab.until_reason(TENANT, "shop", "Conflict");
-    assert!(!lab.write_steps().contains(&"BindDatabase".to_owned()), "{:?}", lab.write_steps());
+    assert!(!lab.has_sent("BindDatabase"), "{:?}", lab.write_steps());
     lab.proxy.clear();
     lab.proxy.release("postgresqldatabases");
     lab.assert_invariants();
@@ -226,7 +212,7 @@ fn binding_decision_uses_live_reads() {
 fn provisioned_database_cannot_be_claimed_by_another_tenant() {
     let lab = Arc::new(Lab::running("created-bound"));
     let gate = Gate::default();
-    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write) == "CompleteBinding");
+    lab.proxy.inject_always("CompleteBinding", gate.fault());
     let shop = lab.tenant("shop");
     gate.until_holding();
     lab.tenant_for("thief", &format!("tenant-{}", uid(&shop)));
@@ -253,8 +239,7 @@ fn two_new_databases_want_one_name_on_the_server() {
 #[ignore = "slow"]
 fn the_database_is_deleted_before_it_is_bound() {
     let lab = lab_with_available_orders("deleted-unbound");
-    let delete = just_before(&lab, |lab| lab.delete(DATABASE, "orders"));
-    lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
+    lab.just_before("BindDatabase", |lab| lab.delete(DATABASE, "orders"));
     lab.tenant_for("shop", "orders");
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
@@ -266,16 +251,16 @@ fn the_database_is_deleted_before_it_is_bound() {
 #[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = lab_with_available_orders("deleted-unrecorded");
-    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
+    lab.proxy.inject_once("BindDatabase", lab.kill_after_write());
     lab.tenant_for("shop", "orders");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     lab.delete(DATABASE, "orders");
     lab.start();
     lab.until_gone(DATABASE, "orders");
     let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_unbound(&tenant);
     lab.assert_invariants();
-    assert!(!lab.write_steps().contains(&"CompleteBinding".to_owned()), "{:?}", lab.write_steps());
+    assert!(!lab.has_sent("CompleteBinding"), "{:?}", lab.write_steps());
 }
 
 #[test]
@@ -291,11 +276,7 @@ fn two_databases_name_one_tenant() {
     }
     lab.start();
     let tenant = lab.until_reason(TENANT, "shop", "Conflict");
-    assert!(
-        message(&tenant).contains("orders") && message(&tenant).contains("goods"),
-        "{}",
-        message(&tenant)
-    );
+    assert_contains(&message(&tenant), &["orders", "goods"]);
     for name in ["orders", "goods"] {
         let database = lab.until_reason(DATABASE, name, "Conflict");
         assert!(database["metadata"]["deletionTimestamp"].is_null());

@@ -23,11 +23,10 @@ fn message_contains(database: &Value, words: &str) -> bool {
 #[ignore = "slow"]
 fn denied_deletion_is_reported_on_the_database() {
     let (lab, name) = lab_with_bound_shop("refused-deletion");
-    lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.set_reclaim_policy(&name, "Delete");
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
-    lab.proxy.on_writes(usize::MAX, refusal, |write| point(write) == "DeleteDatabase");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.proxy.inject_always("DeleteDatabase", refusal);
+    lab.delete_and_wait(TENANT, "shop");
     lab.until(DATABASE, &name, "told", |database| message_contains(database, "needs a ticket"));
     lab.proxy.clear();
     lab.until_gone(DATABASE, &name);
@@ -54,7 +53,7 @@ fn denied_claim_is_reported_on_the_database() {
 fn denial_that_dry_run_misses_causes_no_retry_storm() {
     let lab = Lab::running("refused-dry");
     let refusal = Fault::Say(403, "no cost centre".to_owned());
-    lab.proxy.on_writes(usize::MAX, refusal, |write| point(write) == "BindDatabase");
+    lab.proxy.inject_always("BindDatabase", refusal);
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     let late = late_steps(&lab);

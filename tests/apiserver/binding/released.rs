@@ -3,7 +3,10 @@
 
 use std::sync::Arc;
 
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
+use harness::lab::{
+    DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_orders_bound_to_shop, message,
+    ready, uid,
+};
 use harness::wait_until;
 use serde_json::{Value, json};
 
@@ -11,10 +14,8 @@ use serde_json::{Value, json};
 /// Tenant's UID.
 fn lab_with_released_orders(id: &str) -> (Arc<Lab>, String) {
     let lab = lab_with_available_orders(id);
-    lab.tenant_for("shop", "orders");
-    let first = uid(&lab.until_bound("shop"));
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    let first = uid(&lab.bound_tenant_for("shop", "orders"));
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     (lab, first)
 }
@@ -74,8 +75,7 @@ fn a_live_tenant_keeps_its_database_whatever_was_edited() {
     // The webhook would reject removing `spec.tenantRef` from a Database that still has its Tenant, but these tests run
     // without the webhook.
     let lab = lab_with_available_orders("reopen-in-use");
-    lab.tenant_for("shop", "orders");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant_for("shop", "orders");
     lab.reopen("orders", &uid(&shop)).unwrap();
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.until_reason(TENANT, "shop", "Conflict");
@@ -121,17 +121,14 @@ fn backup(object: &Value) -> Value {
 #[ignore = "slow"]
 fn restored_databases_become_released() {
     let lab = lab_with_available_orders("backup");
-    lab.tenant_for("shop", "orders");
-    let old = uid(&lab.until_bound("shop"));
-    lab.tenant("store");
-    let store = lab.until_bound("store");
+    let old = uid(&lab.bound_tenant_for("shop", "orders"));
+    let store = lab.bound_tenant("store");
     let made = store["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     let kept: Vec<(String, Value)> =
         ["orders", &made].map(|name| (name.to_owned(), backup(&lab.get(DATABASE, name)))).to_vec();
     lab.kill();
     for (kind, name) in [(TENANT, "shop"), (TENANT, "store"), (DATABASE, "orders"), (DATABASE, &made)] {
-        lab.patch(kind, name, &json!({"metadata": {"finalizers": null}})).unwrap();
-        lab.delete(kind, name);
+        lab.force_delete(kind, name);
     }
     wait_until("the claims are gone", || lab.claims().is_empty());
     for (name, spec) in &kept {
@@ -174,12 +171,9 @@ fn a_restored_status_is_not_trusted() {
 #[test]
 #[ignore = "slow"]
 fn another_instance_of_that_name_is_not_trusted() {
-    let lab = lab_with_available_orders("new-instance");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("new-instance");
     lab.kill();
-    lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(INSTANCE, "main");
+    lab.force_delete(INSTANCE, "main");
     lab.instance("main");
     lab.start();
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
@@ -217,9 +211,7 @@ fn a_replace_without_the_binding_reopens_too() {
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
     assert_eq!(database["status"]["lastRelease"]["tenantRef"]["uid"], first);
-    wait_until("an Event says so", || {
-        lab.events_in("default").iter().any(|event| event["reason"] == "Reopened")
-    });
+    lab.until_cluster_event(|event| event["reason"] == "Reopened");
     lab.assert_invariants();
 }
 
@@ -227,14 +219,12 @@ fn a_replace_without_the_binding_reopens_too() {
 #[ignore = "slow"]
 fn the_tenant_is_restored_before_the_database() {
     let lab = Arc::new(Lab::running("restore-order"));
-    lab.tenant("shop");
-    let first = lab.until_bound("shop");
+    let first = lab.bound_tenant("shop");
     let name = first["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     let spec = backup(&lab.get(DATABASE, &name));
     lab.kill();
     for (kind, name) in [(TENANT, "shop"), (DATABASE, name.as_str())] {
-        lab.patch(kind, name, &json!({"metadata": {"finalizers": null}})).unwrap();
-        lab.delete(kind, name);
+        lab.force_delete(kind, name);
     }
     wait_until("the claims are gone", || lab.claims().is_empty());
     lab.tenant("shop");

@@ -12,8 +12,7 @@ const HOLD: &str = "example.com/hold";
 /// Binds the Database `orders` to the Tenant `shop`. Also returns the Tenant's UID.
 fn lab_with_bound_orders(id: &str) -> (Arc<Lab>, String) {
     let lab = lab_with_available_orders(id);
-    lab.tenant_for("shop", "orders");
-    let first = uid(&lab.until_bound("shop"));
+    let first = uid(&lab.bound_tenant_for("shop", "orders"));
     // Wait until the Database's status also shows that it is bound to the Tenant.
     lab.until_reason(DATABASE, "orders", "Bound");
     (lab, first)
@@ -22,8 +21,7 @@ fn lab_with_bound_orders(id: &str) -> (Arc<Lab>, String) {
 /// Like `lab_with_bound_orders`, but then deletes the Tenant, so that the Database is Released.
 fn lab_with_released_orders(id: &str) -> (Arc<Lab>, String) {
     let (lab, first) = lab_with_bound_orders(id);
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     (lab, first)
 }
@@ -52,7 +50,7 @@ fn a_terminating_tenant_keeps_its_database() {
     let (lab, first) = lab_with_bound_orders("reopen-releasing");
     add_foreign_finalizer(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
-    lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
+    lab.until_phase(DATABASE, "orders", "Releasing");
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
     // The controller must notice that the Tenant still exists, even if the Database's status says otherwise. Forge the phase
@@ -69,7 +67,7 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.assert_invariants();
     // Restore `tenantRef`, as the status message advises. The Database then becomes Released when the Tenant is deleted.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": tenant_ref_to_shop(&lab, &first)}})).unwrap();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.remove_finalizers(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.reopen("orders", &first).unwrap();
@@ -83,15 +81,13 @@ fn a_terminating_database_is_not_reopened() {
     let (lab, first) = lab_with_released_orders("reopen-deleting");
     add_foreign_finalizer(&lab, DATABASE, "orders");
     lab.delete(DATABASE, "orders");
-    lab.until(DATABASE, "orders", "held by the other alone", |database| {
-        database["metadata"]["finalizers"] == json!([HOLD])
-    });
+    lab.until_only_finalizer(DATABASE, "orders", HOLD);
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen") && text.contains("being deleted"), "{text}");
     lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.assert_invariants();
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.remove_finalizers(DATABASE, "orders");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
     assert!(lab.all(DATABASE).is_empty(), "nothing is recreated");
@@ -162,8 +158,7 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     // While the controller is down, force-delete the Tenant and remove its Database's `spec.tenantRef`. The webhook would
     // reject that edit, but these tests run without it.
     lab.kill();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(TENANT, "shop");
+    lab.force_delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.reopen("orders", &first).unwrap();
     lab.start();

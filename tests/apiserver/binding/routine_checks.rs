@@ -8,9 +8,9 @@ use async_trait::async_trait;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
+use harness::lab::Lab;
 use harness::lab::controllers::{self, Observer};
 use harness::lab::fake::{FakeBackend, FakeServers};
-use harness::lab::{DATABASE, Lab};
 use harness::{eventually, wait_until};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -92,8 +92,7 @@ fn routine_checks_do_not_pile_up_on_a_slow_server() {
         FakeBackend::controller(client, server.clone()).testing_logins_every(Duration::ZERO)
     });
     for name in DATABASES {
-        lab.database(name);
-        lab.until_reason(DATABASE, name, "Available");
+        lab.available_database(name);
     }
 
     // Nobody gets a turn while a check waits. So after this stall, each turn is given after the start of the next stall.

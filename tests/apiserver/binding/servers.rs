@@ -9,6 +9,7 @@ use covenant::api::conditions::InstanceReason;
 use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation, Verification};
 use covenant::controller::database::provision::ServerInfo;
+use harness::assert_contains;
 use harness::fault::{Fault, point};
 use harness::lab::fake::FakeServers;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
@@ -151,8 +152,7 @@ fn with_verified_server(id: &str) -> FakeServer {
         database(lab, "main", name);
         lab.until_reason(DATABASE, name, "Available");
     }
-    lab.tenant_for("clerk", "orders");
-    lab.until_bound("clerk");
+    lab.bound_tenant_for("clerk", "orders");
     lab.tenant("shop");
     lab.until_both_bound("shop");
     lab.until_reason(DATABASE, "orders", "Bound");
@@ -189,10 +189,7 @@ fn assert_identity_changed(world: &FakeServer, before: &[Value]) {
     let instance = lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     assert_eq!(instance["status"]["systemIdentifier"], "7001", "the record stays");
     let text = message(&instance);
-    assert!(
-        text.contains("\"7002\"") && text.contains("\"7001\"") && text.contains("kubectl annotate"),
-        "{text}"
-    );
+    assert_contains(&text, &["\"7002\"", "\"7001\"", "kubectl annotate"]);
     let of_shop = lab.get(TENANT, "shop")["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     for name in ["orders", "spare", &of_shop] {
         lab.until_reason(DATABASE, name, "InstanceIdentityChanged");

@@ -3,21 +3,21 @@
 use std::sync::Arc;
 
 use covenant::api::names;
-use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
+use harness::fault::Fault;
+use harness::lab::{
+    DATABASE, Lab, TENANT, lab_with_available_orders, lab_with_orders_bound_to_shop, message, ready, uid,
+};
 use harness::wait_until;
 use kube::api::{DeleteParams, PropagationPolicy};
 use serde_json::{Value, json};
-
-use super::crashes::just_before;
 
 /// Kills the controllers at the write named `at` while they bind the Tenant `shop` to a new Database. Then deletes the
 /// Tenant and restarts the controllers.
 fn delete_shop_after_crash(id: &str, at: &'static str, kill: fn(&Arc<Lab>) -> Fault) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
-    lab.proxy.on_writes(1, kill(&lab), move |write| point(write) == at);
+    lab.proxy.inject_once(at, kill(&lab));
     lab.tenant("shop");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -58,9 +58,9 @@ fn deleted_after_a_new_database_is_bound() {
 #[ignore = "slow"]
 fn deleted_after_an_existing_database_is_bound() {
     let lab = lab_with_available_orders("bound-existing");
-    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "BindDatabase");
+    lab.proxy.inject_once("BindDatabase", lab.kill_after_write());
     let shop = lab.tenant_for("shop", "orders");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     lab.delete(TENANT, "shop");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -73,8 +73,7 @@ fn deleted_after_an_existing_database_is_bound() {
 #[ignore = "slow"]
 fn deleted_between_validation_and_binding() {
     let lab = lab_with_available_orders("before-binding");
-    let delete = just_before(&lab, |lab| lab.delete(TENANT, "shop"));
-    lab.proxy.on_writes(1, delete, |write| point(write) == "BindDatabase");
+    lab.just_before("BindDatabase", |lab| lab.delete(TENANT, "shop"));
     lab.tenant_for("shop", "orders");
     lab.until_gone(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
@@ -86,11 +85,7 @@ fn deleted_between_validation_and_binding() {
 #[ignore = "slow"]
 fn the_binding_lands_after_its_tenant_is_gone() {
     let lab = lab_with_available_orders("late-binding");
-    let vanish = just_before(&lab, |lab| {
-        lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-        lab.delete(TENANT, "shop");
-    });
-    lab.proxy.on_writes(1, vanish, |write| point(write) == "BindDatabase");
+    lab.just_before("BindDatabase", |lab| lab.force_delete(TENANT, "shop"));
     let shop = lab.tenant_for("shop", "orders");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert!(lab.find(TENANT, "shop").is_none());
@@ -103,10 +98,8 @@ fn the_binding_lands_after_its_tenant_is_gone() {
 #[test]
 fn policy_retain_keeps_the_database() {
     let lab = lab_with_available_orders("policy-retain");
-    lab.tenant_for("shop", "orders");
-    let shop = lab.until_bound("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    let shop = lab.bound_tenant_for("shop", "orders");
+    lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["phase"], "Released");
     let release = &database["status"]["release"];
@@ -124,12 +117,10 @@ fn policy_retain_keeps_the_database() {
 #[test]
 fn policy_delete_deletes_the_database() {
     let lab = lab_with_available_orders("policy-delete");
-    lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.set_reclaim_policy("orders", "Delete");
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.bound_tenant_for("shop", "orders");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
 }
@@ -138,23 +129,18 @@ fn policy_delete_deletes_the_database() {
 /// `at`. Asserts that they finish deleting both objects after a restart.
 fn assert_release_survives_kill(id: &str, at: &'static str) {
     let lab = lab_with_available_orders(id);
-    lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.set_reclaim_policy("orders", "Delete");
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    lab.bound_tenant_for("shop", "orders");
     lab.until_quiet();
-    lab.proxy.on_writes(1, lab.kill_after_write(), move |write| point(write) == at);
+    lab.proxy.inject_once(at, lab.kill_after_write());
     lab.delete(TENANT, "shop");
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
-    assert!(
-        lab.write_steps().contains(&"RecordRelease".to_owned()),
-        "never without the record: {:?}",
-        lab.write_steps()
-    );
+    assert!(lab.has_sent("RecordRelease"), "never without the record: {:?}", lab.write_steps());
 }
 
 #[test]
@@ -179,11 +165,9 @@ fn killed_after_the_database_is_deleted() {
 #[ignore = "slow"]
 fn deleted_by_force() {
     let lab = lab_with_available_orders("force-deleted");
-    lab.tenant_for("shop", "orders");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant_for("shop", "orders");
     lab.kill();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(TENANT, "shop");
+    lab.force_delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.start();
     let database = lab.until_reason(DATABASE, "orders", "Released");
@@ -194,14 +178,10 @@ fn deleted_by_force() {
 #[test]
 #[ignore = "slow"]
 fn deleted_and_recreated_with_the_same_name() {
-    let lab = lab_with_available_orders("recreated");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    lab.tenant("store");
-    let store = lab.until_bound("store");
+    let lab = lab_with_orders_bound_to_shop("recreated");
+    let store = lab.bound_tenant("store");
     for name in ["shop", "store"] {
-        lab.delete(TENANT, name);
-        lab.until_gone(TENANT, name);
+        lab.delete_and_wait(TENANT, name);
     }
     lab.until_reason(DATABASE, "orders", "Released");
     lab.tenant_for("shop", "orders");
@@ -217,9 +197,7 @@ fn deleted_and_recreated_with_the_same_name() {
 #[test]
 #[ignore = "slow"]
 fn policy_is_frozen_once_the_release_is_recorded() {
-    let lab = lab_with_available_orders("policy-frozen");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("policy-frozen");
     lab.delete(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     let change = lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}}));
@@ -233,15 +211,9 @@ fn policy_is_frozen_once_the_release_is_recorded() {
 #[test]
 #[ignore = "slow"]
 fn release_records_the_latest_policy() {
-    let lab = lab_with_available_orders("last-policy");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    let change = just_before(&lab, |lab| {
-        lab.patch(DATABASE, "orders", &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-    });
-    lab.proxy.on_writes(1, change, |write| point(write) == "RecordRelease");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    let lab = lab_with_orders_bound_to_shop("last-policy");
+    lab.just_before("RecordRelease", |lab| lab.set_reclaim_policy("orders", "Delete"));
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
 }
@@ -250,13 +222,10 @@ fn release_records_the_latest_policy() {
 #[ignore = "slow"]
 fn a_server_that_is_down_does_not_block_deletion() {
     // No real PostgreSQL server runs in these tests. To simulate an outage, the fake server stops verifying the Database.
-    let lab = lab_with_available_orders("server-down");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("server-down");
     lab.until_reason(DATABASE, "orders", "Bound");
     lab.fake_unverified("orders");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.assert_invariants();
 }
@@ -264,15 +233,12 @@ fn a_server_that_is_down_does_not_block_deletion() {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_in_conflict_never_owned_anything() {
-    let lab = lab_with_available_orders("in-conflict");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("in-conflict");
     lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "Conflict");
     lab.until_at_rest();
     let before = lab.get(DATABASE, "orders")["metadata"]["resourceVersion"].clone();
-    lab.delete(TENANT, "store");
-    lab.until_gone(TENANT, "store");
+    lab.delete_and_wait(TENANT, "store");
     lab.assert_invariants();
     assert_eq!(lab.get(DATABASE, "orders")["metadata"]["resourceVersion"], before);
 }
@@ -286,8 +252,7 @@ fn every_propagation_policy_has_the_same_result() {
         } else {
             "foreground"
         });
-        lab.tenant_for("shop", "orders");
-        lab.until_bound("shop");
+        lab.bound_tenant_for("shop", "orders");
         lab.delete_with(
             TENANT,
             "shop",
@@ -313,8 +278,7 @@ fn two_databases_name_a_deleted_tenant() {
     }
     lab.start();
     lab.until_reason(TENANT, "shop", "Conflict");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     for name in ["orders", "goods"] {
         let database = lab.until_reason(DATABASE, name, "Released");
         assert_eq!(
@@ -329,19 +293,16 @@ fn two_databases_name_a_deleted_tenant() {
 #[ignore = "slow"]
 fn only_the_recorded_database_is_deleted() {
     let lab = lab_with_available_orders("recorded-only");
-    let delete = json!({"spec": {"reclaimPolicy": "Delete"}});
-    lab.patch(DATABASE, "orders", &delete).unwrap();
+    lab.set_reclaim_policy("orders", "Delete");
     lab.until_reason(DATABASE, "orders", "Available");
-    lab.tenant_for("shop", "orders");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant_for("shop", "orders");
     let mut spec = Lab::database_spec("goods");
     spec["reclaimPolicy"] = json!("Delete");
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&shop)});
     lab.create(DATABASE, "goods", &spec);
     lab.until_reason(TENANT, "shop", "Conflict");
     lab.until_reason(DATABASE, "goods", "Conflict");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     let goods = lab.until_reason(DATABASE, "goods", "Released");
     assert_eq!(goods["status"]["release"]["policy"], "Retain", "it was never on record at the Tenant");
@@ -351,18 +312,14 @@ fn only_the_recorded_database_is_deleted() {
 #[test]
 #[ignore = "slow"]
 fn a_foreign_finalizer_keeps_the_database_releasing() {
-    let lab = lab_with_available_orders("foreign-finalizer");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("foreign-finalizer");
     let both = json!({"metadata": {"finalizers": [names::TENANT_FINALIZER, "example.com/hold"]}});
     lab.patch(TENANT, "shop", &both).unwrap();
     lab.delete(TENANT, "shop");
-    lab.until(TENANT, "shop", "held by the other alone", |tenant| {
-        tenant["metadata"]["finalizers"] == json!(["example.com/hold"])
-    });
-    lab.until(DATABASE, "orders", "Releasing", |database| database["status"]["phase"] == "Releasing");
+    lab.until_only_finalizer(TENANT, "shop", "example.com/hold");
+    lab.until_phase(DATABASE, "orders", "Releasing");
     lab.assert_invariants();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.remove_finalizers(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.assert_invariants();
@@ -371,10 +328,8 @@ fn a_foreign_finalizer_keeps_the_database_releasing() {
 #[test]
 #[ignore = "slow"]
 fn failed_release_blocks_tenant_deletion() {
-    let lab = lab_with_available_orders("release-fails");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| point(write) == "RecordRelease");
+    let lab = lab_with_orders_bound_to_shop("release-fails");
+    lab.proxy.inject_always("RecordRelease", Fault::Answer(500));
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(3));
     let tenant = lab.get(TENANT, "shop");
@@ -390,12 +345,9 @@ fn failed_release_blocks_tenant_deletion() {
 #[ignore = "slow"]
 fn policy_that_blocks_tenant_deletion_is_reported() {
     let lab = Arc::new(Lab::running("blocking-policy"));
-    lab.tenant("shop");
-    lab.until_bound("shop");
+    lab.bound_tenant("shop");
     let policy = "every object needs the label cost-centre".to_owned();
-    lab.proxy.on_writes(usize::MAX, Fault::Say(403, policy.clone()), |write| {
-        point(write) == "RemoveTenantFinalizer"
-    });
+    lab.proxy.inject_always("RemoveTenantFinalizer", Fault::Say(403, policy.clone()));
     lab.delete(TENANT, "shop");
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains(&policy), "{text}");

@@ -3,28 +3,24 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use harness::fault::{Fault, point};
+use harness::fault::Fault;
 use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
-use harness::wait_until;
+use harness::{assert_contains, wait_until};
 use serde_json::{Value, json};
-
-use super::crashes::just_before;
 
 /// Binds the Tenant `shop` to the Database `orders`, and waits until both have the phase Bound.
 fn lab_with_bound_orders(id: &str) -> Arc<Lab> {
     let lab = lab_with_available_orders(id);
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
-    lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
+    lab.bound_tenant_for("shop", "orders");
+    lab.until_phase(DATABASE, "orders", "Bound");
     lab
 }
 
 /// Binds the Tenant `shop` to the Database `orders`, but blocks the write that records the Tenant in the Database's status.
 fn bound_before_the_record(id: &str) -> Arc<Lab> {
     let lab = lab_with_available_orders(id);
-    lab.proxy.on_writes(usize::MAX, Fault::FailBefore, |write| point(write) == "RecordBinding");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    lab.proxy.inject_always("RecordBinding", Fault::FailBefore);
+    lab.bound_tenant_for("shop", "orders");
     lab
 }
 
@@ -43,8 +39,7 @@ fn identity(lab: &Lab, tenant: &Value) -> Value {
 /// Deletes the Tenant `shop`, and asserts that another Tenant cannot bind its Database.
 fn delete_original_tenant(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop), "it is on record whose it was");
     assert!(message(&database).contains("spec.tenantRef names no tenant"), "{}", message(&database));
@@ -87,7 +82,7 @@ fn removed_without_the_webhook() {
 /// Database's `spec.tenantRef` and lets a second Tenant try to take the Database.
 fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
     let lab = lab_with_available_orders(id);
-    let taken_off = just_before(&lab, move |lab| {
+    let held_up = lab.just_before("CompleteBinding", move |lab| {
         if is_emptied {
             lab.patch_status(DATABASE, "orders", &Value::Null);
         }
@@ -98,7 +93,6 @@ fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
             std::thread::sleep(Duration::from_millis(50));
         }
     });
-    let held_up = lab.proxy.on_writes(1, taken_off, |write| point(write) == "CompleteBinding");
     lab.tenant_for("shop", "orders");
     wait_until("CompleteBinding was held up", || lab.proxy.hits(held_up) > 0);
     let shop = lab.until(TENANT, "shop", "told", |tenant| {
@@ -164,9 +158,9 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     lab.delete(TENANT, "shop");
     // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
-    lab.proxy.on_writes(1, lab.kill_after_write(), |write| point(write) == "RecordBinding");
+    lab.proxy.inject_once("RecordBinding", lab.kill_after_write());
     lab.start();
-    wait_until("it is killed", || !lab.is_running());
+    lab.until_killed();
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
     lab.start();
     lab.until_gone(TENANT, "shop");
@@ -199,10 +193,7 @@ fn move_to_another_tenant(lab: &Lab) {
         assert!(!reported.contains(other), "{reported}");
     }
     let reported = message(&lab.until_reason(DATABASE, "orders", "Conflict"));
-    assert!(
-        reported.contains("remove it (needs the verb reopen). Then set it to the right tenant"),
-        "{reported}"
-    );
+    assert_contains(&reported, &["remove it (needs the verb reopen). Then set it to the right tenant"]);
     lab.assert_invariants();
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }
@@ -228,8 +219,7 @@ fn restore_to_shop(lab: &Lab) {
 /// to other Tenants.
 fn delete_shop_and_reopen(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.assert_invariants();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop));
@@ -279,8 +269,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
     let lab = lab_with_bound_orders("moved-new-deleted");
     move_to_another_tenant(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
-    lab.delete(TENANT, "thief");
-    lab.until_gone(TENANT, "thief");
+    lab.delete_and_wait(TENANT, "thief");
     lab.assert_invariants();
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "what it left is not released");
     let shop = lab.get(TENANT, "shop");
@@ -295,10 +284,8 @@ fn moved_to_a_tenant_that_is_then_deleted() {
 fn moved_and_the_database_is_deleted() {
     let lab = lab_with_bound_orders("moved-db-deleted");
     move_to_another_tenant(&lab);
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
-    lab.delete(DATABASE, "orders");
-    lab.until_gone(DATABASE, "orders");
+    lab.delete_and_wait(TENANT, "shop");
+    lab.delete_and_wait(DATABASE, "orders");
     lab.until_reason(TENANT, "thief", "NotAvailable");
     lab.assert_invariants();
 }

@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use covenant::api::names;
 use harness::fault::{Fault, Request};
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
+use harness::lab::{
+    DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_orders_bound_to_shop, message,
+    ready, uid,
+};
 use harness::wait_until;
 use serde_json::{Value, json};
 
@@ -53,16 +56,13 @@ fn trigger_reconcile(lab: &Lab, kind: &str, name: &str, number: usize) {
 #[test]
 #[ignore = "slow"]
 fn a_tenant_that_cannot_be_read_is_not_gone() {
-    let lab = lab_with_available_orders("unreadable-tenant");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("unreadable-tenant");
     lab.assert_invariants();
     let shops = |read: &Request| read.resource() == ["postgresqltenants", "shop"];
     // Delete the Tenant while the controller is down. The controller must not move the Database to the phase Released until
     // a read confirms that the Tenant is gone.
     lab.kill();
-    lab.patch(TENANT, "shop", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(TENANT, "shop");
+    lab.force_delete(TENANT, "shop");
     while_reads_fail(&lab, shops, |_| lab.restart());
     lab.until_reason(DATABASE, "orders", "Released");
     lab.assert_invariants();
@@ -71,16 +71,13 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
 #[test]
 #[ignore = "slow"]
 fn a_database_that_cannot_be_read_is_not_lost() {
-    let lab = lab_with_available_orders("unreadable-database");
-    lab.tenant_for("shop", "orders");
-    lab.until_bound("shop");
+    let lab = lab_with_orders_bound_to_shop("unreadable-database");
     lab.until_quiet();
     let its_database = |read: &Request| read.resource() == ["postgresqldatabases", "orders"];
     // Delete the Database while the controller is down. The controller must not report DatabaseLost until a read confirms
     // that the Database is gone.
     lab.kill();
-    lab.patch(DATABASE, "orders", &json!({"metadata": {"finalizers": null}})).unwrap();
-    lab.delete(DATABASE, "orders");
+    lab.force_delete(DATABASE, "orders");
     while_reads_fail(&lab, its_database, |_| lab.restart());
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.assert_invariants();
@@ -150,8 +147,7 @@ fn restart_with_empty_status(lab: &Lab, objects: &[(&str, &str)]) {
 #[ignore = "slow"]
 fn emptied_records_grant_nothing() {
     let lab = lab_with_available_orders("emptied-records");
-    lab.tenant_for("shop", "orders");
-    let bound = lab.until_bound("shop");
+    let bound = lab.bound_tenant_for("shop", "orders");
     lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     let both = [(TENANT, "shop"), (DATABASE, "orders")];
@@ -159,12 +155,11 @@ fn emptied_records_grant_nothing() {
         restart_with_empty_status(&lab, objects);
         let again = lab.until_bound("shop");
         assert_eq!(again["status"]["databaseRef"], bound["status"]["databaseRef"], "{objects:?}");
-        lab.until(DATABASE, "orders", "Bound", |database| database["status"]["phase"] == "Bound");
+        lab.until_phase(DATABASE, "orders", "Bound");
         lab.until_reason(TENANT, "thief", "Conflict");
         lab.assert_invariants();
     }
-    lab.delete(TENANT, "shop");
-    lab.until_gone(TENANT, "shop");
+    lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     restart_with_empty_status(&lab, &[(DATABASE, "orders")]);
     let database = lab.until_reason(DATABASE, "orders", "Released");
@@ -221,8 +216,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     lab.patch_status(TENANT, &long, &json!({"conditions": null}));
     lab.until_reason(TENANT, &long, "InvalidSpec");
     for name in [long.as_str(), "1"] {
-        lab.delete(TENANT, name);
-        lab.until_gone(TENANT, name);
+        lab.delete_and_wait(TENANT, name);
     }
     let database = bound["status"]["databaseRef"]["name"].as_str().unwrap();
     lab.until_reason(DATABASE, database, "Released");
@@ -237,8 +231,8 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     let shop = lab.tenant("shop");
     lab.until_bound("shop");
     let name = format!("tenant-{}", uid(&shop));
-    lab.until(DATABASE, &name, "Bound", |database| database["status"]["phase"] == "Bound");
-    lab.patch(DATABASE, &name, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    lab.until_phase(DATABASE, &name, "Bound");
+    lab.set_reclaim_policy(&name, "Delete");
     let is_ours = |step: &&String| !step.starts_with("claim-") && !step.starts_with("instance-");
     let ours = || lab.write_steps().iter().filter(is_ours).count();
     wait_until("both statuses are written", || ours() >= 7);

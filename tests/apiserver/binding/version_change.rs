@@ -35,8 +35,7 @@ fn set_condition_times(lab: &Lab, kind: &str, name: &str, time: &str) {
 fn clock_skew_changes_nothing() {
     for (id, time) in [("clock-past", "1970-01-01T00:00:00Z"), ("clock-future", "2999-12-31T23:59:59Z")] {
         let lab = lab_with_available_orders(id);
-        lab.tenant_for("shop", "orders");
-        let first = uid(&lab.until_bound("shop"));
+        let first = uid(&lab.bound_tenant_for("shop", "orders"));
         lab.delete(TENANT, "shop");
         lab.until_reason(DATABASE, "orders", "Released");
         lab.tenant("bound");
@@ -58,8 +57,7 @@ fn clock_skew_changes_nothing() {
         // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
         lab.reopen("orders", &first).unwrap();
         lab.until_bound("waits");
-        lab.delete(TENANT, "bound");
-        lab.until_gone(TENANT, "bound");
+        lab.delete_and_wait(TENANT, "bound");
         lab.until_reason(DATABASE, of_bound, "Released");
         lab.assert_invariants();
     }
@@ -150,22 +148,18 @@ fn rollback_preserves_state_of_a_newer_version() {
     }
     // When this controller updates the objects, it must keep the newer version's finalizer and condition.
     lab.delete(TENANT, "shop0");
-    lab.until(TENANT, "shop0", "held by the other alone", |tenant| {
-        tenant["metadata"]["finalizers"] == json!([theirs])
-    });
+    lab.until_only_finalizer(TENANT, "shop0", theirs);
     let has_theirs = |object: &Value| {
         let conditions = object["status"]["conditions"].as_array().unwrap();
         conditions.iter().any(|condition| condition["message"] == later["message"])
     };
     assert!(has_theirs(&lab.get(TENANT, "shop0")));
-    lab.patch(TENANT, "shop0", &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.remove_finalizers(TENANT, "shop0");
     let released = lab.until_reason(DATABASE, database, "Released");
     assert!(has_theirs(&released), "{}", message(&released));
     lab.delete(DATABASE, database);
-    lab.until(DATABASE, database, "held by the other alone", |found| {
-        found["metadata"]["finalizers"] == json!([theirs])
-    });
-    lab.patch(DATABASE, database, &json!({"metadata": {"finalizers": null}})).unwrap();
+    lab.until_only_finalizer(DATABASE, database, theirs);
+    lab.remove_finalizers(DATABASE, database);
     lab.until_gone(DATABASE, database);
     wait_until("its claims go with it", || lab.claims().len() == 8);
     lab.assert_invariants();

@@ -35,9 +35,7 @@ fn until_writes(setup: &CertificateSetup, least: usize) -> usize {
 #[test]
 #[ignore = "slow"]
 fn drift_is_corrected_with_one_write_and_an_event() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     let port = setup.start_controller(&CONTROLLER);
     setup.until_ready();
     setup.until_strict();
@@ -75,9 +73,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
 #[test]
 #[ignore = "slow"]
 fn user_owned_fields_are_left_alone() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     setup.start_controller(&CONTROLLER);
     setup.until_strict();
     let before = until_writes(&setup, SETUP_WRITES);

@@ -48,9 +48,7 @@ fn contract(name: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn emergency_recipe_unblocks_writes_and_can_be_undone() {
-    let setup = &CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = &CertificateSetup::with_registered_webhook();
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     setup.until_strict();
     setup.kill("webhook");

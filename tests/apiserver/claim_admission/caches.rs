@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use covenant::controlplane::{KUBE_APISERVER, Signal};
-use harness::{Finished as _, eventually, wait_until};
+use harness::{Finished as _, assert_contains, eventually, wait_until};
 use serde_json::json;
 
 use super::{GROUP, database, dynamic, instance, refused, start};
@@ -34,14 +34,8 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
         (others && tenants.1.contains("cannot list")).then(|| covenant.webhook_health("/readyz"))?
     });
     assert_eq!(code, 503, "{text}");
-    assert!(
-        text.contains("[-]postgresqltenants failed") && text.contains("cannot list postgresqltenants"),
-        "{text}"
-    );
-    assert!(
-        text.contains("[+]postgresqldatabases ok") && text.contains("[+]postgresqlinstances ok"),
-        "{text}"
-    );
+    assert_contains(&text, &["[-]postgresqltenants failed", "cannot list postgresqltenants"]);
+    assert_contains(&text, &["[+]postgresqldatabases ok", "[+]postgresqlinstances ok"]);
     // If the unready webhook is called anyway, it must not warn about missing objects, because its cache is incomplete. It
     // still rejects conflicts with the objects that it has cached.
     covenant.wait_until_asked();

@@ -92,6 +92,12 @@ fn bound(covenant: &WebhookCluster, namespace: &str) -> String {
     format!("tenant-{uid}")
 }
 
+fn set_tenant_finalizers(covenant: &WebhookCluster, namespace: &str, finalizers: &Value) {
+    let patch = json!({"metadata": {"finalizers": finalizers}}).to_string();
+    let arguments = ["patch", "postgresqltenant", "shop", "-n", namespace, "--type=merge", "-p", &patch];
+    covenant.cluster.kubectl(&arguments).success();
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_terminating_tenant_still_keeps_its_database() {
@@ -99,11 +105,8 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let shop = covenant.namespace("terminating");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
-    let hold = r#"{"metadata": {"finalizers": ["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]}}"#;
-    covenant
-        .cluster
-        .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", hold])
-        .success();
+    let held = json!(["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]);
+    set_tenant_finalizers(&covenant, &shop, &held);
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
     let releasing =
         covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Releasing");
@@ -115,11 +118,7 @@ fn a_terminating_tenant_still_keeps_its_database() {
     covenant.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
     wait_until("the webhook knows of the release", || reopen(&covenant, &name).failure() == text);
-    let off = r#"{"metadata": {"finalizers": null}}"#;
-    covenant
-        .cluster
-        .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
-        .success();
+    set_tenant_finalizers(&covenant, &shop, &json!(null));
     wait_until("it is opened once the Tenant is gone", || reopen(&covenant, &name).is_success());
     let _controller = covenant.start_controller();
     let opened =
@@ -136,11 +135,7 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     let name = bound(&covenant, &shop);
     covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Bound");
     drop(controller);
-    let off = r#"{"metadata": {"finalizers": null}}"#;
-    covenant
-        .cluster
-        .kubectl(&["patch", "postgresqltenant", "shop", "-n", &shop, "--type=merge", "-p", off])
-        .success();
+    set_tenant_finalizers(&covenant, &shop, &json!(null));
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
     let text = "cannot be removed before the release of the database is recorded; set reclaimPolicy Retain to keep the data, \
                 delete the tenant, and wait for phase Released";

@@ -185,18 +185,11 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
 
     // Stop serving `v1` again. The contracts must keep following changes to the ExternalSecrets.
     site.serve([false, true]);
-    site.report_through(
-        V1BETA1,
-        "web",
-        &status(("False", "SecretSyncedError"), "web", Some((1, clock::now()))),
-    );
-    site.until_sync_is("web", "False", "ExternalSecretNotReady");
-    site.report_through(
-        V1BETA1,
-        "old",
-        &status(("False", "SecretSyncedError"), "old", Some((1, clock::now()))),
-    );
-    site.until_sync_is("old", "False", "ExternalSecretNotReady");
+    for name in ["web", "old"] {
+        let failed = status(("False", "SecretSyncedError"), name, Some((1, clock::now())));
+        site.report_through(V1BETA1, name, &failed);
+        site.until_sync_is(name, "False", "ExternalSecretNotReady");
+    }
 
     // Stop serving the watched version. The API server does not close that watch until it times out.
     site.serve([true, false]);
@@ -229,8 +222,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
 #[ignore = "slow"]
 fn operator_statuses_map_to_conditions() {
     let site = Site::new("operator");
-    let controller = Controller::alone(&site.namespace);
-    controller.ready();
+    let controller = Controller::ready_in(&site.namespace);
     let now = clock::now();
     let long_ago = now - SignedDuration::from_hours(2);
     let failed = ("False", "SecretSyncedError");
@@ -284,8 +276,7 @@ fn operator_statuses_map_to_conditions() {
 #[test]
 fn a_contract_follows_its_external_secret() {
     let site = Site::new("producer");
-    let controller = Controller::alone(&site.namespace);
-    controller.ready();
+    let controller = Controller::ready_in(&site.namespace);
     site.contract("web", V1);
     site.until_sync_is("web", "False", "ExternalSecretNotFound");
     let uid = site.external_secret("web", V1BETA1, &json!({"refreshInterval": "1h"}));

@@ -38,8 +38,7 @@ fn traces(value: &str) -> Vec<String> {
 #[test]
 fn secret_values_appear_in_no_output() {
     let namespace = &namespace("leaks");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     let keys: Vec<_> = ["JSON", "URI", "PEM", "None"]
         .iter()
         .flat_map(|format| {

@@ -14,8 +14,7 @@ use serde_json::{Value, json};
 #[test]
 fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
     let namespace = &namespace("follow");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", namespace.as_str(), "web"];
     let found = until(&object, "SecretExists", "False", "SecretNotFound");
@@ -56,8 +55,7 @@ fn conditions_follow_a_secret_that_is_made_changed_and_deleted() {
 #[ignore = "slow"]
 fn replacing_an_immutable_secret_emits_an_event() {
     let namespace = &namespace("replaced");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", namespace.as_str(), "web"];
     let reported = || {
@@ -139,8 +137,7 @@ fn second_reconcile_and_restart_write_nothing() {
 #[ignore = "slow"]
 fn invalid_contract_is_reported_and_does_not_block_others() {
     let namespace = &namespace("faulty");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     let faulty = json!({
         "secretRef": {"name": "web"},
@@ -194,8 +191,7 @@ fn invalid_contract_is_reported_and_does_not_block_others() {
 #[ignore = "slow"]
 fn status_writes_are_rate_limited_and_converge() {
     let namespace = &namespace("toggle");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", namespace.as_str(), "web"];
     for round in 0..20 {
@@ -265,8 +261,7 @@ fn controller_waits_for_a_missing_crd() {
 #[ignore = "slow"]
 fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
     let namespace = &namespace("min-validity");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     let spec =
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "ca.crt", "minValidity": "1h"}]});
     apply(&contract(namespace, "web", &spec));

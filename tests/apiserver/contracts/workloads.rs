@@ -59,8 +59,7 @@ const KINDS: [&str; 3] = ["DaemonSet", "Deployment", "StatefulSet"];
 #[test]
 fn the_condition_follows_workloads_that_are_made_changed_and_deleted() {
     let namespace = &namespace("workloads");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &consumed_by(&KINDS.map(|kind| (kind, "web")))));
     let object = ["secretcontract", namespace.as_str(), "web"];
@@ -128,8 +127,7 @@ fn reads(namespace: &str, name: &str) -> usize {
 #[ignore = "slow"]
 fn workload_status_change_triggers_no_reconcile() {
     let namespace = &namespace("status-only");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     for name in ["web", "mark"] {
         apply(&workload(namespace, "Deployment", name, &good()).to_string());
@@ -239,8 +237,7 @@ fn forbidden_workload_makes_the_status_unknown() {
 #[ignore = "slow"]
 fn jobs_are_watched_only_once_a_contract_names_one() {
     let namespace = &namespace("jobs");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     let was_requested = |resource: &str| {
         let is_it = |object: &AuditObject| object.resource == resource && object.namespace == *namespace;
         audit(cluster()).iter().any(|event| event.object_ref.as_ref().is_some_and(is_it))

@@ -89,15 +89,17 @@ fn full_refusal(user: &str, contract: &str) -> String {
     )
 }
 
+fn create_as_admin(contract: &Value) {
+    cluster().kubectl_with_input(&["create", "-f", "-"], &contract.to_string()).success();
+}
+
 #[test]
 #[ignore = "slow"]
 fn largest_contract_is_allowed_with_get_on_each_object() {
     let namespace = namespace("author-all");
     let author = User::new("author-all").with_rules(&namespace, &rules(None));
     author.kubectl(&["create", "-f", "-"], &contract(&namespace, "mine", &full_spec()).to_string()).success();
-    cluster()
-        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "admins", &full_spec()).to_string())
-        .success();
+    create_as_admin(&contract(&namespace, "admins", &full_spec()));
 
     // The author may also update the contract. This edit changes a required key and every workload reference, so the policy
     // rechecks the author's access to the Secret and to every workload.
@@ -188,9 +190,7 @@ fn update_checks_only_the_changed_references() {
         "workloadRefs": workload_refs(&[("Deployment", "a".to_owned()), ("StatefulSet", "b".to_owned())]),
         "rotation": {"maxAge": "720h"},
     });
-    cluster()
-        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &stored).to_string())
-        .success();
+    create_as_admin(&contract(&namespace, "stored", &stored));
     let refused = |edit: &Value, asked: &str| {
         let answer = patch(&author, &namespace, edit).failure();
         let expected = format!("{POLICY}user \"author-edit\" must be allowed to get each of: {asked}");
@@ -254,9 +254,7 @@ fn update_checks_only_the_changed_references() {
 #[ignore = "slow"]
 fn status_update_needs_no_extra_permission() {
     let namespace = namespace("author-status");
-    cluster()
-        .kubectl_with_input(&["create", "-f", "-"], &contract(&namespace, "stored", &full_spec()).to_string())
-        .success();
+    create_as_admin(&contract(&namespace, "stored", &full_spec()));
     let controller = User::new("author-status").with_rules(
         &namespace,
         &json!([{"apiGroups": ["secrets.codepop.tech"], "resources": ["secretcontracts", "secretcontracts/status"], "verbs": ["get", "patch"]}]),

@@ -2,9 +2,10 @@
 //! users that have the ClusterRoles from `manifests/`.
 
 use harness::user::User;
-use harness::{Finished, cluster, eventually};
+use harness::{Finished, assert_contains, cluster, eventually};
 use serde_json::{Value, json};
 
+const DATABASES: &str = "postgresqldatabases.database.ayatori.ddupan.top";
 const GROUP: &str = "database.ayatori.ddupan.top";
 
 fn denied_by(policy: &str) -> String {
@@ -35,25 +36,14 @@ fn create(user: &User, object: &Value) -> covenant::controlplane::Output {
 }
 
 fn patch(user: &User, name: &str, edit: &Value) -> covenant::controlplane::Output {
-    user.kubectl(
-        &[
-            "patch",
-            "postgresqldatabases.database.ayatori.ddupan.top",
-            name,
-            "--type=merge",
-            "--patch",
-            &edit.to_string(),
-        ],
-        "",
-    )
+    user.kubectl(&["patch", DATABASES, name, "--type=merge", "--patch", &edit.to_string()], "")
 }
 
 /// Repeats the patch as a dry run until it is denied, and returns the error. It polls because a newly installed policy takes
 /// a moment to become active.
 fn refusal(user: &User, name: &str, edit: &Value) -> String {
     let edit = edit.to_string();
-    let databases = "postgresqldatabases.database.ayatori.ddupan.top";
-    let dry_run = ["patch", databases, name, "--dry-run=server", "--type=merge", "--patch", &edit];
+    let dry_run = ["patch", DATABASES, name, "--dry-run=server", "--type=merge", "--patch", &edit];
     eventually(&format!("the edit of {name} is refused"), || {
         let output = user.kubectl(&dry_run, "");
         (!output.is_success()).then_some(output.stderr)
@@ -64,15 +54,7 @@ fn refusal(user: &User, name: &str, edit: &Value) -> String {
 fn set_status(name: &str, status: &Value) {
     let edit = json!({"status": status}).to_string();
     cluster()
-        .kubectl(&[
-            "patch",
-            "postgresqldatabases.database.ayatori.ddupan.top",
-            name,
-            "--subresource=status",
-            "--type=merge",
-            "--patch",
-            &edit,
-        ])
+        .kubectl(&["patch", DATABASES, name, "--subresource=status", "--type=merge", "--patch", &edit])
         .success();
 }
 
@@ -209,17 +191,11 @@ fn nobody_reopens_a_database_that_is_being_released_or_deleted() {
     bound("reopen-deleting");
     let finalizer = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     patch(&admin, "reopen-deleting", &finalizer).success();
-    admin
-        .kubectl(
-            &["delete", "postgresqldatabases.database.ayatori.ddupan.top", "reopen-deleting", "--wait=false"],
-            "",
-        )
-        .success();
+    admin.kubectl(&["delete", DATABASES, "reopen-deleting", "--wait=false"], "").success();
     let answer = patch(&admin, "reopen-deleting", &edit).failure();
-    assert!(
-        answer.contains("spec.tenantRef cannot be removed from a database that is being deleted")
-            && answer.contains("#undo-a-deletion"),
-        "{answer}"
+    assert_contains(
+        &answer,
+        &["spec.tenantRef cannot be removed from a database that is being deleted", "#undo-a-deletion"],
     );
     patch(&admin, "reopen-deleting", &json!({"metadata": {"finalizers": null}})).success();
 }
@@ -250,17 +226,11 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
 
     create(&admin, &database("policy-2", None)).success();
     patch(&admin, "policy-2", &json!({"metadata": {"finalizers": ["example.com/hold"]}})).success();
-    admin
-        .kubectl(
-            &["delete", "postgresqldatabases.database.ayatori.ddupan.top", "policy-2", "--wait=false"],
-            "",
-        )
-        .success();
+    admin.kubectl(&["delete", DATABASES, "policy-2", "--wait=false"], "").success();
     let answer = patch(&admin, "policy-2", &to_delete).failure();
-    assert!(
-        answer.contains("spec.reclaimPolicy is frozen, the database is being deleted")
-            && answer.contains("#undo-a-deletion"),
-        "{answer}"
+    assert_contains(
+        &answer,
+        &["spec.reclaimPolicy is frozen, the database is being deleted", "#undo-a-deletion"],
     );
     patch(&admin, "policy-2", &json!({"metadata": {"finalizers": null}})).success();
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use harness::controller::Controller;
-use harness::fault::{Fault, Proxy};
+use harness::fault::Fault;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -20,8 +20,7 @@ impl Application {
 #[test]
 #[ignore = "slow"]
 fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let flags =
         app.flags().map(|flag| if flag == "--restart-delay=1s" { "--restart-delay=8s" } else { flag });
     let _controller = Controller::start(&app.namespace, &flags);
@@ -37,8 +36,7 @@ fn a_key_that_keeps_changing_does_not_hold_back_the_restart() {
 
 #[test]
 fn an_ignored_key_restarts_nothing_and_its_edit_cancels_nothing() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
     app.until_pods_current("Unknown", "NoRecord");
@@ -66,11 +64,11 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     app.kubectl("scale deployment/web --replicas=0").success();
     wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let reads = proxy
         .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
-    let controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let controller = app.start_controller_via(&proxy, &app.flags());
     // The first list of each watch enqueues the contract, which must not be counted below.
     controller.ready();
     let contract = app.until_pods_current("True", "AllPodsCurrent");
@@ -112,14 +110,14 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
     controller.kill();
 
     // Take the Pod from its new owner just before each list, so that the count always comes before the adoption.
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let (cluster, namespace) = (app.cluster, app.namespace.clone());
     let orphan = move || {
         cluster.patch("pod", &namespace, "ledger-0", &json!({"metadata": {"ownerReferences": null}}));
     };
     proxy.on_reads(usize::MAX, Fault::First(Arc::new(orphan)), |read| read.resource() == ["pods"]);
     app.cluster.create(&set);
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     let is_counted = |contract: &Value| contract["status"]["workloads"][0]["outdatedPods"].is_number();
     let contract = app.cluster.wait_for("sctr", &app.namespace, "web", is_counted);
     assert_eq!(contract["status"]["workloads"][0]["outdatedPods"], 1);
@@ -128,8 +126,7 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
 #[test]
 #[ignore = "slow"]
 fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);
     app.until_pods_current("Unknown", "NoRecord");

@@ -1,6 +1,5 @@
 //! Tests a release that arrives before a key that its volume needs.
 
-use harness::eventually;
 use serde_json::json;
 
 use super::{Application, FUTURE, LONG_AGO};
@@ -8,16 +7,13 @@ use super::{Application, FUTURE, LONG_AGO};
 #[test]
 #[ignore = "slow"]
 fn a_pod_that_has_waited_for_a_key_of_its_volume_is_not_restarted() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let volume = json!({"name": "web", "secret": {"secretName": "web", "items": [{"key": "license", "path": "license"}]}});
     let container =
         json!({"name": "web", "image": "web", "volumeMounts": [{"name": "web", "mountPath": "/etc/web"}]});
     let release = json!({"spec": {"template": {"spec": {"volumes": [volume], "containers": [container]}}}});
     app.cluster.patch("deployment", &app.namespace, "web", &release);
-    let waiting = eventually("the new Pod", || {
-        app.cluster.list("pods", &app.namespace).into_iter().find(|pod| pod["status"]["phase"] == "Pending")
-    });
+    let waiting = app.until_pending_pod();
     let status = format!("{}/status", waiting["metadata"]["name"].as_str().unwrap());
     app.cluster.patch("pod", &app.namespace, &status, &json!({"status": {"startTime": LONG_AGO}}));
     let _controller = app.start_controller(&app.flags());

@@ -10,10 +10,9 @@ use serde_json::{Value, json};
 use super::{Application, FUTURE, LONG_AGO};
 
 impl Application {
-    /// Like `new`, but the Pod also takes the key `token` of the Secret `mail`, which has a contract of that name.
+    /// Like `restartable`, but the Pod also takes the key `token` of the Secret `mail`, which has a contract of that name.
     pub(super) fn with_mail() -> Self {
-        let app = Self::with_restart_on_change();
-        app.allow_restarts();
+        let app = Self::restartable();
         app.set_mail("first");
         let variable =
             json!({"name": "MAIL", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "token"}}});
@@ -135,8 +134,7 @@ fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() 
 #[test]
 #[ignore = "slow"]
 fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.set_key("TOKEN", "made-up");
     app.set_key("PROXY", "made-up");
     let _controller = app.start_controller(&app.flags());
@@ -164,8 +162,7 @@ fn a_removed_key_blocks_until_it_is_optional_or_the_workload_is_rolled_out() {
 #[test]
 #[ignore = "slow"]
 fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.kubectl("delete secret web").success();
     app.cluster.create(&json!({"apiVersion": "v1", "kind": "Secret", "type": "servicebinding.io/postgresql",
         "metadata": {"name": "web", "namespace": app.namespace}, "stringData": {"password": "first", "URL": "made-up"}}));
@@ -177,8 +174,7 @@ fn a_key_that_leaves_the_secret_of_a_tenant_blocks_nothing() {
 #[test]
 #[ignore = "slow"]
 fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.set_key("pin", "short");
     app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "forgotten", "namespace": app.namespace}, "spec": {

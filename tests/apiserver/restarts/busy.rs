@@ -19,11 +19,18 @@ fn lists_web(read: &Request) -> bool {
 }
 
 impl Application {
+    pub(super) fn start_proxy(&self) -> Proxy {
+        Proxy::start(self.cluster, "covenant-controller", &self.namespace)
+    }
+
+    pub(super) fn start_controller_via(&self, proxy: &Proxy, flags: &[&str]) -> Controller {
+        Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, flags)
+    }
+
     /// Starts a controller behind a proxy, and waits until it has evaluated the contract `web`.
     fn start_controller_behind_proxy(&self) -> (Proxy, Controller) {
-        let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
-        let controller =
-            Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
+        let proxy = self.start_proxy();
+        let controller = self.start_controller_via(&proxy, &self.flags());
         self.touch_secret("started");
         (proxy, controller)
     }

@@ -4,7 +4,7 @@
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::contracts::condition;
 use harness::controller::Controller;
-use harness::fault::{Gate, Proxy};
+use harness::fault::Gate;
 use harness::{Cluster, Finished as _, cluster, namespace};
 use serde_json::{Value, json};
 
@@ -40,7 +40,7 @@ fn label(value: &str) -> Value {
 
 /// Replaces the Pod of the Deployment `web` by an old one with this spec.
 pub(super) fn roll_out(app: &Application, pod: &Value) {
-    app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"template": {"spec": pod}}}));
+    app.change_deployment(&json!({"template": {"spec": pod}}));
     app.start_pod(LONG_AGO);
     app.kubectl("rollout status deployment/web").success();
 }
@@ -48,13 +48,12 @@ pub(super) fn roll_out(app: &Application, pod: &Value) {
 #[test]
 #[ignore = "slow"]
 fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let secrets = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
     roll_out(&app, &json!({"containers": [{"name": "web", "image": "web", "envFrom": secrets}]}));
     create_contract(app.cluster, &app.namespace, "mail", "web");
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let proxy = app.start_proxy();
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     for name in ["web", "mail"] {
         write(app.cluster, &app.namespace, name, &label("1"));
     }
@@ -74,8 +73,7 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
 #[test]
 #[ignore = "slow"]
 fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.kubectl("create deployment other --image=web").success();
     app.start_pod(LONG_AGO);
     create_contract(app.cluster, &app.namespace, "other", "other");
@@ -96,10 +94,10 @@ fn a_running_restart_counts_against_the_limit_also_for_a_new_leader() {
     assert_waits(&revocation(), "with the first leader");
 
     first.kill();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let gate = Gate::default();
     proxy.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secretcontracts", "web"]);
-    let _second = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
+    let _second = app.start_controller_via(&proxy, &flags);
     gate.until_holding();
     assert_waits(&label("2"), "before the new leader has read the running restart");
     gate.open();
@@ -126,12 +124,7 @@ fn an_edit_counts_the_pods_again_although_all_were_current() {
     assert_eq!(changed["workloads"][0]["reason"], "AllPodsCurrent", "the kubelet refreshes a mount");
 
     // This says that the program reads its files only once.
-    app.cluster.patch(
-        "sctr",
-        &app.namespace,
-        "web",
-        &json!({"spec": {"rotation": {"restartOnChange": true}}}),
-    );
+    app.change_contract(&json!({"rotation": {"restartOnChange": true}}));
     let edited =
         app.cluster.wait_for("sctr", &app.namespace, "web", |it| it["status"]["observedGeneration"] == 2);
     assert_eq!(condition(&edited, "PodsCurrent"), Some(("False".to_owned(), "PodsOutdated".to_owned())));

@@ -60,8 +60,7 @@ fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
 #[test]
 #[ignore = "slow"]
 fn only_a_key_that_becomes_empty_blocks_the_restart() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.set_key("mail", "old");
     app.set_key("proxy", "");
     let first = Controller::start(&app.namespace, &app.flags());

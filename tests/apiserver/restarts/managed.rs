@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use harness::controller::Controller;
-use harness::fault::{Fault, Proxy};
+use harness::fault::Fault;
 use harness::program::{covenant, unwrapped};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -15,10 +14,9 @@ fn owners(api_version: &str, kind: &str, name: &str) -> Value {
 }
 
 impl Application {
-    /// Like `new`, but the Deployment is scaled to zero, and a ReplicaSet of the Argo Rollout `name` runs its template.
+    /// Like `restartable`, but the Deployment is scaled to zero, and a ReplicaSet of the Argo Rollout `name` runs its template.
     fn with_fake_rollout(name: &str) -> Self {
-        let app = Self::with_restart_on_change();
-        app.allow_restarts();
+        let app = Self::restartable();
         let deployment =
             app.cluster.patch("deployment", &app.namespace, "web", &json!({"spec": {"replicas": 0}}));
         wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
@@ -48,9 +46,9 @@ impl Application {
 fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is_never_patched() {
     let app = Application::with_fake_rollout("web");
     let command = format!("kubectl argo rollouts restart web --namespace {}", app.namespace);
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.assert_advice(&command);
 

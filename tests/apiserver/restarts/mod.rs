@@ -21,9 +21,9 @@ use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::controlplane::{Output, Signal};
 use harness::contracts::{MANIFESTS, apply, get, until};
 use harness::controller::Controller;
-use harness::fault::{Fault, Proxy};
+use harness::fault::Fault;
 use harness::program::{Run, covenant, unwrapped};
-use harness::{Cluster, Finished as _, cluster, namespace, wait_until};
+use harness::{Cluster, Finished as _, assert_contains, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
 const ACCOUNT: &str = "--as=system:serviceaccount:covenant-system:covenant-controller";
@@ -37,6 +37,13 @@ struct Application {
 }
 
 impl Application {
+    /// The contract sets `restartOnChange`, and the controller has the role for restarts.
+    fn restartable() -> Self {
+        let app = Self::with_restart_on_change();
+        app.allow_restarts();
+        app
+    }
+
     fn with_restart_on_change() -> Self {
         Self::new(true)
     }
@@ -74,12 +81,8 @@ impl Application {
         let status = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": time}}}]}});
         let pod = self.until_pending_pod();
-        self.cluster.patch(
-            "pod",
-            &self.namespace,
-            &format!("{}/status", pod["metadata"]["name"].as_str().unwrap()),
-            &status,
-        );
+        let name = format!("{}/status", pod["metadata"]["name"].as_str().unwrap());
+        self.cluster.patch("pod", &self.namespace, &name, &status);
     }
 
     fn allow_restarts(&self) {
@@ -152,9 +155,9 @@ impl Application {
 fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::without_restart_on_change();
     app.kubectl("rollout status deployment/web").success();
-    let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let controller = Controller::start_with(cluster(), &proxy.kubeconfig, &app.namespace, &app.flags());
+    let controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.touch_secret("1");
     assert_eq!(proxy.hits(lists), 1, "Pods are not listed again while nothing changes for them");
@@ -163,11 +166,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     app.until_pods_current("False", "PodsOutdated");
     let report = app.status(&[]);
     assert_eq!((report.code, app.status(&["--wait=0s"]).code), (0, 1), "{}", report.out);
-    assert!(
-        report.out.contains("Deployment \"web\": 1 of 1 Pods started before the Secret changed"),
-        "{}",
-        report.out
-    );
+    assert_contains(&report.out, &["Deployment \"web\": 1 of 1 Pods started before the Secret changed"]);
     let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
     assert_eq!(app.kubectl(command).success(), "deployment.apps/web restarted\n");
     app.start_pod("2100-01-01T00:00:00Z");
@@ -210,18 +209,14 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.set_key("password", "second");
-    assert!(
-        app.until_pods_current("False", "RestartBlocked")["status"]
-            .to_string()
-            .contains("manifests/restarts")
-    );
+    let status = app.until_pods_current("False", "RestartBlocked")["status"].to_string();
+    assert!(status.contains("manifests/restarts"), "{status}");
     app.set_key("password", "bad");
     until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
     app.allow_restarts();
     app.touch_secret("1");
-    assert!(
-        app.until_pods_current("False", "RestartBlocked")["status"].to_string().contains("faulty Secret")
-    );
+    let status = app.until_pods_current("False", "RestartBlocked")["status"].to_string();
+    assert!(status.contains("faulty Secret"), "{status}");
     assert_eq!(app.generation(), 1);
 
     app.set_key("password", "third");
@@ -236,8 +231,7 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
 #[test]
 #[ignore = "slow"]
 fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let flags = [
         "--leader-elect=false",
         "--restart-delay=1h",
@@ -269,11 +263,8 @@ fn revocation_restarts_immediately_and_only_once_but_a_later_change_waits() {
     let third = Controller::start(&format!("{}-3", app.namespace), &flags);
     app.touch_secret("1");
     app.set_key("password", "ordinary");
-    assert!(
-        app.until_pods_current("False", "RestartPending")["status"]
-            .to_string()
-            .contains("the restart waits until")
-    );
+    let status = app.until_pods_current("False", "RestartPending")["status"].to_string();
+    assert!(status.contains("the restart waits until"), "{status}");
     assert_eq!(app.generation(), 3);
     third.kill();
 }
@@ -311,8 +302,7 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
 
 #[test]
 fn controller_may_patch_only_the_restart_annotation() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let patch = |patch: &Value| {
         let arguments = [
             "patch",
@@ -346,9 +336,8 @@ fn controller_may_patch_only_the_restart_annotation() {
 #[test]
 #[ignore = "slow"]
 fn one_change_causes_one_restart_despite_crashes() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
-    let proxy = Proxy::start(cluster(), "covenant-controller", &app.namespace);
+    let app = Application::restartable();
+    let proxy = app.start_proxy();
     // Kill the controller before and after each write of a restart. Each string below matches the body of one write. In
     // order, the writes record the Secret change, mark the restart as running, patch the Deployment, and report completion.
     let writes = ["changedTime", "\"state\":\"Running\"", "secret-changed-at", "AllPodsCurrent"];
@@ -382,8 +371,7 @@ fn one_change_causes_one_restart_despite_crashes() {
 #[test]
 #[ignore = "slow"]
 fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
     let workloads = json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"},
         {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);

@@ -2,24 +2,17 @@
 
 use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
-use harness::controller::Controller;
-use harness::fault::{Fault, Gate, Proxy};
+use harness::fault::{Fault, Gate};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
 use super::{Application, FUTURE, LONG_AGO};
 
 impl Application {
-    /// Like `new`, but the contract lists the StatefulSet `ledger` second. A rollout of the Deployment is stuck after a second.
+    /// Like `restartable`, but the contract lists the StatefulSet `ledger` second. A rollout of the Deployment is stuck after a second.
     pub(super) fn with_ledger() -> Self {
-        let app = Self::with_restart_on_change();
-        app.allow_restarts();
-        app.cluster.patch(
-            "deployment",
-            &app.namespace,
-            "web",
-            &json!({"spec": {"progressDeadlineSeconds": 1}}),
-        );
+        let app = Self::restartable();
+        app.change_deployment(&json!({"progressDeadlineSeconds": 1}));
         let labels = json!({"app": "ledger"});
         app.cluster.create(&json!({"apiVersion": "apps/v1", "kind": "StatefulSet",
             "metadata": {"name": "ledger", "namespace": app.namespace},
@@ -90,12 +83,7 @@ fn a_stuck_deployment_is_tried_again_and_the_stateful_set_waits_for_it() {
 /// The contract `zone` has begun a restart of the Deployment. Then the controller has stopped, and the password has changed.
 fn with_unfinished_restart_by_zone() -> Application {
     let app = Application::with_ledger();
-    app.cluster.patch(
-        "deployment",
-        &app.namespace,
-        "web",
-        &json!({"spec": {"progressDeadlineSeconds": 600}}),
-    );
+    app.change_deployment(&json!({"progressDeadlineSeconds": 600}));
     let web = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}]);
     app.cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": "zone", "namespace": app.namespace},
@@ -125,17 +113,12 @@ fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
     let app = with_unfinished_restart_by_zone();
     // Only the other contract's record can hold the StatefulSet now.
     app.change_deployment(&json!({"paused": true}));
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let zone = Gate::default();
     let dry_run = Gate::default();
     proxy.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
     proxy.on_writes(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
-    let _second = Controller::start_with(
-        app.cluster,
-        &proxy.kubeconfig,
-        &app.namespace,
-        &app.flags_with_long_interval(),
-    );
+    let _second = app.start_controller_via(&proxy, &app.flags_with_long_interval());
     dry_run.until_holding();
 
     zone.open();
@@ -169,13 +152,12 @@ fn a_restart_is_not_done_before_min_ready_seconds() {
 #[test]
 #[ignore = "slow"]
 fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_interval() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     // A late update of the Deployment's status would make a patch conflict, and so be sent again.
     app.kubectl("rollout status deployment/web").success();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let flags = app.flags_with_long_interval();
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &flags);
+    let _controller = app.start_controller_via(&proxy, &flags);
     app.until_pods_current("Unknown", "NoRecord");
     app.set_key("password", "drawn-by-a-chart");
     app.finish_restart(2);
@@ -197,8 +179,7 @@ fn a_generated_value_restarts_and_its_rollback_gets_the_command_that_skips_the_i
 #[test]
 #[ignore = "slow"]
 fn a_release_that_ends_a_long_block_is_waited_for() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let first = app.start_controller(&app.flags());
     let mut status = app.write(&json!({"stringData": {"password": "bad"}}));
     first.kill();
@@ -245,10 +226,10 @@ fn a_release_that_comes_with_a_change_holds_back_the_stateful_set() {
 #[ignore = "slow"]
 fn a_refused_restart_keeps_its_turn_until_a_person_restarts_the_workload() {
     let app = Application::with_ledger();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let denial = Fault::Say(400, "admission webhook \"freeze.example.com\" denied the request".to_owned());
     proxy.on_writes(usize::MAX, denial, |write| write.target.contains("/deployments/"));
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.set_key("password", "second");
     app.until_pods_current("False", "RestartBlocked");

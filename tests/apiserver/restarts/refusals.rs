@@ -1,8 +1,7 @@
 //! Tests restarts while the API server refuses one of the controller's requests.
 
 use harness::contracts::condition;
-use harness::controller::Controller;
-use harness::fault::{Fault, Proxy, refuse_each_read, refuse_each_read_with};
+use harness::fault::{Fault, refuse_each_read, refuse_each_read_with};
 use harness::lab::uid;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -12,10 +11,9 @@ use super::{Application, LONG_AGO};
 #[test]
 #[ignore = "slow"]
 fn one_change_causes_one_restart_when_each_read_is_refused() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.start_controller(&app.flags()).kill();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let contract = || app.cluster.get("sctr", &app.namespace, "web");
     let status = || contract()["status"].to_string();
     let patch_secret = |patch: Value| app.cluster.patch("secret", &app.namespace, "web", &patch);
@@ -55,7 +53,7 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
     let app = Application::with_ledger();
     app.change_deployment(&json!({"progressDeadlineSeconds": 600}));
     app.start_controller(&app.flags()).kill();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let status = || app.cluster.get("sctr", &app.namespace, "web")["status"].take();
     let before = status();
     refuse_each_read_with(&proxy, 429, |round| {
@@ -91,10 +89,9 @@ fn a_wrong_value_stops_at_the_first_workload_when_each_read_is_refused_with_429(
 #[test]
 #[ignore = "slow"]
 fn a_restart_waits_until_its_record_is_stored() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let app = Application::restartable();
+    let proxy = app.start_proxy();
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     app.touch_secret("1");
     let conflicts = proxy.on_writes(usize::MAX, Fault::Answer(409), |write| {
         write.body["status"]["workloads"][0]["restart"]["state"] == "Running"

@@ -39,8 +39,7 @@ fn the_limit_on_restarts_spans_the_watched_namespaces() {
 #[test]
 #[ignore = "slow"]
 fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let required = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
     let optional = json!({"name": "SALT", "valueFrom": {"secretKeyRef": {"name": "mail", "key": "salt", "optional": true}}});
     roll_out(
@@ -106,8 +105,7 @@ fn a_stuck_restart_of_another_team_holds_back_only_ordinary_restarts() {
 #[test]
 #[ignore = "slow"]
 fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_newer() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     let mount = json!({"name": "web", "mountPath": "/password", "subPath": "password"});
     roll_out(
         &app,

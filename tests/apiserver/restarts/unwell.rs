@@ -103,13 +103,12 @@ impl Application {
 
     /// Starts a controller behind a proxy that answers its patches of one resource as Gatekeeper's refusal does.
     fn start_controller_with_policy_against(&self, resource: &'static str) -> (Proxy, Controller) {
-        let proxy = Proxy::start(self.cluster, "covenant-controller", &self.namespace);
+        let proxy = self.start_proxy();
         let denial = "admission webhook \"validation.gatekeeper.sh\" denied the request: frozen";
         proxy.on_writes(usize::MAX, Fault::Say(403, denial.to_owned()), move |write| {
             write.target.contains(resource)
         });
-        let controller =
-            Controller::start_with(self.cluster, &proxy.kubeconfig, &self.namespace, &self.flags());
+        let controller = self.start_controller_via(&proxy, &self.flags());
         self.until_pods_current("Unknown", "NoRecord");
         (proxy, controller)
     }
@@ -268,9 +267,9 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
 #[ignore = "slow"]
 fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits() {
     let app = Application::with_ledger();
-    let proxy = Proxy::start(app.cluster, "covenant-controller", &app.namespace);
+    let proxy = app.start_proxy();
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
-    let _controller = Controller::start_with(app.cluster, &proxy.kubeconfig, &app.namespace, &app.flags());
+    let _controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
     app.set_key("password", "second");
     app.start_pod(LONG_AGO);

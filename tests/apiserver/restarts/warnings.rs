@@ -18,8 +18,7 @@ fn beside_an_ageing_ca_a_renewed_leaf_is_rolled_out_and_an_expired_one_is_not() 
         let leaf = ca.issue(LeafRequest::serving("web", in_hours(-48), in_hours(hours))).unwrap();
         json!({"stringData": {"tls.crt": leaf.cert_pem + &ca.cert_pem()}})
     };
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.cluster.patch("secret", &app.namespace, "web", &with_leaf(1));
     app.change_contract(&json!({"requiredKeys": [{"name": "tls.crt", "minValidity": "336h"}]}));
     let _controller = app.start_controller(&app.flags());
@@ -33,8 +32,7 @@ fn beside_an_ageing_ca_a_renewed_leaf_is_rolled_out_and_an_expired_one_is_not() 
 #[test]
 #[ignore = "slow"]
 fn a_violation_that_the_pods_have_already_blocks_a_change_but_no_revocation() {
-    let app = Application::with_restart_on_change();
-    app.allow_restarts();
+    let app = Application::restartable();
     app.change_contract(&json!({"requiredKeys": [{"name": "password"}, {"name": "forgotten"}]}));
     let _controller = app.start_controller(&app.flags());
     let changed = app.write(&json!({"stringData": {"password": "second"}}));

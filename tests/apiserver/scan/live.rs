@@ -2,7 +2,7 @@
 //! operator and no kubelet runs, so the tests write the statuses themselves.
 
 use harness::program::covenant;
-use harness::{Cluster, Finished as _, cluster};
+use harness::{Cluster, Finished as _, assert_contains, cluster};
 use serde_json::{Value, json};
 
 use super::kinds::{create, definition, findings, free_form, object};
@@ -119,10 +119,7 @@ fn failing_makers_are_named_with_their_reasons(cluster: &Cluster) {
         ["SecretExists", "Ready"].map(|type_| condition(type_, "False", "SecretNotFound", "missing"));
     contract(cluster, "makers", "sealed", json!({"observedGeneration": 1, "conditions": conditions}));
     let status = run(cluster, "makers", &["status"], "").to_string();
-    assert!(
-        status.contains("describe sealedsecret sealed") && status.contains("sealed for another name"),
-        "{status}"
-    );
+    assert_contains(&status, &["describe sealedsecret sealed", "sealed for another name"]);
 }
 
 fn certificates_fail_only_if_stuck_or_unhandled(cluster: &Cluster) {

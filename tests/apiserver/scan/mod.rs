@@ -7,7 +7,7 @@ mod pods;
 use covenant::api::postgresql_tenant::delivery::STANDARD_KEYS;
 use harness::contracts::apply;
 use harness::program::covenant;
-use harness::{cluster, namespace};
+use harness::{assert_contains, cluster, namespace};
 use serde_json::{Value, json};
 
 #[test]
@@ -37,11 +37,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
         &["scan", "--server", "-"],
         &secret(json!({"login": "a"})).to_string(),
     );
-    assert!(
-        run.out.contains("Deployment \"good\" takes the key \"token\"") && run.out.contains("; 1 error"),
-        "{}",
-        run.out
-    );
+    assert_contains(&run.out, &["Deployment \"good\" takes the key \"token\"", "; 1 error"]);
     // A contract must not approve a Secret whose values are all empty.
     apply(&secret(json!({"token": ""})).to_string());
     let run = covenant(cluster().kubeconfig(), &["scan", "--server", "--contracts", "-n", namespace], "");

@@ -4,7 +4,7 @@ mod nightly;
 
 use harness::environment::Command;
 use harness::installation::{Installation, shipped};
-use harness::{Finished as _, binary, eventually, program};
+use harness::{Finished as _, assert_contains, binary, eventually, program};
 use serde_json::{Value, json};
 
 fn contract(namespace: &str, name: &str, spec: Value) -> Value {
@@ -69,10 +69,9 @@ fn schema_rejects_first_and_check_reports_all_errors() {
     let covenant = &Installation::new();
     let file = shipped("samples/refused/contract-seven-faults.yaml");
     let printed = covenant.cluster.kubectl(&["apply", "--dry-run=server", "-f", &file]).failure();
-    assert!(
-        printed
-            .contains("Unsupported value: \"XML\": supported values: \"None\", \"JSON\", \"URI\", \"PEM\""),
-        "{printed}"
+    assert_contains(
+        &printed,
+        &["Unsupported value: \"XML\": supported values: \"None\", \"JSON\", \"URI\", \"PEM\""],
     );
     assert!(!printed.contains("DB_PASSWORD"), "the webhook was not asked: {printed}");
     let checked = Command::new(binary("covenant")).args(["check", "-o", "json", &file]).output().unwrap();

@@ -30,6 +30,14 @@ impl Controller {
         Self::start(namespace, &["--leader-elect=false", "--watch-namespace", namespace])
     }
 
+    /// Like [`Self::alone`], but waits until the controller is ready.
+    #[track_caller]
+    pub fn ready_in(namespace: &str) -> Self {
+        let controller = Self::alone(namespace);
+        controller.ready();
+        controller
+    }
+
     /// Starts a controller with the token of the service account `account`.
     pub fn start_as(cluster: &'static Cluster, account: &str, name: &str, arguments: &[&str]) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);

@@ -23,9 +23,7 @@ fn short() -> Lifetimes {
 #[test]
 #[ignore = "slow"]
 fn ca_and_leaf_rotate_without_failed_requests() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     let running = setup.start_authority(short());
     setup.until_ready();
     setup.until_strict();
@@ -60,9 +58,7 @@ fn ca_and_leaf_rotate_without_failed_requests() {
 #[test]
 #[ignore = "slow"]
 fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     let running = setup.start_authority(Lifetimes::default());
     setup.until_strict();
     let known = setup.entries()[0].0.clone();
@@ -83,9 +79,7 @@ fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {
 #[test]
 #[ignore = "slow"]
 fn late_renewal_fails_readiness_and_recovers() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     let proxy = setup.proxy("certificates-late");
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(36_000), leaf: seconds(15), seen_after: seconds(3) };
@@ -112,9 +106,7 @@ fn late_renewal_fails_readiness_and_recovers() {
 #[test]
 #[ignore = "slow"]
 fn a_damaged_or_foreign_leaf_is_replaced() {
-    let setup = CertificateSetup::new();
-    setup.apply_configuration();
-    setup.start_webhook(&[]);
+    let setup = CertificateSetup::with_registered_webhook();
     let _running = setup.start_authority(Lifetimes::default());
     setup.until_ready();
     setup.until_strict();

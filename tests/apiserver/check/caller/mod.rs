@@ -7,7 +7,7 @@ use harness::audit::audit;
 use harness::contracts::{apply, get, until};
 use harness::controller::Controller;
 use harness::program::covenant;
-use harness::{Finished as _, cluster, namespace, wait_until};
+use harness::{Finished as _, assert_contains, cluster, namespace, wait_until};
 use serde_json::{Value, json};
 
 fn contract(namespace: &str) -> Value {
@@ -46,14 +46,9 @@ fn status_and_check_agree_with_the_controller() {
     let target = ["status", "--namespace", namespace, "sctr/web"];
     let unseen = covenant(admin, &target, "");
     assert_eq!(unseen.code, 1);
-    assert!(
-        unseen.out.contains("has not been evaluated yet") && unseen.out.contains("covenant-controller"),
-        "{}",
-        unseen.out
-    );
+    assert_contains(&unseen.out, &["has not been evaluated yet", "covenant-controller"]);
 
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     let object = ["secretcontracts", namespace, "web"];
     let stored = until(&object, "Ready", "False", "KeysInvalid");
     assert_eq!(conditions(&before.json()["results"][0]), conditions(&stored["status"]));
@@ -201,11 +196,7 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
 
     let refused = covenant(nobody, &["status", "--namespace", namespace, "sctr/web"], "");
     assert_eq!((refused.code, refused.out.as_str(), refused.err.lines().count()), (2, "", 1));
-    assert!(
-        refused.err.contains("you may not get secretcontracts.secrets.codepop.tech in namespace"),
-        "{}",
-        refused.err
-    );
+    assert_contains(&refused.err, &["you may not get secretcontracts.secrets.codepop.tech in namespace"]);
     assert!(refused.err.contains("covenant-contract-viewer"), "{}", refused.err);
     let all = covenant(nobody, &["status", "--namespace", namespace], "");
     assert_eq!((all.code, all.err.matches("you may not list ").count()), (2, 1), "{}{}", all.err, all.out);

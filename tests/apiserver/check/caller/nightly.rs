@@ -3,7 +3,7 @@
 use harness::contracts::{apply, until};
 use harness::controller::Controller;
 use harness::program::covenant;
-use harness::{Finished as _, cluster, eventually, namespace};
+use harness::{Finished as _, assert_contains, cluster, eventually, namespace};
 use serde_json::json;
 
 use super::{contract, secret};
@@ -68,39 +68,19 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
     apply(&tenant.to_string());
     let ready = json!({"status": {"secretName": "web", "conditions": [{"type": "Ready", "status": "True", "reason": "Ready",
         "message": "Delivered.", "observedGeneration": 1, "lastTransitionTime": "2026-10-10T08:30:00Z"}]}});
-    cluster()
-        .kubectl(&[
-            "patch",
-            "pgt/web",
-            "-n",
-            namespace,
-            "--subresource=status",
-            "--type=merge",
-            "-p",
-            &ready.to_string(),
-        ])
-        .success();
+    let patch_tenant = |arguments: &[&str]| {
+        let command = ["patch", "pgt/web", "-n", namespace, "--type=merge"];
+        cluster().kubectl(&[&command[..], arguments].concat()).success();
+    };
+    patch_tenant(&["--subresource=status", "-p", &ready.to_string()]);
 
     let remedy = status("sctr/web")["results"][0]["problems"][0]["remedy"].to_string();
     assert!(remedy.contains("undoes edits") && remedy.contains("edit sctr web"), "{remedy}");
     assert_eq!(status("pgt/web")["results"][0]["problems"], json!([]));
     cluster().kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]).success();
     let problem = status("pgt/web")["results"][0]["problems"][0].to_string();
-    assert!(
-        problem.contains("tenant-release") && problem.contains("check that the controller is running"),
-        "{problem}"
-    );
-    cluster()
-        .kubectl(&[
-            "patch",
-            "pgt/web",
-            "-n",
-            namespace,
-            "--type=merge",
-            "-p",
-            r#"{"metadata":{"finalizers":null}}"#,
-        ])
-        .success();
+    assert_contains(&problem, &["tenant-release", "check that the controller is running"]);
+    patch_tenant(&["-p", r#"{"metadata":{"finalizers":null}}"#]);
 }
 
 #[test]

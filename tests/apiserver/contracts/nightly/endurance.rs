@@ -82,8 +82,7 @@ fn restart_after_a_kill_changes_no_status() {
 async fn constantly_changing_secret_costs_one_write_a_second() {
     const TOGGLES: u32 = 150;
     let namespace = namespace("restless");
-    let controller = Controller::alone(&namespace);
-    controller.ready();
+    let controller = Controller::ready_in(&namespace);
     apply(&secret(&namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(&namespace, "web", &simple("web")));
     until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
@@ -134,8 +133,7 @@ fn costly(namespace: &str) -> Value {
 #[ignore = "slow"]
 fn expensive_patterns_hit_the_limit_without_blocking_others() {
     let namespace = &namespace("costly");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "costly", &costly(namespace)));
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
@@ -157,8 +155,7 @@ fn expensive_patterns_hit_the_limit_without_blocking_others() {
 fn many_expensive_contracts_do_not_block_others() {
     const MANY: usize = 12;
     let namespace = &namespace("costly-many");
-    let controller = Controller::alone(namespace);
-    controller.ready();
+    let controller = Controller::ready_in(namespace);
     // Create more expensive contracts than the controller has workers.
     let costly = costly(namespace);
     for number in 0..MANY {

@@ -61,6 +61,13 @@ impl CertificateSetup {
         Self { cluster, port: free_port(), health_port: free_port(), runtime, admin, _guard: guard }
     }
 
+    pub fn with_registered_webhook() -> Self {
+        let setup = Self::new();
+        setup.apply_configuration();
+        setup.start_webhook(&[]);
+        setup
+    }
+
     pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }

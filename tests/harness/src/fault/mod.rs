@@ -203,6 +203,16 @@ impl Proxy {
         self.rule(false, count, fault, Box::new(matches))
     }
 
+    /// Injects `fault` into the next write of a step such as `BindDatabase`. [`point`] names the steps.
+    pub fn inject_once(&self, step: &'static str, fault: Fault) -> usize {
+        self.on_writes(1, fault, move |write| point(write) == step)
+    }
+
+    /// Injects `fault` into every write of a step, until [`Self::clear`] is called.
+    pub fn inject_always(&self, step: &'static str, fault: Fault) -> usize {
+        self.on_writes(usize::MAX, fault, move |write| point(write) == step)
+    }
+
     /// Like [`Self::on_writes`], but for gets and lists.
     pub fn on_reads(
         &self,

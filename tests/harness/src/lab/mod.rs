@@ -118,21 +118,33 @@ impl Lab {
 
     /// Returns a fault that kills the controllers before their write reaches the API server.
     pub fn kill_before_write(self: &Arc<Self>) -> Fault {
-        Fault::KillBefore(self.kill_callback())
+        Fault::KillBefore(self.callback(Self::kill))
     }
 
     /// Returns a fault that kills the controllers after the API server has stored their write.
     pub fn kill_after_write(self: &Arc<Self>) -> Fault {
-        Fault::KillAfter(self.kill_callback())
+        Fault::KillAfter(self.callback(Self::kill))
     }
 
-    fn kill_callback(self: &Arc<Self>) -> Arc<dyn Fn() + Send + Sync> {
+    fn callback(
+        self: &Arc<Self>,
+        act: impl Fn(&Self) + Send + Sync + 'static,
+    ) -> Arc<dyn Fn() + Send + Sync> {
         let lab = Arc::downgrade(self);
         Arc::new(move || {
             if let Some(lab) = lab.upgrade() {
-                lab.kill();
+                act(&lab);
             }
         })
+    }
+
+    /// Runs `act` just before the next write of `step` reaches the API server. Returns the ID of the proxy's rule.
+    pub fn just_before(
+        self: &Arc<Self>,
+        step: &'static str,
+        act: impl Fn(&Self) + Send + Sync + 'static,
+    ) -> usize {
+        self.proxy.inject_once(step, Fault::First(self.callback(act)))
     }
 
     /// Makes the fake server report every Database as verified on the current Instance `main`.
@@ -161,6 +173,10 @@ impl Lab {
     pub fn write_steps(&self) -> Vec<String> {
         let points = self.proxy.writes().into_iter().map(|write| write.split(' ').next().unwrap().to_owned());
         points.filter(|point| point != "other").collect()
+    }
+
+    pub fn has_sent(&self, step: &str) -> bool {
+        self.write_steps().iter().any(|sent| sent == step)
     }
 
     /// Waits until the controllers are idle, then checks all invariants against the recorded object history and requests.
@@ -233,8 +249,14 @@ impl Drop for Lab {
 pub fn lab_with_available_orders(id: &str) -> Arc<Lab> {
     let lab = Arc::new(Lab::running(id));
     lab.fake_verified();
-    lab.database("orders");
-    lab.until_reason(DATABASE, "orders", "Available");
+    lab.available_database("orders");
+    lab
+}
+
+/// Like [`lab_with_available_orders`], but then binds a Tenant `shop` to `orders`.
+pub fn lab_with_orders_bound_to_shop(id: &str) -> Arc<Lab> {
+    let lab = lab_with_available_orders(id);
+    lab.bound_tenant_for("shop", "orders");
     lab
 }
 
@@ -242,10 +264,9 @@ pub fn lab_with_available_orders(id: &str) -> Arc<Lab> {
 /// name.
 pub fn lab_with_bound_shop(id: &str) -> (Arc<Lab>, String) {
     let lab = Arc::new(Lab::running(id));
-    lab.tenant("shop");
-    let shop = lab.until_bound("shop");
+    let shop = lab.bound_tenant("shop");
     let name = shop["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
-    lab.until(DATABASE, &name, "Bound", |database| database["status"]["phase"] == "Bound");
+    lab.until_phase(DATABASE, &name, "Bound");
     (lab, name)
 }
 

@@ -96,6 +96,38 @@ impl Lab {
         self.create(DATABASE, name, &Self::database_spec(name))
     }
 
+    /// Like `tenant`, but waits until the Tenant is bound.
+    #[track_caller]
+    pub fn bound_tenant(&self, name: &str) -> Value {
+        self.tenant(name);
+        self.until_bound(name)
+    }
+
+    /// Creates `count` Tenants, named `prefix` and a number from 0. Then waits until all are bound.
+    #[track_caller]
+    pub fn bound_tenants(&self, prefix: &str, count: usize) {
+        for number in 0..count {
+            self.tenant(&format!("{prefix}{number}"));
+        }
+        for number in 0..count {
+            self.until_bound(&format!("{prefix}{number}"));
+        }
+    }
+
+    /// Like `tenant_for`, but waits until the Tenant is bound.
+    #[track_caller]
+    pub fn bound_tenant_for(&self, name: &str, database: &str) -> Value {
+        self.tenant_for(name, database);
+        self.until_bound(name)
+    }
+
+    /// Like `database`, but waits until the Database is Available.
+    #[track_caller]
+    pub fn available_database(&self, name: &str) {
+        self.database(name);
+        self.until_reason(DATABASE, name, "Available");
+    }
+
     pub fn database_spec(name: &str) -> Value {
         json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Provision"})
     }
@@ -140,6 +172,14 @@ impl Lab {
         }
     }
 
+    pub fn set_reclaim_policy(&self, database: &str, policy: &str) {
+        self.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": policy}})).expect("it is patched");
+    }
+
+    pub fn remove_finalizers(&self, kind: &str, name: &str) {
+        self.patch(kind, name, &json!({"metadata": {"finalizers": null}})).expect("it is patched");
+    }
+
     /// Lists the Events in the test's namespace.
     pub fn events(&self) -> Vec<Value> {
         self.events_in(&self.namespace)
@@ -162,6 +202,17 @@ impl Lab {
     pub fn delete(&self, kind: &str, name: &str) {
         let (api, name) = self.ours(kind, name);
         self.block_on(async { api.delete(name, &DeleteParams::default()).await }).expect("it is deleted");
+    }
+
+    #[track_caller]
+    pub fn delete_and_wait(&self, kind: &str, name: &str) {
+        self.delete(kind, name);
+        self.until_gone(kind, name);
+    }
+
+    pub fn force_delete(&self, kind: &str, name: &str) {
+        self.remove_finalizers(kind, name);
+        self.delete(kind, name);
     }
 
     /// Like `delete`, with explicit parameters.

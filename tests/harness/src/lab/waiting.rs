@@ -2,9 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{DATABASE, Lab, TENANT};
+use crate::contracts::condition;
 use crate::{eventually, wait_until};
 
 /// How often a wait reads its object although the watch has shown no change. A test may have broken that watch.
@@ -35,6 +36,27 @@ impl Lab {
         self.until(kind, name, reason, |object| ready(object).is_some_and(|(_, found)| found == reason))
     }
 
+    #[track_caller]
+    pub fn until_phase(&self, kind: &str, name: &str, phase: &str) -> Value {
+        self.until(kind, name, phase, |object| object["status"]["phase"] == phase)
+    }
+
+    #[track_caller]
+    pub fn until_only_finalizer(&self, kind: &str, name: &str, finalizer: &str) {
+        self.until(kind, name, finalizer, |object| object["metadata"]["finalizers"] == json!([finalizer]));
+    }
+
+    /// Waits for an Event about a Database or an Instance, and returns it.
+    #[track_caller]
+    pub fn until_cluster_event(&self, matches: impl Fn(&Value) -> bool) -> Value {
+        eventually("the Event is sent", || self.events_in("default").into_iter().find(&matches))
+    }
+
+    #[track_caller]
+    pub fn until_killed(&self) {
+        wait_until("a fault kills the controllers", || !self.is_running());
+    }
+
     /// Waits until a Tenant is bound, and asserts that the Tenant and its Database refer to each other.
     #[track_caller]
     pub fn until_bound(&self, tenant: &str) -> Value {
@@ -52,7 +74,7 @@ impl Lab {
     pub fn until_both_bound(&self, tenant: &str) -> Value {
         let tenant = self.until_bound(tenant);
         let name = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
-        self.until(DATABASE, name, "Bound", |database| database["status"]["phase"] == "Bound");
+        self.until_phase(DATABASE, name, "Bound");
         tenant
     }
 
@@ -76,9 +98,7 @@ pub fn uid(object: &Value) -> String {
 
 /// The status and reason of the object's Ready condition.
 pub fn ready(object: &Value) -> Option<(String, String)> {
-    let conditions = object["status"]["conditions"].as_array()?;
-    let ready = conditions.iter().find(|condition| condition["type"] == "Ready")?;
-    Some((ready["status"].as_str()?.to_owned(), ready["reason"].as_str()?.to_owned()))
+    condition(object, "Ready")
 }
 
 pub fn message(object: &Value) -> String {
