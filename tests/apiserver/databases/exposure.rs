@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::fixtures::import;
 use harness::world::restores::claim;
 use harness::world::team::rotating_database;
-use harness::world::{World, majors, new_database, on_each};
+use harness::world::{World, guest_of, majors, new_database, on_each};
 use serde_json::json;
 
 const FRIEND: &str = "other roles could connect: \"friend\".";
@@ -86,8 +86,7 @@ fn a_grant_to_public_is_noted_once_and_left_alone() {
 fn a_login_of_the_former_team_is_named_at_each_step_to_the_next_team() {
     on_each("former-login", |world| {
         let lab = &world.lab;
-        world.tenant("shop", &new_database());
-        let database = world.database_of("shop");
+        let database = world.provision_database("shop");
         lab.until_idle();
         world.sql("postgres", LET_FRIEND_IN);
 
@@ -110,8 +109,7 @@ fn reopen_names_a_late_login_although_a_waiting_tenant_binds_at_once() {
     on_each("late-login", |world| {
         let lab = &world.lab;
         world.tenant("shop", &new_database());
-        let database = world.database_of("shop");
-        world.release("shop");
+        let database = world.release("shop");
         lab.create(TENANT, "next", &claim(&database));
         lab.until_idle();
         world.sql("postgres", LET_FRIEND_IN);
@@ -132,15 +130,12 @@ fn a_revocation_names_members_of_both_logins_but_no_twin_guest_or_connect_role()
             "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC";
         world.sql("template1", schema);
         world.sql("postgres", "CREATE ROLE watcher LOGIN");
-        lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": "watcher"}})).unwrap();
+        world.patch_spec(INSTANCE, "main", &json!({"connectRole": "watcher"}));
         let mut owner = rotating_database();
         owner["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadWrite"}]);
         world.tenant("shop", &owner);
-        let mut guest = new_database();
-        guest["delivery"] = json!({"database": "shop"});
-        world.tenant("reports", &guest);
-        world.annotate(TENANT, "shop", "rotate", "1");
-        world.until_rotated("shop", "1");
+        world.tenant("reports", &guest_of("shop"));
+        world.switch_login("shop", "1");
         let database = world.database_of("shop");
         world.sql("postgres", r#"CREATE ROLE "a"" Note: b" IN ROLE shop; CREATE ROLE friend IN ROLE _shop"#);
         assert_no_note(&check(world, &database));
@@ -160,7 +155,6 @@ fn a_revocation_names_members_of_both_logins_but_no_twin_guest_or_connect_role()
 #[ignore = "slow"]
 fn an_outage_keeps_the_note_of_a_released_database_and_is_not_taken_for_nobody_else() {
     on_each("released-in-outage", |world| {
-        let lab = &world.lab;
         let [shop, blog] = ["shop", "blog"].map(|tenant| {
             world.tenant(tenant, &new_database());
             world.database_of(tenant)
@@ -170,13 +164,13 @@ fn an_outage_keeps_the_note_of_a_released_database_and_is_not_taken_for_nobody_e
         let before = world.until_message(DATABASE, &shop, FRIEND);
 
         world.server.stop().unwrap();
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         world.release("blog");
 
         world.until_message(DATABASE, &blog, UNKNOWN);
         assert_eq!(check(world, &shop), before);
         world.server.restart().unwrap();
-        lab.until(DATABASE, &blog, "without a note", |database| !message(database).contains("Note:"));
+        world.lab.until(DATABASE, &blog, "without a note", |database| !message(database).contains("Note:"));
     });
 }
 
@@ -230,7 +224,7 @@ fn the_instance_warns_of_an_open_template1_before_postgresql_15() {
 
         world.follow_sql("postgres", &note, "REVOKE");
 
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         world.lab.until(INSTANCE, "main", "without a note", |instance| !message(instance).contains("Note:"));
         assert!(world.logs_in(&world.tenant("shop", &new_database())));
     }

@@ -1,8 +1,8 @@
 //! Tests of locks and sessions that Covenant cannot end: it must not add to them, and must name them.
 
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::wait_until;
-use harness::world::evidence::messages;
+use harness::world::evidence::{is_ready, messages};
 use harness::world::{World, new_database, on_each};
 use serde_json::json;
 
@@ -20,7 +20,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
 
         // This edit makes the controller test the login.
         let database = world.database_of("shop");
-        world.lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 50}})).unwrap();
+        world.patch_spec(DATABASE, &database, &json!({"connectionLimit": 50}));
 
         wait_until("a login is skipped", || {
             assert_ne!(waiting(), "2");
@@ -38,8 +38,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
 
         drop(lock);
         world.lab.until(DATABASE, &database, "verified", |database| {
-            ready(database).is_some_and(|(status, _)| status == "True")
-                && !messages(database).contains("locked")
+            is_ready(database) && !messages(database).contains("locked")
         });
         world.until_usable("shop");
     });
@@ -56,10 +55,10 @@ fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
     let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
     let _lock =
         world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     wait_until("a test login waits", || waiting() == "1");
 
-    world.restart_with(Vec::new());
+    world.restart_controllers();
 
     wait_until("a login is skipped", || {
         assert_eq!(waiting(), "1");
@@ -80,9 +79,8 @@ fn logins_are_tested_on_a_server_that_hides_its_locks() {
 #[ignore = "slow"]
 fn an_instance_that_connects_to_template1_gets_a_note() {
     let world = World::new("in-template");
-    let set_database = |name: &str| {
-        world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"database": name}}})).unwrap();
-    };
+    let set_database =
+        |name: &str| world.patch_spec(INSTANCE, "main", &json!({"endpoint": {"database": name}}));
     let session = world.session(&world.administrator(), "template1", "SELECT 1");
 
     set_database("template1");

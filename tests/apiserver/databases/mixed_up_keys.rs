@@ -104,14 +104,14 @@ fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
     let key = std::fs::read_to_string(server.data().join("server.key")).unwrap();
     world.set_admin_secret(&server.administrator_password, &format!("{key}{}", server.authority));
     allow_logins_without_tls(&world);
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     world.until_message(INSTANCE, "main", "includes a private key");
     world.lab.until_quiet();
     assert_eq!(world.secret("shop"), sound);
 
     let commented = |comment: &str| format!("# {comment}\n{}", server.authority);
     world.set_admin_secret(&server.administrator_password, &commented(&server.administrator_password));
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     wait_until("the password is left out", || world.secret("shop")["ca.crt"] == commented("[redacted]"));
 
     let edit =
@@ -154,7 +154,7 @@ fn a_password_in_the_username_of_an_import_is_neither_shown_nor_delivered() {
     assert_eq!(world.secret("old"), secret);
 
     world.repair_admin_secret();
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     let database = world.lab.until_reason(DATABASE, "old", "ImportRefused");
     assert!(message(&database).contains("swapped keys"), "{}", message(&database));
     assert!(!json!([database, world.lab.get(TENANT, "old")]).to_string().contains(PASSWORD));

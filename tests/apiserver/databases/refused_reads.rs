@@ -4,9 +4,10 @@
 
 use harness::controller::Controller;
 use harness::fault::{Round, refuse_each_read};
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready, uid};
+use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
 use harness::wait_until_or;
 use harness::world::World;
+use harness::world::evidence::is_ready;
 use harness::world::fixtures::tenant_with_row;
 use harness::world::team::{rotating_database, rotation};
 use serde_json::{Value, json};
@@ -49,7 +50,7 @@ fn an_overlap_ends_only_without_its_pods_when_each_read_is_refused() {
     let condition = || rotation(&world.lab.get(TENANT, "shop"));
     // A blocked rotation is checked again only after 22 seconds, or after an edit.
     let check_now = |max_overlap: &str| {
-        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": max_overlap}}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"rotation": {"maxOverlap": max_overlap}}));
     };
     refuse_each_read(&world.lab.proxy, |round| {
         let [old, new] = begin_overlap(world, round, &["first-pod", "last-pod"]);
@@ -79,10 +80,6 @@ fn an_overlap_ends_only_without_its_pods_when_each_read_is_refused() {
         assert!(world.secret("shop") == new && world.logs_in(&new), "{round}");
         controller.kill();
     });
-}
-
-fn is_ready(object: &Value) -> bool {
-    ready(object).is_some_and(|(status, _)| status == "True")
 }
 
 #[test]

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use harness::fault::Fault;
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready};
-use harness::wait_until;
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
+use harness::world::evidence::is_ready;
 use harness::world::team::rotating_database;
 use harness::world::wired::{is_credential, killer};
 use harness::world::{World, new_database};
@@ -19,8 +19,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
     lab.proxy.exempt_from_lag();
     let mut former = "shop".to_owned();
     world.tenant(&former, &rotating_database());
-    world.annotate(TENANT, &former, "rotate", "1");
-    world.until_rotated(&former, "1");
+    world.switch_login(&former, "1");
     let database = world.database_of(&former);
     let spec = json!({"databaseRef": {"name": database}, "rotation": {}});
     for (kind, fault) in
@@ -29,7 +28,8 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
         for position in 0.. {
             let next = format!("{kind}-{position}");
             let old = world.secret(&former);
-            let uid = world.release(&former);
+            let uid = uid(&world.lab.get(TENANT, &former));
+            world.release(&former);
             lab.create(TENANT, &next, &spec);
             lab.until_reason(TENANT, &next, "NotAvailable");
             // The re-opening ends with the write that binds the Database. The later ones have the phase Bound.
@@ -42,10 +42,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
 
             lab.reopen(&database, &uid).unwrap();
 
-            wait_until(&format!("{next} is Ready"), || {
-                world.start_if_killed();
-                ready(&lab.get(TENANT, &next)).is_some_and(|(status, _)| status == "True")
-            });
+            world.until_despite_crashes(&format!("{next} is Ready"), || is_ready(&lab.get(TENANT, &next)));
             lab.proxy.clear();
             assert!(!world.logs_in(&old), "{next}: the former team can log in");
             assert!(world.logs_in(&world.secret(&next)), "{next}");
@@ -78,15 +75,13 @@ fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
 #[ignore = "slow"]
 fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
     let world = World::new("existing-role");
-    let lab = &world.lab;
     world.sql("postgres", "CREATE ROLE shop LOGIN");
     let mut spec = new_database();
-    lab.create(TENANT, "shop", &spec);
+    world.lab.create(TENANT, "shop", &spec);
     world.until_message(TENANT, "shop", "must delete this PostgreSQLDatabase too");
 
-    let database = world.database_of("shop");
-    world.release("shop");
-    lab.delete(DATABASE, &database);
+    let database = world.release("shop");
+    world.lab.delete(DATABASE, &database);
     spec["provision"]["loginRole"] = "shop_app".into();
 
     assert!(world.logs_in(&world.tenant("shop", &spec)));
@@ -100,9 +95,8 @@ fn an_available_database_points_to_its_unready_instance() {
     let lab = &world.lab;
     lab.create(DATABASE, "spare", &Lab::database_spec("spare"));
     let before = message(&lab.until_reason(DATABASE, "spare", "Available"));
-    let set_secret = |name: &str| {
-        lab.patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": name}}})).unwrap();
-    };
+    let set_secret =
+        |name: &str| world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": name}}));
 
     set_secret("misspelt");
 

@@ -3,8 +3,8 @@
 use harness::contracts::get;
 use harness::controller::Controller;
 use harness::fault::{Cut, Fault, Proxy};
-use harness::{Finished as _, PATIENCE, cluster, wait_until};
-use serde_json::Value;
+use harness::{PATIENCE, cluster, wait_until};
+use serde_json::{Value, json};
 
 fn holder() -> Option<String> {
     let lease = get(&["leases", "covenant-system", ""]);
@@ -42,19 +42,8 @@ fn standby_replica_takes_over() {
     wait_until("the third leads", || leads(&third));
 
     // If another process takes over the Lease, the current leader must exit.
-    let patch = r#"{"spec":{"holderIdentity":"somebody else"}}"#;
-    cluster()
-        .kubectl(&[
-            "patch",
-            "lease",
-            "covenant-controller",
-            "-n",
-            "covenant-system",
-            "--type=merge",
-            "-p",
-            patch,
-        ])
-        .success();
+    let patch = json!({"spec": {"holderIdentity": "somebody else"}});
+    cluster().patch("lease", "covenant-system", "covenant-controller", &patch);
     let status =
         third.cluster.processes().wait(&third.name, std::time::Duration::from_secs(30)).expect("it ends");
     assert_eq!(status.code(), Some(1));

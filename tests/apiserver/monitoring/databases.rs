@@ -1,18 +1,14 @@
 //! Tests the Events and metrics of the database controller.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use covenant::cluster::fence::Fence;
-use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::PostgresBackend;
 use harness::fault::{Fault, point};
 use harness::lab::{DATABASE, INSTANCE, TENANT, controllers};
 use harness::running::Running;
-use harness::world::{World, new_database, store};
-use harness::{Finished as _, eventually, wait_until};
+use harness::world::{World, database_controller, new_database};
+use harness::{eventually, wait_until};
 use prometheus_client::registry::Registry;
-use serde_json::json;
 
 /// A test environment whose controller reports its metrics to `registry`.
 struct Measured {
@@ -27,10 +23,7 @@ impl Measured {
         let (world, mut registry) = (World::new(id), Registry::default());
         world.kill();
         let running = controllers::start_with(&world.lab.proxy.kubeconfig, |client| {
-            let backend =
-                PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
-            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
-                .with_metrics(&mut registry)
+            database_controller(client, Fence::open(), &[]).with_metrics(&mut registry)
         });
         Self { _running: running, registry, world }
     }
@@ -56,9 +49,9 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     world.rotate("shop", "1");
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
-    let table = lab.cluster().kubectl(&["get", "pgt", "-n", &lab.namespace]).success();
+    let table = world.kubectl_in_namespace(&["get", "pgt"]);
     assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
@@ -126,8 +119,7 @@ fn ca_expiry_and_pending_revocation_have_gauges() {
 
     let pending = r#"covenant_pending_revocations{kind="PostgreSQLTenant"}"#;
     world.server.stop().unwrap();
-    let revoke = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/revoke": "leak"}}});
-    world.lab.patch(TENANT, "shop", &revoke).unwrap();
+    world.annotate(TENANT, "shop", "revoke", "leak");
     measured.until_counted(pending);
     world.server.restart().unwrap();
     wait_until("the revocation is complete", || measured.value(pending) == 0);
@@ -154,8 +146,7 @@ fn a_database_whose_check_is_overdue_waits_for_its_server() {
     lab.database("free");
     lab.until_reason(DATABASE, "free", "Available");
     world.server.stop().unwrap();
-    let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
-    lab.patch(DATABASE, "free", &edit).unwrap();
+    world.annotate(DATABASE, "free", "rotate", "1");
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     measured.until_counted(r#"covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}"#);
     let reconciles = || measured.value(r#"covenant_reconcile_seconds_count{kind="PostgreSQLDatabase"}"#);

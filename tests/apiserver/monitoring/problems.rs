@@ -1,16 +1,13 @@
 //! Tests that damage on a server is found, and shows in the log, in Events and in the gauge.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use covenant::cluster::fence::Fence;
-use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::PostgresBackend;
 use harness::fault::Fault;
 use harness::lab::{INSTANCE, TENANT, controllers};
 use harness::running::Running;
 use harness::world::traced::TracedController;
-use harness::world::{World, new_database, store};
+use harness::world::{World, database_controller, new_database};
 use harness::{PATIENCE, eventually, wait_until, wait_until_or};
 use serde_json::{Value, json};
 
@@ -37,10 +34,7 @@ fn events(world: &World) -> u64 {
 fn test_logins_often(world: &World) -> Running {
     world.kill();
     controllers::start_with(&world.lab.proxy.kubeconfig, |client| {
-        let backend =
-            PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
-        DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
-            .testing_logins_every(Duration::ZERO)
+        database_controller(client, Fence::open(), &[]).testing_logins_every(Duration::ZERO)
     })
 }
 
@@ -63,10 +57,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
     // Each step names another Secret, because a changed Instance is inspected at once.
     let mut expected = Vec::new();
     let mut step = |secret: &str, line: &str| {
-        world
-            .lab
-            .patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": secret}}}))
-            .unwrap();
+        world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": secret}}));
         expected.push(line.to_owned());
         wait_until_or(line, || lines(&controller) == expected, || lines(&controller).join(", "));
         let series = r#"covenant_problem{kind="PostgreSQLInstance",namespace="",name="main",condition="Ready",reason="#;
@@ -94,7 +85,7 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
     world.lab.until_quiet();
     assert_eq!(events(world), 6, "the restart has repeated an Event");
     server.restart().unwrap();
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"adminCredentialRef": {"name": "main"}}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": "main"}}));
     eventually("the recovery", || {
         (events(world) == 7 && lines(&controller).last()? == "INFO Ready").then_some(())
     });

@@ -4,9 +4,9 @@
 
 use std::sync::Arc;
 
-use harness::eventually_or;
 use harness::fault::{self, Request};
-use harness::lab::{DATABASE, TENANT, ready};
+use harness::lab::{DATABASE, TENANT};
+use harness::world::evidence::is_ready;
 use harness::world::new_database;
 use harness::world::wire::Fault;
 use harness::world::wired::killer;
@@ -19,24 +19,17 @@ use super::proxy::VaultProxy;
 /// first for provisioning, then one per rotation.
 fn run_lifecycle(platform: &Platform, proxy: &VaultProxy, tenant: &str, places: &[&str]) {
     let (world, lab) = (&platform.world, &platform.world.lab);
-    let until = |holds: &dyn Fn() -> bool| {
-        let check = || {
-            world.start_if_killed();
-            holds().then_some(())
-        };
-        eventually_or(tenant, check, || format!("{:#}", json!([lab.all(TENANT), lab.all(DATABASE)])));
-    };
     let mut secret = Value::Null;
     for (round, place) in places.iter().enumerate() {
         world.restart_with(platform.vault.flags(&[&proxy.flag, &format!("--credential-store={place}")]));
         if round == 0 {
             lab.create(TENANT, tenant, &new_database());
         } else {
-            platform.ask_for_rotation(&world.database_of(tenant), &round.to_string());
+            world.annotate(DATABASE, &world.database_of(tenant), "rotate", &round.to_string());
         }
-        until(&|| {
+        world.until_despite_crashes(tenant, || {
             let found = lab.get(TENANT, tenant);
-            ready(&found).is_some_and(|(status, _)| status == "True")
+            is_ready(&found)
                 && found["status"]["credentialURL"].is_null() == (*place == "cluster")
                 && world.secret(tenant) != secret
         });
@@ -45,9 +38,9 @@ fn run_lifecycle(platform: &Platform, proxy: &VaultProxy, tenant: &str, places: 
         assert_eq!(platform.places(&platform.database_uid(tenant)), [*place], "{tenant}");
     }
     let (database, uid) = (world.database_of(tenant), platform.database_uid(tenant));
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, tenant);
-    until(&|| lab.find(DATABASE, &database).is_none());
+    world.until_despite_crashes(tenant, || lab.find(DATABASE, &database).is_none());
     assert_eq!((world.count(tenant), platform.places(&uid)), ((0, 0), vec![]), "{tenant}");
 }
 

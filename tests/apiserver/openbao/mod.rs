@@ -17,7 +17,7 @@ use harness::lab::{DATABASE, uid};
 use harness::operator::{self, Operator};
 use harness::vault::{IN_MEMORY, Vault};
 use harness::world::World;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// The name of both the ExternalSecret and the Secret of the Tenant `shop`.
 const DELIVERED: &str = "main-shop-postgresql";
@@ -62,10 +62,5 @@ impl Platform {
         let entry = self.vault.get(&format!("secret/metadata/covenant/{uid}"));
         let places = [secret.map(|_| "cluster"), (!entry.is_null()).then_some("openbao")];
         places.into_iter().flatten().collect()
-    }
-
-    fn ask_for_rotation(&self, database: &str, request: &str) {
-        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
-        self.world.lab.patch(DATABASE, database, &edit).unwrap();
     }
 }

@@ -19,9 +19,7 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
     let database = world.database_of("shop");
     for (kind, name, round) in [(TENANT, "shop", "first"), (DATABASE, &database, "second")] {
         let before = world.secret("shop");
-        world.pod(round, &["uri"]);
-        world.annotate(TENANT, "shop", "rotate", round);
-        world.until_rotation("shop", "PodsOutdated", round);
+        world.begin_rotation_held_by_pod(round, round);
         let logins = [before, world.secret("shop")];
         let _sessions = logins.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
         platform.vault.seal();

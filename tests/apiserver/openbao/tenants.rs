@@ -2,6 +2,7 @@
 
 use harness::installation::shipped;
 use harness::lab::{DATABASE, TENANT, message, ready, uid};
+use harness::world::evidence::has_reason;
 use harness::world::new_database;
 use harness::{Finished as _, eventually, operator, wait_until};
 use serde_json::{Value, json};
@@ -11,17 +12,13 @@ use super::{DELIVERED, Platform};
 impl Platform {
     #[track_caller]
     fn until_reason_with(&self, kind: &str, name: &str, reason: &str, part: &str) {
-        self.world.lab.until(kind, name, part, |object| {
-            ready(object).is_some_and(|ready| ready.1 == reason) && message(object).contains(part)
-        });
+        self.world
+            .lab
+            .until(kind, name, part, |object| has_reason(object, reason) && message(object).contains(part));
     }
 
     fn delete(&self, kind: &str, name: &str) {
-        self.world
-            .lab
-            .cluster()
-            .kubectl(&["delete", kind, name, "-n", &self.world.lab.namespace, "--wait=false"])
-            .success();
+        self.world.kubectl_in_namespace(&["delete", kind, name, "--wait=false"]);
     }
 }
 
@@ -65,7 +62,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
         world.restart_with(vault.flags(&[&format!("--credential-store={to}")]));
         // Check that the restarted controller can still read the password and log in to PostgreSQL. To do so, request an
         // extension and wait until it is installed.
-        lab.patch(TENANT, "shop", &json!({"spec": {"extensions": extensions}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"extensions": extensions}));
         lab.until(TENANT, "shop", "extended", |tenant| {
             tenant["status"]["installedExtensions"] == json!(extensions)
         });
@@ -75,7 +72,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     }
     lab.until_quiet();
 
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     assert!(platform.places(&id).is_empty() && platform.object("externalsecret", DELIVERED).is_null());
@@ -104,7 +101,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
     let first = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
     operator::break_store(lab);
-    platform.ask_for_rotation(&database, "1");
+    world.annotate(DATABASE, &database, "rotate", "1");
     platform.until_reason_with(
         DATABASE,
         &database,
@@ -127,17 +124,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
     let lab = &platform.world.lab;
     lab.create(TENANT, "shop", &new_database());
     lab.until_reason(TENANT, "shop", "DeliveryPending");
-    lab.cluster()
-        .kubectl(&[
-            "create",
-            "rolebinding",
-            "team",
-            "--clusterrole=cluster-admin",
-            "--user=team",
-            "-n",
-            &lab.namespace,
-        ])
-        .success();
+    let make_admin = ["create", "rolebinding", "team", "--clusterrole=cluster-admin", "--user=team"];
+    platform.world.kubectl_in_namespace(&make_admin);
     let as_team = |arguments: &[&str], input: Option<&str>| {
         lab.cluster().kubectl_with_input(
             &[arguments, &["--as=team", "--dry-run=server", "-n", &lab.namespace]].concat(),
@@ -179,19 +167,8 @@ fn a_team_cannot_use_the_store_and_nothing_is_delivered_without_the_policy() {
         json!({"metadata": {"labels": {"team": "shop"}}, "spec": {"secretStoreRef": {"kind": "SecretStore"},
         "dataFrom": [{"extract": entry}], "target": {"template": {"mergePolicy": "Merge"}}}})
         .to_string();
-    lab.cluster()
-        .kubectl(&[
-            "patch",
-            "externalsecret",
-            DELIVERED,
-            "--as=team",
-            "-n",
-            &lab.namespace,
-            "--type=merge",
-            "-p",
-            &edit,
-        ])
-        .success();
+    let team_edit = ["patch", "externalsecret", DELIVERED, "--as=team", "--type=merge", "-p", &edit];
+    platform.world.kubectl_in_namespace(&team_edit);
     platform.world.restart_with(platform.vault.flags(&[]));
     let restored = eventually("it is restored", || {
         Some(platform.object("externalsecret", DELIVERED))
@@ -217,12 +194,11 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     world.tenant("leaving", &new_database());
     let database = world.database_of("shop");
     vault.seal();
-    platform.ask_for_rotation(&database, "1");
+    world.annotate(DATABASE, &database, "rotate", "1");
     platform.until_reason_with(DATABASE, &database, "CredentialStoreFailed", "sealed");
     lab.create(TENANT, "late", &new_database());
     platform.until_reason_with(TENANT, "late", "ProvisioningFailed", "sealed");
-    lab.delete(TENANT, "leaving");
-    lab.until_gone(TENANT, "leaving");
+    world.delete_and_wait(TENANT, "leaving");
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
     assert!(world.logs_in(&first));
     platform.delete("secret", DELIVERED);
@@ -248,7 +224,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     let _operator = platform.operator();
     let theirs = external_secret(DELIVERED, &json!({"secretStoreRef": {"name": "theirs"}}));
     lab.cluster().kubectl_with_input(&["create", "-n", &lab.namespace, "-f", "-"], &theirs).success();
-    lab.cluster().kubectl(&["create", "-n", &lab.namespace, "secret", "generic", "login"]).success();
+    world.kubectl_in_namespace(&["create", "secret", "generic", "login"]);
     lab.create(
         TENANT,
         "shop",
@@ -343,17 +319,8 @@ fn a_restored_external_secret_is_taken_back() {
     // After a restore from an older backup, the object has no owner, and its label names a Tenant that is long gone.
     world.kill();
     let restored = json!({"metadata": {"ownerReferences": null, "labels": {covenant::api::names::TENANT_UID_LABEL: "gone"}}});
-    let patch = [
-        "patch",
-        "externalsecret",
-        DELIVERED,
-        "-n",
-        &lab.namespace,
-        "--type=merge",
-        "-p",
-        &restored.to_string(),
-    ];
-    lab.cluster().kubectl(&patch).success();
+    let patch = ["patch", "externalsecret", DELIVERED, "--type=merge", "-p", &restored.to_string()];
+    world.kubectl_in_namespace(&patch);
     world.start();
     wait_until("the Tenant owns it again", || owner(&platform.object("externalsecret", DELIVERED)) == tenant);
     lab.until_reason(TENANT, "shop", "Ready");

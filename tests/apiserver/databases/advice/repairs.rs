@@ -2,18 +2,16 @@
 
 use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
-use harness::world::{World, new_database};
-use serde_json::json;
+use harness::world::{World, guest_of, new_database};
 
 #[test]
 #[ignore = "slow"]
 fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     let world = World::new("repairs");
     let lab = &world.lab;
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     let after_restart = |reason| {
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         message(&lab.until_reason(DATABASE, &database, reason))
     };
 
@@ -35,7 +33,7 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     lab.until_reason(DATABASE, &database, "Available");
 
     world.server.stop().unwrap();
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.delete(DATABASE, &database);
     lab.follow(&world.until_message(DATABASE, &database, "will not come back"), "abandon");
     lab.until_gone(DATABASE, &database);
@@ -65,9 +63,7 @@ fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
     );
     follow_note("REFRESH COLLATION VERSION");
 
-    let mut reader = new_database();
-    reader["delivery"] = json!({"database": "shop"});
-    lab.create(TENANT, "reports", &reader);
+    lab.create(TENANT, "reports", &guest_of("shop"));
     let refused = world.until_message(TENANT, "reports", "GRANT CONNECT");
     world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
     lab.until_reason(TENANT, "reports", "Ready");

@@ -11,7 +11,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
 use harness::wait_until;
 use harness::world::people::{People, steps};
 use harness::world::team::rotating_database;
-use harness::world::{World, new_database};
+use harness::world::{World, guest_of, new_database};
 use serde_json::{Value, json};
 
 const RENAME: &str = "Rename its Secret";
@@ -22,7 +22,7 @@ const UNDO: &str = "Undo a deletion";
 /// A world whose Instance gives each new Database the `policy`.
 fn world_with_policy(id: &str, policy: &str) -> World {
     let world = World::builder(id).inspected_often().start();
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": policy}}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"defaults": {"reclaimPolicy": policy}}));
     add_webhook(world.lab.cluster());
     world
 }
@@ -93,8 +93,7 @@ impl<'a> Orders<'a> {
     }
 
     fn delete(&self) {
-        self.world.lab.delete(TENANT, &self.name());
-        self.world.lab.until_gone(TENANT, &self.name());
+        self.world.delete_and_wait(TENANT, &self.name());
     }
 
     fn rename(&mut self, policy: &str) {
@@ -208,18 +207,12 @@ impl<'a> Orders<'a> {
 /// Follows the tasks one after the other, for a Tenant that uses its second login and withholds a table from a guest.
 fn follow_each_task(policy: &str) {
     let world = &world_with_policy(&format!("change-{policy}"), policy);
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     let mut spec = rotating_database();
     spec["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     let mut orders = Orders::new(world, spec);
-    world.annotate(TENANT, "orders", "rotate", "1");
-    let twin = world.until_rotated("orders", "1");
-    let mut spec = new_database();
-    spec["delivery"] = json!({"database": "orders"});
-    let guest = world.tenant("reports", &spec);
+    let twin = world.switch_login("orders", "1");
+    let guest = world.tenant("reports", &guest_of("orders"));
     world.sql_as(
         &twin,
         r#"CREATE TABLE cards (); REVOKE ALL ON cards FROM "orders-readers", "orders-writers""#,

@@ -1,7 +1,7 @@
 //! Follows the manual's steps for moving a database to another Instance of its server.
 
 use covenant::controller::database::server::marker;
-use harness::lab::{DATABASE, INSTANCE, TENANT};
+use harness::lab::{DATABASE, INSTANCE};
 use harness::wait_until;
 use harness::world::people::steps_of;
 use harness::world::team::rotating_database;
@@ -19,8 +19,7 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
     world.instance("alias", &world.server);
     lab.until_reason(INSTANCE, "alias", "Ready");
     let mut orders = Orders::new(world, rotating_database());
-    world.annotate(TENANT, "orders", "rotate", "1");
-    world.until_rotated("orders", "1");
+    world.switch_login("orders", "1");
     let twin = orders.login();
     assert_eq!(twin["username"], "_orders");
     for namespace in [&lab.namespace, "covenant-credentials"] {

@@ -72,8 +72,7 @@ fn what_earlier_attempts_left_behind_does_not_mislead() {
     // An earlier Tenant of the same name has left a Released Database.
     let earlier = json!({"instanceRef": {"name": "main"}, "database": "earlier", "loginRole": "earlier"});
     world.tenant("orders", &json!({"provision": earlier}));
-    world.lab.delete(TENANT, "orders");
-    world.lab.until_gone(TENANT, "orders");
+    world.delete_and_wait(TENANT, "orders");
     let mut orders = Orders::new(world, new_database());
     orders.delete_and_undo("Delete");
 
@@ -88,8 +87,7 @@ fn what_earlier_attempts_left_behind_does_not_mislead() {
     orders.assert_rows();
 
     // A forgotten `abandon` would keep the data.
-    let abandon = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/abandon": "true"}}});
-    world.lab.patch(DATABASE, &database, &abandon).unwrap();
+    world.annotate(DATABASE, &database, "abandon", "true");
     orders.start_empty("Retain");
 }
 
@@ -114,12 +112,7 @@ fn an_import_is_moved_recovered_and_started_empty() {
     let world = &world_with_policy("change-import", "Retain");
     world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'of-the-import'");
     world.sql("postgres", "CREATE DATABASE orders OWNER orders");
-    world.lab.cluster().apply(
-        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
-    );
-    world.lab.cluster().apply(&json!({"apiVersion": "v1", "kind": "Secret",
-        "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
-        "stringData": {"username": "orders", "password": "of-the-import"}}));
+    world.store_credential("legacy", &json!({"username": "orders", "password": "of-the-import"}));
     let import = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "legacy"}});
     world.lab.create(DATABASE, "legacy", &import);

@@ -16,11 +16,10 @@ fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
     let world = World::new("own-advice");
     let lab = &world.lab;
     let [team, admin] = ["edit", "covenant-resource-admin"].map(|role| User::new(&world, role));
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
 
     world.sql("postgres", "ALTER ROLE shop PASSWORD 'another'");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     let of_database = message(&lab.until_reason(DATABASE, &database, "CredentialRefused"));
     assert_eq!(shell(&of_database, "revoke"), format!("covenant revoke pgdb/{database}"));
     let refused = message(&lab.until_reason(TENANT, "shop", "CredentialRefused"));

@@ -9,7 +9,7 @@ use super::user::{GROUP, User};
 const DROP: &str = "The data will be dropped";
 
 fn set_policy_delete(world: &World, database: &str) {
-    world.lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(database, "Delete");
     world.lab.until(TENANT, "shop", "the policy is Delete", |it| it["status"]["reclaimPolicy"] == "Delete");
 }
 
@@ -19,11 +19,8 @@ fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
     let world = World::new("former-team");
     let lab = &world.lab;
     let former = world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &database, "Released");
-    lab.delete(DATABASE, &database);
-    lab.until_gone(DATABASE, &database);
+    let database = world.release("shop");
+    world.delete_and_wait(DATABASE, &database);
 
     let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
     lab.create(TENANT, "other", &json!({"provision": names}));
@@ -46,9 +43,7 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
     let lab = &world.lab;
     let admin = User::new(&world, "covenant-resource-admin");
     world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &database, "Released");
+    let database = world.release("shop");
     // The recipient names the Database too, and is no rival of itself.
     lab.tenant_for("shop", &database);
     let dry_run = format!("hand-back pgdb/{database} --dry-run");
@@ -75,8 +70,7 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
     let lab = &world.lab;
     let [team, admin] =
         ["covenant-tenant-viewer", "covenant-resource-admin"].map(|role| User::new(&world, role));
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     set_policy_delete(&world, &database);
     world.kill();
     lab.delete(TENANT, "shop");
@@ -132,7 +126,6 @@ fn a_database_whose_tenant_lost_its_finalizer_is_handed_back_despite_the_policy_
 }
 
 mod nightly {
-    use harness::Finished as _;
 
     use super::{DATABASE, TENANT, User, World, json, new_database};
 
@@ -140,20 +133,15 @@ mod nightly {
     #[ignore = "slow"]
     fn a_refused_import_gets_the_hint_on_line_breaks() {
         let world = World::new("line-break");
-        let lab = &world.lab;
         world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'CANARY'");
         world.sql("postgres", "CREATE DATABASE old OWNER old");
         let store = |password: &str| {
-            let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
-            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
-            {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old", "namespace": "covenant-credentials"},
-                "stringData": {"username": "old", "password": password}}]});
-            lab.cluster().kubectl_with_input(&["apply", "-f", "-"], &objects.to_string()).success();
+            world.store_credential("old", &json!({"username": "old", "password": password}));
         };
         store("CANARY\n");
         let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}});
-        lab.create(DATABASE, "old", &spec);
+        world.lab.create(DATABASE, "old", &spec);
         let message =
             world.until_message(DATABASE, "old", "Put the right one into Secret covenant-credentials/old");
         assert!(
@@ -173,8 +161,7 @@ mod nightly {
         lab.create(TENANT, "shop", &spec);
         lab.until_reason(TENANT, "shop", "ProvisioningFailed");
         let database = world.database_of("shop");
-        lab.delete(TENANT, "shop");
-        lab.until_gone(TENANT, "shop");
+        world.delete_and_wait(TENANT, "shop");
         lab.create(TENANT, "shop", &new_database());
         world.until_message(DATABASE, &database, "cannot be handed back");
 

@@ -15,11 +15,6 @@ fn world_with_shop(id: &str) -> (World, String, String) {
     (world, tenant, database)
 }
 
-#[track_caller]
-fn assert_replaced(world: &World, old: &Value) {
-    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(old));
-}
-
 #[test]
 fn a_team_revokes_and_rotates_its_password() {
     let (world, tenant, database) = world_with_shop("commands");
@@ -37,14 +32,14 @@ fn a_team_revokes_and_rotates_its_password() {
     let confirmed = team.answer(&format!("revoke {tenant}"), "y");
     assert_eq!(confirmed.code, 0, "{}", confirmed.out);
     assert!(confirmed.out.contains("standby") && confirmed.out.contains("pooler"), "{}", confirmed.out);
-    assert_replaced(&world, &leaked);
+    world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.sessions(), "0");
     assert!(
         world.lab.get(TENANT, "shop")["metadata"]["managedFields"].to_string().contains("covenant-request")
     );
 
     let old = world.secret("shop");
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"rotation": {}}));
     let viewer = User::new(&world, "covenant-tenant-viewer");
     for command in ["rotate", "revoke --yes", "revoke --dry-run"] {
         viewer.run(&format!("{command} {tenant}"), 2, "covenant-tenant-editor");
@@ -58,7 +53,7 @@ fn a_team_revokes_and_rotates_its_password() {
         0,
         "no longer works",
     );
-    assert_replaced(&world, &new);
+    world.assert_login_replaced("shop", &new);
 }
 
 #[test]
@@ -82,7 +77,7 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
         world.start();
         for command in [first, second] {
             command.finish(0, "no longer works");
-            assert_replaced(&world, &leaked);
+            world.assert_login_replaced("shop", &leaked);
         }
 
         // The value from Git comes back after the request was recorded, and so causes a second revocation.
@@ -94,7 +89,7 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
         world.server.restart().unwrap();
         command.finish(0, "no longer works");
         let delivered = world.secret("shop");
-        assert_replaced(&world, &leaked);
+        world.assert_login_replaced("shop", &leaked);
         world.lab.until_quiet();
         assert!(world.logs_in(&delivered));
     }
@@ -105,7 +100,7 @@ fn a_revocation_survives_a_second_request_and_a_gitops_pass() {
 fn an_unfinished_request_is_reported_and_stays_pending() {
     let (world, tenant, _) = world_with_shop("commands-pending");
     let (team, leaked) = (User::new(&world, "covenant-tenant-editor"), world.secret("shop"));
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"rotation": {}}));
     world.lab.until_quiet();
     world.server.stop().unwrap();
     team.run(&format!("rotate {tenant} --timeout 0s"), 1, "still pending");
@@ -114,7 +109,7 @@ fn an_unfinished_request_is_reported_and_stays_pending() {
     revoke().until_it_says("may still work").interrupt().finish(1, "still pending");
     world.server.restart().unwrap();
     assert_eq!(world.wait_for_shop("2m").code, 0);
-    assert_replaced(&world, &leaked);
+    world.assert_login_replaced("shop", &leaked);
 
     // The revocation is carried out, but an administrator has locked the team out.
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
@@ -127,12 +122,7 @@ fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
     let world = World::new("commands-import");
     world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
     world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");
-    world.lab.cluster().apply(
-        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}}),
-    );
-    world.lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Secret",
-        "metadata": {"name": "legacy", "namespace": "covenant-credentials"},
-        "stringData": {"username": "legacy", "password": "made-up"}}));
+    world.store_credential("legacy", &json!({"username": "legacy", "password": "made-up"}));
     let import = json!({"instanceRef": {"name": "main"}, "database": "legacy", "loginRole": "legacy",
         "source": "Import", "credentialRef": {"mount": "kubernetes", "path": "legacy"}});
     world.lab.create(DATABASE, "legacy", &import);

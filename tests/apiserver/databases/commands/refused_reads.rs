@@ -3,7 +3,7 @@
 use harness::fault::{Proxy, names_a_refusal, refuse_each_read};
 use harness::lab::{DATABASE, TENANT};
 use harness::program::covenant;
-use harness::world::{World, new_database};
+use harness::world::World;
 
 #[test]
 #[ignore = "slow"]
@@ -12,8 +12,7 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
     let lab = &world.lab;
     let proxy = Proxy::for_user(lab.cluster(), "covenant-resource-admin");
     let mut owner = "shop".to_owned();
-    world.tenant(&owner, &new_database());
-    let database = world.database_of(&owner);
+    let database = world.provision_database(&owner);
     let holder = || lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"].clone();
     refuse_each_read(&proxy, |round| {
         world.release(&owner);
@@ -30,8 +29,7 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
         assert!(run.code != 0 && says_why, "{round}: {}{}", run.out, run.err);
         assert_eq!(holder(), owner, "{round}");
 
-        lab.delete(TENANT, "rival");
-        lab.until_gone(TENANT, "rival");
+        world.delete_and_wait(TENANT, "rival");
         let mut run = reopen();
         round.allow();
         if run.code != 0 {

@@ -10,14 +10,6 @@ use serde_json::json;
 
 use super::user::{GROUP, User};
 
-/// Deletes a Tenant, and returns the name of its Database once that is Released.
-fn release(world: &World, tenant: &str) -> String {
-    let database = world.database_of(tenant);
-    world.lab.delete(TENANT, tenant);
-    world.lab.until_reason(DATABASE, &database, "Released");
-    database
-}
-
 #[test]
 #[ignore = "slow"]
 fn an_administrator_hands_databases_back_and_reopens_them() {
@@ -25,10 +17,9 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
     let admin = User::new(&world, "covenant-resource-admin");
     let secret = world.tenant("shop", &new_database());
     world.tenant("blog", &rotating_database());
-    world.annotate(TENANT, "blog", "rotate", "1");
-    let twin = world.until_rotated("blog", "1");
+    let twin = world.switch_login("blog", "1");
     admin.run(&format!("reopen pgdb/{} --yes", world.database_of("shop")), 1, "Bound, not Released");
-    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    let [shop, blog] = ["shop", "blog"].map(|tenant| world.release(tenant));
     admin.run(&format!("hand-back pgdb/{shop} --yes"), 1, "no Tenant waits");
     world.lab.create(TENANT, "shop", &new_database());
 
@@ -61,7 +52,7 @@ fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
     world.sql("postgres", "ALTER SYSTEM SET authentication_timeout = '10min'; SELECT pg_reload_conf()");
     let admin = User::new(&world, "covenant-resource-admin");
     let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
-    let database = release(&world, "shop");
+    let database = world.release("shop");
     world.annotate(DATABASE, &database, "revoke", "1");
     world.until_message(DATABASE, &database, "began earlier");
 
@@ -78,7 +69,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     let world = World::new("commands-rivals");
     let (lab, admin) = (&world.lab, User::new(&world, "covenant-resource-admin"));
     world.tenant("shop", &new_database());
-    let database = release(&world, "shop");
+    let database = world.release("shop");
     // A foreign Secret keeps the wanted Tenant from binding, so that the rival wins without a race.
     lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "foreign", "namespace": lab.namespace}}));
@@ -89,8 +80,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     lab.tenant_for("rival", &database);
     question.answer("y").finish(1, "rival would be able to take it");
     assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
-    lab.delete(TENANT, "rival");
-    lab.until_gone(TENANT, "rival");
+    world.delete_and_wait(TENANT, "rival");
 
     let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
     lab.tenant_for("rival", &database);
@@ -99,8 +89,8 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     // The manual's way back.
     lab.until_reason(TENANT, "rival", "Ready");
     let leaked = world.secret("rival");
-    release(&world, "rival");
-    lab.patch(TENANT, "wanted", &json!({"spec": {"secretName": "own"}})).unwrap();
+    world.release("rival");
+    world.patch_spec(TENANT, "wanted", &json!({"secretName": "own"}));
     admin.run(&format!("revoke pgdb/{database} --yes"), 0, "no longer works");
     admin.run(&format!("{line} --yes"), 0, "it is bound to");
     assert_eq!(lab.get(DATABASE, &database)["status"]["tenant"], format!("{}/wanted", lab.namespace));
@@ -113,7 +103,7 @@ fn handing_on_times_out_while_the_server_is_down() {
     let world = World::new("commands-down");
     let admin = User::new(&world, "covenant-resource-admin");
     let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
-    let [shop, blog] = ["shop", "blog"].map(|tenant| release(&world, tenant));
+    let [shop, blog] = ["shop", "blog"].map(|tenant| world.release(tenant));
     admin.run(&format!("revoke pgdb/{blog} --yes"), 0, "no longer works");
     assert!(!world.logs_in(&leaked));
     world.lab.create(TENANT, "shop", &new_database());
@@ -137,7 +127,7 @@ fn handing_on_stops_at_a_conflict() {
     let admin = User::new(&world, "covenant-resource-admin");
     let [shop, blog] = ["shop", "blog"].map(|tenant| {
         world.tenant(tenant, &new_database());
-        release(&world, tenant)
+        world.release(tenant)
     });
     // After a restore, nothing shows that these roles are still the Databases' own.
     let backup = back_up(&world);
@@ -170,7 +160,7 @@ fn handing_back_all_fails_although_the_last_database_succeeds() {
     let admin = User::new(&world, "covenant-resource-admin");
     let mut both = ["shop", "blog"].map(|tenant| {
         world.tenant(tenant, &new_database());
-        (release(&world, tenant), tenant)
+        (world.release(tenant), tenant)
     });
     // The command takes the Databases in the order of their names.
     both.sort();

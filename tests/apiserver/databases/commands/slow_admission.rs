@@ -53,7 +53,7 @@ fn deliver_and_revoke(id: &str, delay: Duration, timeout: u32) {
     let leaked = world.tenant("shop", &new_database());
     assert!(world.logs_in(&leaked));
     User::new(&world, "covenant-tenant-editor").run(&format!("revoke pgt/shop -n {namespace} --yes"), 0, "");
-    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&leaked));
+    world.assert_login_replaced("shop", &leaked);
 }
 
 #[test]
@@ -92,12 +92,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
     let rotating = ["one", "two"].map(|tenant| world.database_of(tenant));
     let calls = webhook.calls().len();
     for database in &rotating {
-        lab.patch(
-            DATABASE,
-            database,
-            &json!({"metadata": {"annotations": {format!("{GROUP}/rotate"): "1"}}}),
-        )
-        .unwrap();
+        world.annotate(DATABASE, database, "rotate", "1");
     }
     wait_until("both dry runs wait", || webhook.calls().len() >= calls + 2);
     team.run("revoke pgt/before -n other --yes", 0, "");

@@ -6,7 +6,7 @@ use covenant::process::health::Checks;
 use harness::Finished as _;
 use harness::lab::{DATABASE, TENANT};
 use harness::program::Run;
-use harness::world::{World, new_database};
+use harness::world::{World, guest_of, new_database};
 use serde_json::json;
 
 use super::user::User;
@@ -71,8 +71,7 @@ fn status_describes_a_database_until_it_is_dropped() {
     lab.create(DATABASE, "namesake", &namesake);
     admin.run("status pgdb/shop", 2, "2 PostgreSQLDatabases have");
 
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &database, "Released");
+    world.release("shop");
     let released = admin.output(&format!("status pgdb/{database}"));
     assert_says(&released, 1, &["User: shop or _shop\n  Reclaim policy: Retain\n"]);
     let (_, advice) = released.out.split_once("to drop its data").unwrap();
@@ -132,11 +131,9 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     for namespace in [lab.namespace.as_str(), "covenant-system"] {
         lab.cluster().kubectl(&["delete", "lease", LEASE, "-n", namespace]).success();
     }
-    let mut guest = new_database();
-    guest["delivery"] = json!({"database": "shop"});
-    lab.create(TENANT, "guest", &guest);
+    lab.create(TENANT, "guest", &guest_of("shop"));
     let grant = json!({"tenantRef": {"namespace": lab.namespace, "name": "guest"}, "access": "ReadOnly"});
-    lab.patch(TENANT, "shop", &json!({"spec": {"grants": [grant]}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"grants": [grant]}));
     // The grants are written before `observedGeneration`, which the command would otherwise name as what it waits for.
     lab.until(TENANT, "shop", "a failed grant", |shop| {
         shop["status"]["grants"][0]["reason"] == "PublicCanCreate"

@@ -1,17 +1,16 @@
 //! Tests that the steps of a drop are announced while it runs.
 
 use harness::lab::DATABASE;
+use harness::world::World;
 use harness::world::fixtures::until_event;
 use harness::world::wired::hold;
-use harness::world::{World, new_database};
 use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
 fn the_closing_is_announced_while_the_drop_hangs() {
     let (world, wire) = World::builder("hanging-drop").start_wired();
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
 
     let _held = hold(&wire, "DROP DATABASE", || drop(world.drop_tenant("shop")));
     // The controller repairs this as soon as its call has returned.

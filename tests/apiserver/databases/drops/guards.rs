@@ -32,8 +32,7 @@ fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
 #[ignore = "slow"]
 fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
     let (world, wire) = World::builder("abandon-step").start_wired();
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     let held = hold(&wire, CLOSE_LOGIN, || drop(world.drop_tenant("shop")));
 
     world.annotate(DATABASE, &database, "abandon", "true");

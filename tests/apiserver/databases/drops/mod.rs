@@ -40,8 +40,7 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
     let waiting = message(&world.lab.until_reason(DATABASE, &database, "DropBlockedBySessions"));
     assert_eq!((world.count("shop").0, world.sessions().as_str()), (1, "1"), "only the analyst is left");
     for login in [&owner, &twin] {
-        let text = |key: &str| login[key].as_str().unwrap();
-        assert!(!world.server.psql_as(text("username"), text("password"), "other", "TABLE t").is_success());
+        assert!(!world.psql_as(login, "other", "TABLE t").is_success());
     }
     world.sql("postgres", &statements(&waiting).concat());
 
@@ -110,8 +109,7 @@ fn a_credential_that_vanishes_during_a_verification_drops_nothing() {
 fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
     let (world, wire) = World::builder("late").start_wired();
     let lab = &world.lab;
-    let (release, held) = std::sync::mpsc::channel();
-    wire.hold("CREATE DATABASE", held);
+    let release = wire.hold("CREATE DATABASE");
     lab.create(TENANT, "shop", &new_database());
     wait_until("the statement is held", || wire.has_matched());
     lab.until_reason(TENANT, "shop", "BindingComplete");

@@ -7,7 +7,7 @@ use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::wait_until;
 use harness::world::fixtures::until_event;
-use harness::world::new_database;
+use harness::world::guest_of;
 use harness::world::wired::{is_credential, killer};
 use serde_json::json;
 
@@ -61,16 +61,11 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
 fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
     let world = &world_with_alias("duplicate-owed");
     let lab = &world.lab;
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     let (database, leaked) = original(world, "shop", "Delete");
     let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-    lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
-    let mut spec = new_database();
-    spec["delivery"] = json!({"database": "shop"});
-    let guest = world.tenant("reports", &spec);
+    world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
+    let guest = world.tenant("reports", &guest_of("shop"));
     import(world, "moved", "alias", &leaked);
     // The new password cannot be stored, so the revocation stays owed after the drop is spared.
     let credential = uid(&lab.get(DATABASE, &database));

@@ -44,12 +44,8 @@ fn store_credential(world: &World, name: &str, login: &Value) {
 
 /// Runs `work` while Covenant cannot log in through `instance`.
 fn without_instance(world: &World, instance: &str, work: impl FnOnce()) {
-    let set_secret = |name: &str| {
-        world
-            .lab
-            .patch(INSTANCE, instance, &json!({"spec": {"adminCredentialRef": {"name": name}}}))
-            .unwrap();
-    };
+    let set_secret =
+        |name: &str| world.patch_spec(INSTANCE, instance, &json!({"adminCredentialRef": {"name": name}}));
     set_secret("misspelt");
     world.until_message(INSTANCE, instance, "misspelt");
     work();
@@ -71,11 +67,8 @@ fn until_spared(world: &World, database: &str, other: &str, login: &Value) -> St
     world.lab.until_gone(DATABASE, database);
     assert_has_row(world, login);
     let event = eventually("the Event that names the other Database", || {
-        let mut events = world.lab.events_in("default").into_iter();
-        events.find(|event| {
-            event["regarding"]["name"] == database
-                && note(event).contains(&format!("for PostgreSQLDatabase \"{other}\""))
-        })
+        let mut events = world.database_events(database).into_iter();
+        events.find(|event| note(event).contains(&format!("for PostgreSQLDatabase \"{other}\"")))
     });
     assert!(event["type"] == "Warning" && event["reason"] == "Conflict", "{event}");
     assert!(note(&event).contains("The data was kept") && !note(&event).contains(WARNING), "{event}");
@@ -127,13 +120,12 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
         lab.until_reason(DATABASE, name, "Conflict");
     };
     let delete = |name: &str| {
-        lab.delete(DATABASE, name);
-        lab.until_gone(DATABASE, name);
+        world.delete_and_wait(DATABASE, name);
         assert_has_row(world, &login);
     };
     assert_refused("of-bound");
     without_instance(world, "main", || {
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         // A later import is not held up, and shows that the new controller has checked the Databases of `alias`.
         world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'long ago';\nCREATE DATABASE old OWNER old;");
         import(world, "old", "alias", &json!({"database": "old", "username": "old", "password": "long ago"}));
@@ -164,7 +156,7 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
     let lab = &world.lab;
     let (database, login) = original(world, "shop", "Delete");
     duplicate(world, "second", &login);
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     assert_has_row(world, &world.tenant("other", &claim("second")));
 
     // Without the webhook, a Database in use can be deleted. It then awaits its drop, but its Tenant still needs the data.
@@ -175,10 +167,8 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
 
     duplicate(world, "third", &login);
     without_instance(world, "main", || {
-        lab.delete(TENANT, "shop");
-        lab.until_gone(TENANT, "shop");
-        lab.delete(DATABASE, "third");
-        lab.until_gone(DATABASE, "third");
+        world.delete_and_wait(TENANT, "shop");
+        world.delete_and_wait(DATABASE, "third");
         assert_eq!(world.count("shop"), (0, 1));
     });
     lab.until_gone(DATABASE, &database);
@@ -197,8 +187,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
         let (database, login) = original(world, name, "Retain");
         let former = uid(&lab.get(DATABASE, &database));
         world.release(name);
-        lab.delete(DATABASE, &database);
-        lab.until_gone(DATABASE, &database);
+        world.delete_and_wait(DATABASE, &database);
         import(world, &imported, "main", &login);
         lab.until_reason(DATABASE, &imported, "Available");
         let mut spec = Lab::database_spec(name);
@@ -227,8 +216,7 @@ fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
         owned
     };
     import_owned("scratch");
-    world.lab.delete(DATABASE, "scratch");
-    world.lab.until_gone(DATABASE, "scratch");
+    world.delete_and_wait(DATABASE, "scratch");
     assert_eq!(world.count("scratch").0, 0);
 
     let archive = import_owned("archive");

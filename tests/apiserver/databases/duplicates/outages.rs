@@ -33,7 +33,7 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     let lab = &world.lab;
     let (_, login) = original(world, "shop", "Retain");
     world.server.stop().unwrap();
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     // An Instance is not inspected while it lacks its finalizer, so only `alias` learns that the server is back.
     let refusal = lab.proxy.on_writes(usize::MAX, Fault::Answer(500), |write| {

@@ -37,8 +37,7 @@ fn a_clone_and_its_original_drop_independently() {
         lab.until_reason(DATABASE, name, "Available");
     }
 
-    lab.delete(DATABASE, "one");
-    lab.until_gone(DATABASE, "one");
+    world.delete_and_wait(DATABASE, "one");
     assert!(!has_database(&clone, "one"));
     assert_has_row(world, &first);
 

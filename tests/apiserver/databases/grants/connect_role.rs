@@ -111,7 +111,7 @@ fn what_keeps_a_connect_role_out_is_only_a_note() {
     assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
     assert!(world.logs_in(&reader) && !may(world, &reader, READ));
     world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": null}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
     recheck(world);
     until_ended(world, "reports", &reader);
     assert!(may_connect(world, ODD, "orders"));

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use harness::lab::DATABASE;
-use harness::wait_until;
 use harness::world::wire::Fault;
 use harness::world::wired::killer;
 use harness::world::{World, majors};
@@ -56,8 +55,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
                 });
                 interrupted(2, &|| {
                     let database = world.drop_tenant("orders");
-                    wait_until("the Database is gone", || {
-                        world.start_if_killed();
+                    world.until_despite_crashes("the Database is gone", || {
                         world.lab.find(DATABASE, &database).is_none()
                     });
                     assert_eq!(groups(&world), "");

@@ -37,8 +37,7 @@ fn a_grant_follows_its_guest() {
         for tenant in ["orders", "reports"] {
             world.annotate(TENANT, tenant, "revoke", "1");
             world.until_revoked(tenant, "1");
-            world.annotate(TENANT, tenant, "rotate", "1");
-            world.until_rotated(tenant, "1");
+            world.switch_login(tenant, "1");
         }
         let twin = world.secret("reports");
         world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
@@ -52,9 +51,9 @@ fn a_grant_follows_its_guest() {
         }
 
         let _session = world.session(&twin, "orders", READ);
-        lab.patch(TENANT, "reports", &json!({"spec": {"delivery": null}})).unwrap();
+        world.patch_spec(TENANT, "reports", &json!({"delivery": null}));
         until_ended(world, "reports", &twin);
-        lab.patch(TENANT, "reports", &json!({"spec": {"delivery": {"database": "orders"}}})).unwrap();
+        world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": "orders"}}));
         until_admitted(world, "reports");
 
         let database = world.database_of("reports");

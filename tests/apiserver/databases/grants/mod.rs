@@ -17,7 +17,8 @@ mod withheld;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use harness::eventually;
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT};
+use harness::world::evidence::is_ready;
 use harness::world::team::rotating_database;
 use harness::world::{World, on_each};
 use serde_json::{Value, json};
@@ -28,10 +29,7 @@ const READER: (&str, &str) = ("reports", "ReadOnly");
 
 /// Creates `orders` with a table, from a template like that of PostgreSQL 15 and later. Returns its Secret.
 fn owner(world: &World) -> Value {
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     let secret = world.tenant("orders", &rotating_database());
     world.sql_as(&secret, "CREATE TABLE items (id serial)");
     secret
@@ -48,7 +46,7 @@ fn guest(world: &World, name: &str) {
 fn grant(world: &World, grants: &[(&str, &str)]) {
     let grants: Vec<Value> =
         grants.iter().map(|(name, access)| json!({"tenantRef": {"name": name}, "access": access})).collect();
-    world.lab.patch(TENANT, "orders", &json!({"spec": {"grants": grants}})).unwrap();
+    world.patch_spec(TENANT, "orders", &json!({"grants": grants}));
 }
 
 /// Creates `orders` and its reader `reports`, and returns their Secrets.
@@ -70,7 +68,7 @@ fn until_entry(world: &World, guest: &str, what: &str, holds: impl Fn(&Value) ->
     let owner = world.lab.until(TENANT, "orders", what, |owner| {
         world.start_if_killed();
         owner["status"]["observedGeneration"] == owner["metadata"]["generation"]
-            && ready(owner).is_some_and(|(status, _)| status == "True")
+            && is_ready(owner)
             && holds(&entry(owner, guest))
     });
     entry(&owner, guest)["message"].as_str().unwrap_or_default().to_owned()
@@ -107,8 +105,7 @@ fn assert_out(world: &World, secret: &Value) {
 }
 
 fn may(world: &World, secret: &Value, statement: &str) -> bool {
-    let text = |key: &str| secret[key].as_str().unwrap();
-    world.server.psql_as(text("username"), text("password"), "orders", statement).is_success()
+    world.psql_as(secret, "orders", statement).is_success()
 }
 
 /// Makes the running controller inspect the server and check its databases now, instead of within minutes.
@@ -116,7 +113,7 @@ fn recheck(world: &World) {
     static COUNT: AtomicU32 = AtomicU32::new(1000);
     let (lab, count) = (&world.lab, COUNT.fetch_add(1, Ordering::Relaxed));
     // Any edit of the Instance causes an inspection. A default leaves the existing databases alone.
-    lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"connectionLimit": count}}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"defaults": {"connectionLimit": count}}));
     lab.until(INSTANCE, "main", "inspected", |instance| {
         instance["status"]["observedGeneration"] == instance["metadata"]["generation"]
     });

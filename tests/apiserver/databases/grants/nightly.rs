@@ -4,12 +4,12 @@
 use std::process::Output;
 
 use base64::Engine as _;
+use harness::Finished as _;
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::statements::statements;
 use harness::world::team::rotating_database;
 use harness::world::{World, on_each, server};
-use harness::{Finished as _, binary, program};
 use serde_json::{Value, json};
 
 use super::blocks;
@@ -50,7 +50,7 @@ fn key(world: &World, tenant: &str, key: &str) -> String {
 
 /// Rotates a Tenant's password, and waits until the old login is disabled.
 fn rotate(world: &World, tenant: &str, request: &str) {
-    world.lab.patch(TENANT, tenant, &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
+    world.patch_spec(TENANT, tenant, &json!({"rotation": {"minOverlap": "0s"}}));
     world.annotate(TENANT, tenant, "rotate", request);
     world.lab.until(TENANT, tenant, "rotated", |tenant| {
         tenant["status"]["login"]["request"] == request
@@ -94,9 +94,7 @@ fn assert_nothing_is_left(world: &World, roles: &str) {
 
 /// Runs `covenant status --wait` for a Tenant of the test's namespace, and returns its output.
 fn status(world: &World, tenant: &str) -> String {
-    let mut command = Command::new(binary("covenant"));
-    command.args(["status", "pgt", tenant, "-n", &world.lab.namespace, "--wait=2m"]);
-    let status = program::run(command.env("KUBECONFIG", world.lab.cluster().kubeconfig()), "");
+    let status = world.run_covenant(&["status", "pgt", tenant, "-n", &world.lab.namespace, "--wait=2m"]);
     assert_eq!(status.code, 0, "{}{}", status.out, status.err);
     status.out
 }
@@ -148,7 +146,7 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         assert_eq!(String::from_utf8_lossy(&dump.stdout).matches("2\tmilk").count(), 2);
 
         let _session = world.session(&world.secret("web"), "orders", "TABLE earlier");
-        lab.patch(TENANT, "orders", &json!({"spec": {"grants": null}})).unwrap();
+        world.patch_spec(TENANT, "orders", &json!({"grants": null}));
         assert!(!status(world, "orders").contains("Grant to"));
         assert_eq!(world.sessions(), "0");
         assert!(query(&reports, "SELECT 1").unwrap_err().contains("permission denied"));
@@ -195,7 +193,7 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
         let sessions = logins.each_ref().map(|login| world.session(login, "orders", "TABLE later"));
         world.sql("orders", protect_schema);
         let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-        lab.patch(TENANT, "orders", &json!({"spec": {"grants": grants}})).unwrap();
+        world.patch_spec(TENANT, "orders", &json!({"grants": grants}));
         lab.until(TENANT, "orders", "Active, with a note on the other privileges", |owner| {
             let grant = &owner["status"]["grants"][0];
             grant["state"] == "Active" && grant["message"].is_string()

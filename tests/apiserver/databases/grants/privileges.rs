@@ -1,7 +1,6 @@
 //! What guests can do, and what becomes of that when the owner changes its database.
 
 use harness::environment::Command;
-use harness::lab::TENANT;
 use harness::world::{World, on_each};
 use harness::{program, wait_until};
 
@@ -112,8 +111,7 @@ fn a_writer_cannot_alter_a_table_with_its_second_login() {
         guest(world, "worker");
         grant(world, &[("worker", "ReadWrite")]);
         let first = until_admitted(world, "worker");
-        world.annotate(TENANT, "worker", "rotate", "1");
-        let writer = world.until_rotated("worker", "1");
+        let writer = world.switch_login("worker", "1");
         assert_ne!(writer["username"], first["username"]);
         world.sql_as(&owner, "CREATE TABLE later (id serial)");
 

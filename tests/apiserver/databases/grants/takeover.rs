@@ -104,7 +104,7 @@ impl<'a> Page<'a> {
         assert!(!world.logs_in(login));
         assert!(world.lab.cluster().find("secret", &people.sales, "main-orders-postgresql").is_none());
         assert_eq!(world.lab.get(DATABASE, &world.database_of("orders"))["spec"]["reclaimPolicy"], "Retain");
-        world.lab.patch(TENANT, "orders", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
+        world.patch_spec(TENANT, "orders", &json!({"rotation": {"minOverlap": "0s"}}));
     }
 }
 
@@ -123,12 +123,7 @@ fn old_login(user: &str) -> Value {
 
 /// Offers the database as the import `imported`, with the policy `Delete`.
 fn import(world: &World, login: &Value) {
-    let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
-        {"apiVersion": "v1", "kind": "Secret", "stringData": login,
-            "metadata": {"name": "imported", "namespace": "covenant-credentials"}},
-    ]});
-    world.lab.cluster().apply_text(&objects.to_string());
+    world.store_credential("imported", login);
     let spec = json!({"instanceRef": {"name": "main"}, "database": "orders", "loginRole": "orders", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "imported"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "imported", &spec);

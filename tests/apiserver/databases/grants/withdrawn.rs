@@ -59,7 +59,7 @@ fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted(
     gate.until_holding();
     let held = hold(&wire, "orders-readers", || gate.open());
 
-    world.lab.patch(TENANT, "reports", &json!({"spec": {"delivery": null}})).unwrap();
+    world.patch_spec(TENANT, "reports", &json!({"delivery": null}));
 
     resume_without(&world, &world.database_of("orders"), held, ADMIT);
 }

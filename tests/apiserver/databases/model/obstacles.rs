@@ -2,6 +2,7 @@
 
 use harness::lab::{DATABASE, INSTANCE, Narrowing, uid};
 use harness::world::backup::CREDENTIALS;
+use harness::world::evidence::has_reason;
 use harness::world::instance_spec;
 use harness::world::synchronous::require_standby;
 use harness::{Finished as _, eventually};
@@ -13,7 +14,7 @@ use super::record::Fate;
 use super::run::Run;
 use super::state::Stage;
 use super::steps::{Damage, ExtraFault, Name, Outage};
-use super::waiting::{has_reason, is_ready, require};
+use super::waiting::{is_ready, require};
 
 impl Run<'_> {
     pub fn begin(&mut self, outage: Outage) {
@@ -169,13 +170,8 @@ impl Run<'_> {
             Damage::PasswordsRestored => self.restore_passwords(name, &roles),
             Damage::CredentialLost => {
                 let credential = uid(&lab.get(DATABASE, &self[name].database));
-                lab.cluster()
-                    .kubectl(&[
-                        "delete",
-                        "--raw",
-                        &format!("/api/v1/namespaces/{CREDENTIALS}/secrets/{credential}"),
-                    ])
-                    .success();
+                let path = format!("/api/v1/namespaces/{CREDENTIALS}/secrets/{credential}");
+                lab.cluster().kubectl(&["delete", "--raw", &path]).success();
             }
             Damage::LoginDisabled => {
                 let statements = alter(&roles, "NOLOGIN");

@@ -5,6 +5,7 @@
 
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 use harness::world::backup::{back_up, restore, restore_status};
+use harness::world::evidence::has_reason;
 use serde_json::{Value, json};
 
 use super::actions::REPORTS;
@@ -14,7 +15,7 @@ use super::record::{Fate, Record, Task};
 use super::run::Run;
 use super::state::{Database, Stage};
 use super::steps::{Name, Scope};
-use super::waiting::{IDLE, IDLE_WITH_REQUEST, has_reason, require};
+use super::waiting::{IDLE, IDLE_WITH_REQUEST, require};
 
 pub struct OlderBackup {
     objects: Vec<Value>,

@@ -5,6 +5,7 @@
 
 use harness::environment::Command;
 use harness::lab::{DATABASE, TENANT};
+use harness::world::evidence::has_reason;
 use harness::world::held_login::HeldLogin;
 use harness::world::team::rotation;
 use harness::{binary, program};
@@ -14,7 +15,7 @@ use super::clients::{Catalog, Login};
 use super::record::{Fate, Objects, Obligation, Task, has_value};
 use super::run::Run;
 use super::steps::{Damage, Name, Outage};
-use super::waiting::{has_reason, is_ready};
+use super::waiting::is_ready;
 
 /// The Tenants, Databases and PostgreSQL catalog that were read by one call to `Run::check`.
 pub struct Snapshot {

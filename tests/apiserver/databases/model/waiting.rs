@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use harness::PATIENCE;
 use harness::lab::{message, ready};
+use harness::world::evidence::has_reason;
 use harness::world::team::rotation;
 use serde_json::Value;
 
@@ -37,10 +38,6 @@ pub fn require(holds: bool, what: &str) -> Progress {
 pub fn is_ready(object: &Value) -> bool {
     ready(object).is_some_and(|(status, _)| status == "True")
         && object["status"]["observedGeneration"] == object["metadata"]["generation"]
-}
-
-pub fn has_reason(object: &Value, expected: &str) -> bool {
-    ready(object).is_some_and(|(_, reason)| reason == expected)
 }
 
 impl Run<'_> {

@@ -78,8 +78,7 @@ fn a_server_that_cannot_be_used_says_why() {
     ] {
         world.sql("postgres", wrong);
         // Restart the controller, so that it opens a new connection to which the role's changed settings apply.
-        world.kill();
-        world.start();
+        world.restart_controllers();
         let instance = world.lab.until_reason(INSTANCE, "main", reason);
         assert!(message(&instance).contains(hint), "{}", message(&instance));
         match right {

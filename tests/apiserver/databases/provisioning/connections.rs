@@ -1,7 +1,7 @@
 //! Tests that the third connection to a server saves the administrator's sessions, and never takes their place.
 
 use std::sync::Arc;
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use harness::lab::{INSTANCE, TENANT};
@@ -21,8 +21,7 @@ fn quiet_world(id: &str, settings: &str) -> (Arc<World>, Wire) {
 
 /// Creates a Tenant that keeps one of the two connections busy with `statement`, until the result is dropped.
 fn hold_neighbour(world: &World, wire: &Wire, statement: &str) -> Sender<()> {
-    let (release, held) = mpsc::channel();
-    wire.hold(statement, held);
+    let release = wire.hold(statement);
     let mut spec = new_database();
     spec["extensions"] = json!(["citext"]);
     world.lab.create(TENANT, "neighbour", &spec);
@@ -66,7 +65,7 @@ fn no_idle_session_outlasts_an_inspection() {
 
     // This edit causes an inspection, and leaves the endpoint and the credentials as they are.
     world.sql("postgres", "CREATE ROLE monitor");
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": "monitor"}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"connectRole": "monitor"}));
 
     wait_until("both are closed", || admin_sessions(&world).iter().all(|pid| !sessions.contains(pid)));
 }

@@ -46,12 +46,8 @@ fn an_edit_that_is_reported_before_the_delivery_ends_is_undone() {
     let gate = Gate::default();
     let is_read = |read: &Request| read.resource() == ["secrets", SECRET];
     lab.proxy.on_reads(1, gate.fault_after_the_answer(), is_read);
-    cluster.patch(
-        "secret",
-        &lab.namespace,
-        SECRET,
-        &json!({"metadata": {"annotations": {"note": "harmless"}}}),
-    );
+    let harmless_edit = json!({"metadata": {"annotations": {"note": "harmless"}}});
+    cluster.patch("secret", &lab.namespace, SECRET, &harmless_edit);
     gate.until_holding();
 
     cluster.patch("secret", &lab.namespace, SECRET, &json!({"stringData": {"password": "edited"}}));

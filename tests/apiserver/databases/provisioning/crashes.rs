@@ -4,9 +4,10 @@
 
 use std::sync::Arc;
 
-use harness::eventually_or;
 use harness::fault::{self, Request};
-use harness::lab::{DATABASE, INSTANCE, TENANT, uid};
+use harness::lab::{DATABASE, TENANT, uid};
+use harness::wait_until;
+use harness::world::evidence::is_ready;
 use harness::world::wire::Fault;
 use harness::world::wired::killer;
 use harness::world::{World, majors, new_database};
@@ -47,20 +48,8 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
     let neighbours = "SELECT oid, datname FROM pg_database WHERE datname NOT LIKE 'shop%' ORDER BY 1";
     let before = world.sql("postgres", neighbours);
     world.lab.create(TENANT, "shop", &new_database());
-    let seen = || {
-        let all = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
-        all.fold(String::new(), |text, object| format!("{text}\n{:#}", object["status"]))
-    };
-    let eventually = |check: &dyn Fn() -> Option<()>| eventually_or(case, check, seen);
-    let ready = || {
-        eventually(&|| {
-            world.start_if_killed();
-            let tenant = world.lab.get(TENANT, "shop");
-            let ready = harness::lab::ready(&tenant);
-            ready.is_some_and(|(status, _)| status == "True").then_some(())
-        });
-    };
-    ready();
+    let until_ready = || world.until_despite_crashes(case, || is_ready(&world.lab.get(TENANT, "shop")));
+    until_ready();
     let first = world.secret("shop");
     assert!(world.logs_in(&first), "{case}");
     let database = world.database_of("shop");
@@ -68,22 +57,16 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
     let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}},
         "spec": {"reclaimPolicy": "Delete"}});
     world.lab.patch(DATABASE, &database, &edit).unwrap();
-    eventually(&|| {
-        world.start_if_killed();
-        (world.secret("shop")["password"] != first["password"]).then_some(())
-    });
-    ready();
+    world.until_despite_crashes(case, || world.secret("shop")["password"] != first["password"]);
+    until_ready();
     let logs_in = || world.logs_in(&world.secret("shop"));
     match leaders {
         Leaders::One => assert!(logs_in(), "{case}: Ready with a password that is refused"),
         // The other controller may briefly write the old password back to the Secret.
-        Leaders::Two => eventually(&|| logs_in().then_some(())),
+        Leaders::Two => wait_until(case, logs_in),
     }
     world.lab.delete(TENANT, "shop");
-    eventually(&|| {
-        world.start_if_killed();
-        world.lab.find(DATABASE, &database).is_none().then_some(())
-    });
+    world.until_despite_crashes(case, || world.lab.find(DATABASE, &database).is_none());
     let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
     assert_eq!((world.count("shop"), world.sql("postgres", left).as_str()), ((0, 0), "0"), "{case}");
     assert_eq!(world.sql("postgres", neighbours), before, "{case}");

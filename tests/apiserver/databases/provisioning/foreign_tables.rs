@@ -14,17 +14,11 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
     on_each("foreign-tables", |world| {
         let follow_note = |tenant: &str, database: &str, count: &str, statement: &str| {
             let secret = world.secret(tenant);
-            let text = |key: &str| secret[key].as_str().unwrap();
-            assert!(
-                !world
-                    .server
-                    .psql_as(text("username"), text("password"), database, "TABLE orders")
-                    .is_success()
-            );
+            assert!(!world.psql_as(&secret, database, "TABLE orders").is_success());
             let note = world.until_message(TENANT, tenant, count);
             world.follow_sql(database, &note, statement);
             world.sql_as(&secret, "INSERT INTO orders DEFAULT VALUES");
-            world.restart_with(Vec::new());
+            world.restart_controllers();
             world.lab.until(TENANT, tenant, "without the note", |tenant| !message(tenant).contains("in all"));
         };
 
@@ -37,14 +31,13 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
         );
         world.sql("old", &shadow_catalog("old"));
         world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
 
         world.tenant("shop", &rotating_database());
         world.annotate(TENANT, "shop", "rotate", "1");
         world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
-        world.annotate(TENANT, "shop", "rotate", "2");
-        world.until_rotated("shop", "2");
+        world.switch_login("shop", "2");
         follow_note("shop", "shop", "of \"_shop\" (1 in all)", "REASSIGN OWNED");
     });
 }

@@ -7,10 +7,9 @@ use harness::world::{World, new_database, on_each, server};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
-const GROUP: &str = "database.ayatori.ddupan.top";
-
-fn annotate(name: &str, value: &str) -> Value {
-    json!({"metadata": {"annotations": {format!("{GROUP}/{name}"): value}}})
+fn until_any_event_says(world: &World, part: &str) {
+    let says_it = |event: &Value| event["note"].as_str().is_some_and(|note| note.contains(part));
+    wait_until(part, || world.lab.events_in("default").iter().any(says_it));
 }
 
 #[test]
@@ -27,9 +26,7 @@ fn the_attempt_is_recorded_before_any_write() {
         }
         let before = world.sql("postgres", "SELECT oid, datname, datdba FROM pg_database ORDER BY 1");
         for name in ["taken", "foreign-one"] {
-            world.lab.until(TENANT, name, "in conflict", |tenant| {
-                ready(tenant).is_some_and(|(_, reason)| reason == "ProvisioningFailed")
-            });
+            world.lab.until_reason(TENANT, name, "ProvisioningFailed");
             let database = world.lab.until_reason(DATABASE, &world.database_of(name), "Conflict");
             assert!(message(&database).contains("was not made for this PostgreSQLDatabase"), "{database:#}");
         }
@@ -49,8 +46,7 @@ fn the_attempt_is_recorded_before_any_write() {
 #[ignore = "slow"]
 fn lost_database_is_not_recreated() {
     on_each("not-recreated", |world| {
-        world.tenant("shop", &new_database());
-        let database = world.database_of("shop");
+        let database = world.provision_database("shop");
         let has_identity = |found: &Value| !found["status"]["identity"].is_null();
         let seen = world.lab.until(DATABASE, &database, "identified", has_identity);
         let identity = seen["status"]["identity"].clone();
@@ -65,8 +61,7 @@ fn lost_database_is_not_recreated() {
         // Even with its status cleared, the Database must not be provisioned again. The OID in the stored credential still
         // tells the controller that the database once existed.
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
-        world.kill();
-        world.start();
+        world.restart_controllers();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
         assert_eq!(world.count("shop"), (0, 1));
         // Simulate a restore from a dump: the database has a new OID and lets PUBLIC connect. The controller must accept it
@@ -83,9 +78,8 @@ fn lost_database_is_not_recreated() {
 #[ignore = "slow"]
 fn drop_spares_a_new_database_of_the_same_name() {
     on_each("successor", |world| {
-        world.tenant("shop", &new_database());
-        let database = world.database_of("shop");
-        world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        let database = world.provision_database("shop");
+        world.set_reclaim_policy(&database, "Delete");
         world.kill();
         // An administrator replaces Covenant's database with an unrelated one of the same name.
         world.sql("postgres", "ALTER DATABASE shop RENAME TO moved; ALTER DATABASE moved OWNER TO postgres;");
@@ -98,9 +92,7 @@ fn drop_spares_a_new_database_of_the_same_name() {
         assert_eq!(world.count("shop"), (1, 0), "only the role went");
         // For comparison: a database that was not replaced is dropped together with its role.
         world.tenant("cart", &new_database());
-        let database = world.database_of("cart");
-        world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-        world.lab.delete(TENANT, "cart");
+        let database = world.drop_tenant("cart");
         world.lab.until_gone(DATABASE, &database);
         assert_eq!(world.count("cart"), (0, 0));
         assert_eq!(
@@ -141,26 +133,20 @@ fn deleting_never_hangs_for_ever() {
             world.tenant(name, &new_database());
         }
         let (kept, dropped) = (world.database_of("kept"), world.database_of("dropped"));
-        world.lab.patch(DATABASE, &dropped, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        world.set_reclaim_policy(&dropped, "Delete");
         let frozen = Frozen::new(&world.server);
         for name in ["kept", "dropped"] {
-            world.lab.delete(TENANT, name);
-            world.lab.until_gone(TENANT, name);
+            world.delete_and_wait(TENANT, name);
         }
         world.lab.until_reason(DATABASE, &kept, "Released");
-        world.lab.delete(DATABASE, &kept);
-        world.lab.until_gone(DATABASE, &kept);
+        world.delete_and_wait(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
         // The `abandon` annotation lets the Database object be deleted without dropping the database. Any value must work,
         // so try the object's name instead of the PostgreSQL database's name.
-        world.lab.patch(DATABASE, &dropped, &annotate("abandon", &dropped)).unwrap();
+        world.annotate(DATABASE, &dropped, "abandon", &dropped);
         world.lab.until_gone(DATABASE, &dropped);
-        wait_until("an Event names what stays", || {
-            let events = world.lab.events_in("default");
-            let mut notes = events.iter().filter_map(|event| event["note"].as_str());
-            notes.any(|note| note.contains("\"dropped\""))
-        });
+        until_any_event_says(world, "\"dropped\"");
         drop(frozen);
         assert_eq!((world.count("kept"), world.count("dropped")), ((1, 1), (1, 1)));
     });
@@ -176,7 +162,7 @@ fn replaced_server_blocks_all_writes() {
         let data = json!({"username": other.administrator, "password": other.administrator_password,
             "ca.crt": other.authority});
         world.admin_secret("main", &data);
-        world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"port": other.port}}})).unwrap();
+        world.patch_spec(INSTANCE, "main", &json!({"endpoint": {"port": other.port}}));
         let changed = world.lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
         assert!(message(&changed).contains("pg_upgrade"), "{}", message(&changed));
         world.lab.create(TENANT, "cart", &new_database());
@@ -187,13 +173,8 @@ fn replaced_server_blocks_all_writes() {
         world.lab.until_reason(INSTANCE, "main", "Ready");
         world.lab.until_reason(TENANT, "cart", "Ready");
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
-        assert_eq!(
-            other
-                .psql("postgres", "SELECT count(*) FROM pg_database WHERE datname = 'shop'")
-                .success()
-                .trim(),
-            "0"
-        );
+        let count = "SELECT count(*) FROM pg_database WHERE datname = 'shop'";
+        assert_eq!(other.psql("postgres", count).success().trim(), "0");
         assert!(world.logs_in(&before), "the first server was left alone");
     });
 }
@@ -220,7 +201,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
         assert_eq!(ready(&foreign).unwrap().1, "Conflict");
-        world.lab.patch(DATABASE, "shop", &annotate("former-uid", &former)).unwrap();
+        world.annotate(DATABASE, "shop", "former-uid", &former);
         world.lab.until_reason(DATABASE, "shop", "Available");
         let again = world.tenant("shop", &json!({"databaseRef": {"name": "shop"}}));
         assert_eq!(again["password"], secret["password"]);
@@ -241,8 +222,7 @@ fn a_rotation_delivers_a_verified_password() {
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
         world.lab.until(DATABASE, &world.database_of("shop"), "rotated", is_answered);
         // Restarting the controller must not repeat the completed rotation.
-        world.kill();
-        world.start();
+        world.restart_controllers();
         world.lab.until_quiet();
         assert_eq!(world.secret("shop"), after);
         // After its Tenant is deleted, a database keeps its password until a rotation is requested.
@@ -250,7 +230,7 @@ fn a_rotation_delivers_a_verified_password() {
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");
         assert!(message(&released).contains("covenant revoke") && world.logs_in(&after));
-        world.lab.patch(DATABASE, &database, &annotate("rotate", "tuesday")).unwrap();
+        world.annotate(DATABASE, &database, "rotate", "tuesday");
         world.until_answered(DATABASE, &database, "rotation", "tuesday");
         assert!(!world.logs_in(&after));
     });
@@ -273,21 +253,18 @@ fn extensions_are_installed_as_the_teams_role() {
             CREATE VIEW trap.pg_extension AS SELECT 'none'::name AS extname;
             ALTER DATABASE shop SET search_path = trap, pg_catalog, public;";
         world.server.psql_as(user, password, "shop", trap).success();
-        world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["pg_trgm", "hstore"]}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"extensions": ["pg_trgm", "hstore"]}));
         world.lab.until(TENANT, "shop", "with hstore", |tenant| {
             tenant["status"]["installedExtensions"].as_array().is_some_and(|list| list.len() == 2)
         });
         assert_eq!(world.sql("shop", &owner.replace("pg_trgm", "hstore")), "shop");
         // Request two extensions that cannot be installed. The status must name both and suggest a remedy, and the Secret
         // must keep working.
-        world
-            .lab
-            .patch(
-                TENANT,
-                "shop",
-                &json!({"spec": {"extensions": ["pg_trgm", "hstore", "pg_stat_statements", "no_such"]}}),
-            )
-            .unwrap();
+        world.patch_spec(
+            TENANT,
+            "shop",
+            &json!({"extensions": ["pg_trgm", "hstore", "pg_stat_statements", "no_such"]}),
+        );
         world.lab.until(TENANT, "shop", "told about both", |tenant| {
             let text = message(tenant);
             text.contains("no_such") && text.contains("CREATE EXTENSION \"pg_stat_statements\"")
@@ -338,8 +315,7 @@ fn password_changed_by_the_team_is_reported_and_not_reset() {
         let secret = world.tenant("shop", &new_database());
         let (user, password) = (secret["username"].as_str().unwrap(), secret["password"].as_str().unwrap());
         world.server.psql_as(user, password, "shop", "ALTER ROLE shop PASSWORD 'their own'").success();
-        world.kill();
-        world.start();
+        world.restart_controllers();
         let refused = world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialRefused");
         assert!(message(&refused).contains("covenant revoke"), "{}", message(&refused));
         world.lab.until_reason(TENANT, "shop", "CredentialRefused");
@@ -359,11 +335,7 @@ fn an_import_is_dropped_by_its_own_role() {
         world.lab.delete(TENANT, "shop");
         world.lab.until_gone(DATABASE, "old");
         assert_eq!(world.count("old"), (0, 1), "the role stays");
-        wait_until("an Event names the role", || {
-            let events = world.lab.events_in("default");
-            let mut notes = events.iter().filter_map(|event| event["note"].as_str());
-            notes.any(|note| note.contains("role \"old\""))
-        });
+        until_any_event_says(world, "role \"old\"");
         world.lab.cluster().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
     });
 }

@@ -22,7 +22,7 @@ fn change_leader(world: &World) -> Vec<Request> {
     world.lab.until_quiet();
     let mut writes = world.lab.proxy.requests();
     writes.retain(|write| !write.target.contains("dryRun") && write.resource()[0] != "events");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     writes
 }
 
@@ -53,7 +53,7 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let world = World::new("late");
     world.lab.proxy.exempt_from_lag();
     let lab = &world.lab;
-    lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"reclaimPolicy": "Delete"}}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"defaults": {"reclaimPolicy": "Delete"}}));
     let first = world.tenant("shop", &new_database());
     world.rotate("shop", "1");
     // The controller deletes an immutable Secret, and creates it again.
@@ -100,7 +100,6 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
 
     // The late Database is left to an administrator. Despite its policy, deleting it must leave the successor's data alone.
     lab.until(DATABASE, &database, "released", |late| late["status"]["phase"] == "Released");
-    lab.delete(DATABASE, &database);
-    lab.until_gone(DATABASE, &database);
+    world.delete_and_wait(DATABASE, &database);
     assert!(world.logs_in(&successor));
 }

@@ -3,6 +3,7 @@
 
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::wait_until;
 use harness::world::fixtures::import;
 use harness::world::{World, new_database, on_each};
 use serde_json::json;
@@ -40,7 +41,7 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
     import(&world);
     let message = world.until_message(DATABASE, "old", "Every role of the server may connect");
     world.follow_sql("postgres", &message, "REVOKE");
-    world.lab.patch(DATABASE, "old", &json!({"spec": {"reclaimPolicy": "Retain"}})).unwrap();
+    world.set_reclaim_policy("old", "Retain");
     world.lab.until(DATABASE, "old", "without the note", |database| {
         !database["status"].to_string().contains("REVOKE")
     });
@@ -70,8 +71,8 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
     // The changes that it prints are binary, and would end up in the log of the test run.
     reader.stdout(std::process::Stdio::null());
     let mut reader = reader.env("PGPASSWORD", &world.server.superuser_password).spawn().unwrap();
-    harness::eventually("the slot is read", || {
-        (world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t").then_some(())
+    wait_until("the slot is read", || {
+        world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t"
     });
     let database = world.drop_tenant("cdc");
     world.until_message(DATABASE, &database, "stop the reader of the replication slot 'reader'");

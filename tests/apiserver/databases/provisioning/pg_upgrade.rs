@@ -3,7 +3,7 @@
 use covenant::api::names::CONFIRMED_SERVER_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::environment::Command;
-use harness::lab::{DATABASE, INSTANCE, TENANT};
+use harness::lab::{INSTANCE, TENANT};
 use harness::world::{World, new_database, server};
 use harness::{Finished as _, wait_until};
 use serde_json::json;
@@ -37,18 +37,17 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     world.tenant("earlier", &new_database());
     let grant = |access: &str| {
         let grants = json!([{"tenantRef": {"name": "shop"}, "access": access}]);
-        world.lab.patch(TENANT, "earlier", &json!({"spec": {"grants": grants}})).unwrap();
+        world.patch_spec(TENANT, "earlier", &json!({"grants": grants}));
     };
     let until_granted = |access: &str| {
         world.lab.until(TENANT, "shop", access, |shop| shop["status"]["grantedAccess"] == access)
     };
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"database": "earlier"}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"delivery": {"database": "earlier"}}));
     grant("ReadWrite");
     until_granted("ReadWrite");
     // Simulate a role created by Covenant's first release, which did not grant ADMIN OPTION to the administrator.
     world.sql("postgres", "REVOKE ADMIN OPTION FOR earlier FROM administrator");
-    world.kill();
-    world.start();
+    world.restart_controllers();
     let has_option = "SELECT pg_has_role('administrator', 'earlier', 'USAGE WITH ADMIN OPTION')";
     wait_until("the option is granted", || world.sql("postgres", has_option) == "t");
 
@@ -62,18 +61,15 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     // The upgrade has made the superuser the grantor of every membership.
     grant("ReadOnly");
     query(harness::advice::sql(&world.until_message(TENANT, "shop", r#"The role "postgres" or"#), "REVOKE"));
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     until_granted("ReadOnly");
 
     for name in ["shop", "earlier"] {
         world.rotate(name, "after the upgrade");
         let secret = world.secret(name);
         assert!(new.psql_as(name, secret["password"].as_str().unwrap(), name, "SELECT 1").is_success());
-        world
-            .lab
-            .patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": "Delete"}}))
-            .unwrap();
-        world.lab.cluster().kubectl(&["delete", "pgt", name, "-n", &world.lab.namespace]).success();
+        world.set_reclaim_policy(&world.database_of(name), "Delete");
+        world.kubectl_in_namespace(&["delete", "pgt", name]);
     }
     let left = "SELECT count(*) FROM pg_roles WHERE shobj_description(oid, 'pg_authid') LIKE 'covenant:%'";
     wait_until("both are dropped", || query(left) == "0");

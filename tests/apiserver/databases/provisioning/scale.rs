@@ -61,14 +61,7 @@ fn no_output_contains_a_password() {
         // password.
         let database = world.database_of("shop");
         world.server.psql("postgres", "ALTER ROLE shop PASSWORD 'canary of the team'").success();
-        world
-            .lab
-            .patch(
-                DATABASE,
-                &database,
-                &json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/former-uid": "x"}}}),
-            )
-            .unwrap();
+        world.annotate(DATABASE, &database, "former-uid", "x");
         world.lab.until_reason(DATABASE, &database, "CredentialRefused");
         let objects = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
         let events = [world.lab.events(), world.lab.events_in("default")].concat();

@@ -33,7 +33,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
             world.lab.patch(DATABASE, &world.database_of("chat"), &edit).unwrap();
             wait_until("the limit follows", || limit() == expected);
         }
-        world.lab.cluster().kubectl(&["delete", "pgt", "chat", "-n", &world.lab.namespace]).success();
+        world.kubectl_in_namespace(&["delete", "pgt", "chat"]);
         wait_until("the database is dropped", || world.count("chat") == (0, 0));
 
         world.lab.create(TENANT, "klingon", &provision(json!({"locale": "tlh_QO.UTF-8"})));
@@ -47,16 +47,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
 #[ignore = "slow"]
 fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
     on_each("schema", |world| {
-        let create_table = |secret: &Value| {
-            let text = |key: &str| secret[key].as_str().unwrap();
-            let created = world.server.psql_as(
-                text("username"),
-                text("password"),
-                text("database"),
-                "CREATE TABLE t ()",
-            );
-            assert!(created.is_success(), "{}", created.stderr);
-        };
+        let create_table = |secret: &Value| world.sql_as(secret, "CREATE TABLE t ()");
         // Imitate Azure, where the schema `public` belongs to a provider's role that the administrator must join.
         world.sql(
             "template1",
@@ -115,7 +106,7 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
     let metadata = || secret_command(&["get", "-o", "jsonpath={.metadata.labels}{.metadata.annotations}"]);
     assert!(metadata().contains(r#""example.com/reload":"yes""#) && metadata().contains("{{ text }}"));
     secret_command(&["label", "by-hand=yes"]);
-    world.lab.patch(TENANT, "flows", &json!({"spec": {"delivery": null}})).unwrap();
+    world.patch_spec(TENANT, "flows", &json!({"delivery": null}));
     wait_until("the key is removed", || world.secret("flows")["DATABASE_URL"].is_null());
     assert!(!metadata().contains("example.com") && metadata().contains("by-hand"), "{}", metadata());
 }

@@ -5,7 +5,7 @@ use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
-use harness::{Finished as _, eventually, program};
+use harness::{eventually, program};
 use serde_json::json;
 
 #[test]
@@ -13,9 +13,7 @@ use serde_json::json;
 fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     let world = World::new("secret-name");
     let lab = &world.lab;
-    lab.cluster()
-        .kubectl(&["create", "secret", "generic", "db", "-n", &lab.namespace, "--from-literal=a=b"])
-        .success();
+    world.kubectl_in_namespace(&["create", "secret", "generic", "db", "--from-literal=a=b"]);
     let mut spec = new_database();
     spec["secretName"] = json!("db");
     lab.create(TENANT, "shop", &spec);
@@ -24,7 +22,7 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     assert!(message(&tenant).contains("set spec.secretName to another name"), "{}", message(&tenant));
     assert_eq!((lab.all(DATABASE).len(), world.count("shop")), (0, (0, 0)));
 
-    lab.patch(TENANT, "shop", &json!({"spec": {"secretName": "db-new"}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"secretName": "db-new"}));
     assert_eq!(lab.until_reason(TENANT, "shop", "Ready")["status"]["secretName"], "db-new");
     assert!(lab.patch(TENANT, "shop", &json!({"spec": {"secretName": "db"}})).is_err(), "it is frozen now");
 }
@@ -33,17 +31,14 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
 #[ignore = "slow"]
 fn an_edit_of_the_secret_is_undone_with_an_event() {
     let world = World::new("edited");
-    let lab = &world.lab;
     world.tenant("shop", &new_database());
     world.rotate("shop", "1");
     let before = world.secret("shop");
     let edit = json!({"stringData": {"DATABASE_URL": "canary", "host": "canary"}}).to_string();
-    lab.cluster()
-        .kubectl(&["patch", "secret", "main-shop-postgresql", "-n", &lab.namespace, "-p", &edit])
-        .success();
+    world.kubectl_in_namespace(&["patch", "secret", "main-shop-postgresql", "-p", &edit]);
     let events = eventually("an Event", || {
         let events: Vec<_> =
-            lab.events().into_iter().filter(|event| event["reason"] == "SecretEditUndone").collect();
+            world.lab.events().into_iter().filter(|event| event["reason"] == "SecretEditUndone").collect();
         (!events.is_empty()).then_some(events)
     });
     assert_eq!((events.len(), &events[0]["type"]), (1, &json!("Warning")));
@@ -74,14 +69,14 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     world.until_revoked("reports", "1");
     world.until_message(TENANT, "reports", r#"GRANT CONNECT ON DATABASE "orders" TO "reports";"#);
     // A restart of the controller forgets the refusal. The Tenant must not be Ready meanwhile.
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     lab.until_quiet();
     assert!(!lab.phases_of("reports").contains(&"Ready".to_owned()));
 
-    lab.patch(TENANT, "reports", &json!({"spec": {"delivery": {"database": null}}})).unwrap();
+    world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": null}}));
     lab.until_reason(TENANT, "reports", "Ready");
     assert_eq!(world.secret("reports")["database"], "reports");
-    lab.patch(TENANT, "reports", &json!({"spec": {"delivery": {"database": "orders"}}})).unwrap();
+    world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": "orders"}}));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
     lab.until_gone(DATABASE, &world.drop_tenant("reports"));
     assert_eq!((world.count("reports"), world.count("orders")), ((0, 0), (1, 1)));
@@ -98,8 +93,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
         lab.create(TENANT, "shop", &spec);
     };
     let recreate = |locale| {
-        lab.delete(TENANT, "shop");
-        lab.until_gone(TENANT, "shop");
+        world.delete_and_wait(TENANT, "shop");
         create(locale);
     };
     create("en_UK.UTF-8");
@@ -117,9 +111,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
     };
     assert!(!status().contains("Note: the annotation"));
     let (leaked, request) = (world.secret("shop"), format!("{REVOKE_ANNOTATION}=1"));
-    lab.cluster()
-        .kubectl(&["annotate", "secret", "main-shop-postgresql", "-n", &lab.namespace, &request])
-        .success();
+    world.kubectl_in_namespace(&["annotate", "secret", "main-shop-postgresql", &request]);
     let report = status();
     lab.run_command(report.lines().find(|line| line.contains("covenant revoke")).expect(&report));
     assert!(!world.logs_in(&leaked));
@@ -142,7 +134,7 @@ mod nightly {
         let admin =
             json!({"username": server.administrator, "password": "wrong", "ca.crt": server.authority});
         world.admin_secret("main", &admin);
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         lab.until_reason(INSTANCE, "main", "CredentialRefused");
         let mut spec = new_database();
         spec["extensions"] = json!(["pg_tgrm", "pgvector"]);

@@ -1,8 +1,8 @@
 //! A password that does not work is neither delivered nor reported as Ready.
 
-use harness::Finished as _;
 use harness::fault::Fault;
-use harness::lab::{DATABASE, TENANT, ready};
+use harness::lab::{DATABASE, TENANT};
+use harness::world::evidence::has_reason;
 use harness::world::{World, new_database};
 
 const SECRET: &str = "main-shop-postgresql";
@@ -32,9 +32,7 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
 #[ignore = "slow"]
 fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     let world = World::new("unset-password");
-    let lab = &world.lab;
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     // The replacement of a lost credential is stored first, and the lock keeps it from the server.
     world.kubectl_on_credential("shop", "delete", &[]);
     let lock =
@@ -43,13 +41,12 @@ fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     world.until_message(DATABASE, &database, "transaction");
     // A new controller does not know which login was delivered last.
     world.kill();
-    lab.cluster().kubectl(&["delete", "secret", SECRET, "-n", &lab.namespace]).success();
+    world.kubectl_in_namespace(&["delete", "secret", SECRET]);
 
     world.start();
 
-    lab.until(TENANT, "shop", "reported or delivered", |tenant| {
-        ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryFailed")
-            || world.find_secret("shop").is_some()
+    world.lab.until(TENANT, "shop", "reported or delivered", |tenant| {
+        has_reason(tenant, "DeliveryFailed") || world.find_secret("shop").is_some()
     });
     assert!(world.find_secret("shop").is_none(), "the Secret is back");
     drop(lock);

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
-use harness::Finished as _;
 use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
 use harness::statements::statements;
@@ -93,15 +92,10 @@ fn no_password_is_replaced_while_delivery_is_refused() {
 fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     let world = world_with_shop("both-gone");
     world.kubectl_on_credential("shop", "delete", &[]);
-    world.kill();
-    world.start();
+    world.restart_controllers();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     world.until_usable("shop");
-    world
-        .lab
-        .cluster()
-        .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
-        .success();
+    world.kubectl_in_namespace(&["delete", "secret", "main-shop-postgresql"]);
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     assert_eq!(ready(&tenant).unwrap().0, "False");
     world.lab.follow(&message(&tenant), "covenant revoke");
@@ -127,8 +121,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
 fn world_on_twin(id: &str) -> World {
     let world = world_with_shop(id);
     world.lab.patch(TENANT, "shop", &json!({"spec": rotating_database()})).unwrap();
-    world.annotate(TENANT, "shop", "rotate", "1");
-    world.until_rotated("shop", "1");
+    world.switch_login("shop", "1");
     world
 }
 
@@ -136,8 +129,7 @@ fn world_on_twin(id: &str) -> World {
 #[ignore = "slow"]
 fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
     let world = world_on_twin("restored-twin");
-    world.annotate(TENANT, "shop", "rotate", "2");
-    world.until_rotated("shop", "2");
+    world.switch_login("shop", "2");
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD NULL; ALTER ROLE _shop LOGIN PASSWORD 'earlier'");
     world.server.restart().unwrap();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
@@ -193,7 +185,7 @@ fn an_expired_ca_ends_readiness() {
 #[ignore = "slow"]
 fn an_extension_that_an_administrator_has_installed_is_noticed() {
     let world = world_with_shop("installed");
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["earthdistance"]}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"extensions": ["earthdistance"]}));
     let tenant = world.lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
     world.follow_sql("shop", &message(&tenant), "CREATE EXTENSION");
     world.until_usable("shop");
@@ -224,8 +216,7 @@ fn an_owner_that_acts_as_another_role_stays_ready() {
     world.sql("postgres", "CREATE ROLE writers ROLE shop; ALTER ROLE shop SET role = writers");
     // Delete the controller's own copy of the password, so that it has to test the login from the Tenant's Secret instead.
     world.kubectl_on_credential("shop", "delete", &[]);
-    world.kill();
-    world.start();
+    world.restart_controllers();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     world.lab.until_quiet();
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");

@@ -92,8 +92,7 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     // Rotate from the role `shop` to `_shop` and back, which leaves `_shop` unused. The loop below then gives the Database
     // to new Tenants that do not use rotation.
     for request in ["1", "2"] {
-        world.annotate(TENANT, tenant, "rotate", request);
-        world.until_rotated(tenant, request);
+        world.switch_login(tenant, request);
     }
     assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
     for next in ["second", "third"] {

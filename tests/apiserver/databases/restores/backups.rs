@@ -2,7 +2,6 @@
 //! A restore must bring back the same data and passwords, and must never put an empty database in the place of a lost one.
 
 use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
-use harness::Finished as _;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 use harness::world::backup::{CREDENTIALS, back_up, restore, restore_status};
 use harness::world::fixtures::{as_tenant, tenant_with_row};
@@ -78,8 +77,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         tenant_with_row(&world, tenant, &spec, "Delete");
     }
     // Leave one answered request of each sort on the objects. None of them may be repeated.
-    world.annotate(TENANT, "rotated", "rotate", "1");
-    world.until_rotated("rotated", "1");
+    world.switch_login("rotated", "1");
     world.rotate("reset", "1");
     world.annotate(TENANT, "revoked", "revoke", "1");
     world.until_revoked("revoked", "1");
@@ -251,25 +249,22 @@ fn a_dropped_database_is_not_created_again_by_a_restore() {
 #[ignore = "slow"]
 fn a_namespace_is_restored_twice_with_its_status() {
     let world = World::new("namespace");
-    let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Retain");
     let database = world.database_of("shop");
     let secret = world.secret("shop");
     let backup = of_namespace(&world, &back_up(&world));
     for _ in 0..2 {
         delete_with_secret(&world, "shop");
-        lab.until_reason(DATABASE, &database, "Released");
+        world.lab.until_reason(DATABASE, &database, "Released");
         restore(&world, &backup);
         restore_status(&world, &backup);
         hand_back(&world, &["shop"]);
-        let tenant = lab.until_reason(TENANT, "shop", "Ready");
+        let tenant = world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(world.secret("shop") == secret, "the Secret has changed");
         assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
         let owner = "-ojsonpath={.metadata.ownerReferences[*].uid}";
         assert_eq!(
-            lab.cluster()
-                .kubectl(&["get", "secret", "main-shop-postgresql", "-n", &lab.namespace, owner])
-                .success(),
+            world.kubectl_in_namespace(&["get", "secret", "main-shop-postgresql", owner]),
             uid(&tenant)
         );
     }
@@ -279,7 +274,6 @@ fn a_namespace_is_restored_twice_with_its_status() {
 #[ignore = "slow"]
 fn a_restored_secret_is_not_taken_by_another_tenant() {
     let world = World::new("orphan");
-    let lab = &world.lab;
     world.tenant("shop", &new_database());
     let mut backup = of_namespace(&world, &back_up(&world));
     backup.retain(|object| object["kind"] == "Secret");
@@ -288,7 +282,7 @@ fn a_restored_secret_is_not_taken_by_another_tenant() {
 
     let mut spec = new_database();
     spec["secretName"] = json!("main-shop-postgresql");
-    lab.create(TENANT, "other", &spec);
-    lab.until_reason(TENANT, "other", "SecretNameTaken");
+    world.lab.create(TENANT, "other", &spec);
+    world.lab.until_reason(TENANT, "other", "SecretNameTaken");
     assert!(of_namespace(&world, &back_up(&world))[0]["data"] == backup[0]["data"], "it was overwritten");
 }

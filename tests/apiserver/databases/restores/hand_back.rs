@@ -2,16 +2,12 @@
 //! data may be dropped. One command, which sets the `hand-back` annotation, must bind a recreated Tenant to its old
 //! Database.
 
-use std::sync::Arc;
-
 use covenant::cluster::fence::Fence;
-use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::PostgresBackend;
 use harness::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
 use harness::running::Running;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
 use harness::world::fixtures::{as_tenant, tenant_with_row};
-use harness::world::{World, new_database, store};
+use harness::world::{World, database_controller, new_database};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -21,12 +17,7 @@ const HAND_BACK: &str = "database.ayatori.ddupan.top/hand-back";
 fn import(world: &World, name: &str) -> Value {
     world.sql("postgres", &format!("CREATE ROLE {name} LOGIN PASSWORD 'password-of-{name}'"));
     world.sql("postgres", &format!("CREATE DATABASE {name} OWNER {name}"));
-    let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": CREDENTIALS}},
-        {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name, "namespace": CREDENTIALS},
-            "stringData": {"username": name, "password": format!("password-of-{name}")}},
-    ]});
-    world.lab.cluster().apply_text(&objects.to_string());
+    world.store_credential(name, &json!({"username": name, "password": format!("password-of-{name}")}));
     let spec = json!({"instanceRef": {"name": "main"}, "database": name, "loginRole": name, "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": name}});
     world.lab.create(DATABASE, name, &spec);
@@ -62,7 +53,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 
     // The recovered Tenant must work like any other: rotate its password, then delete it and its database.
     world.rotate("shop", "1");
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     assert_eq!(world.count("shop"), (0, 0));
@@ -74,9 +65,7 @@ fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
     let world = World::new("stale");
     let lab = &world.lab;
     world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &database, "Released");
+    let database = world.release("shop");
     lab.create(TENANT, "shop", &new_database());
     lab.until_reason(TENANT, "shop", "Conflict");
     // Without the restore, this request would be carried out.
@@ -191,17 +180,13 @@ fn tenants_are_restored_before_their_databases_with_status() {
 /// Creates a Tenant `other` that fails to provision, because a leftover database and role already have the name `shop`.
 /// Returns the Tenant's spec and the name of its PostgreSQLDatabase.
 fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
-    let lab = &world.lab;
     tenant_with_row(world, "shop", &new_database(), "Retain");
-    let retained = world.database_of("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &retained, "Released");
-    lab.delete(DATABASE, &retained);
-    lab.until_gone(DATABASE, &retained);
+    let retained = world.release("shop");
+    world.delete_and_wait(DATABASE, &retained);
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
-    lab.create(TENANT, "other", &spec);
-    lab.until_reason(TENANT, "other", "ProvisioningFailed");
+    world.lab.create(TENANT, "other", &spec);
+    world.lab.until_reason(TENANT, "other", "ProvisioningFailed");
     (spec, world.database_of("other"))
 }
 
@@ -298,9 +283,7 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
     // Start the controller directly. `World::start` waits for readiness, which the controller never reaches without the
     // CRDs.
     let _controller = Running::start(&lab.proxy.kubeconfig, async |client, tasks, stop| {
-        let backend =
-            PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store(&client, &[]));
-        DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend)).start(tasks, stop);
+        database_controller(client, Fence::open(), &[]).start(tasks, stop);
     });
     wait_until("the CRDs are gone", || {
         lab.cluster().kubectl(&["get", "--ignore-not-found", &databases, &tenants]).success().is_empty()

@@ -13,8 +13,7 @@ use serde_json::{Value, json};
 /// Creates a Tenant that uses its twin, and returns its Secret.
 fn on_twin(world: &World, tenant: &str, spec: &Value) -> Value {
     tenant_with_row(world, tenant, spec, "Retain");
-    world.annotate(TENANT, tenant, "rotate", "1");
-    world.until_rotated(tenant, "1")
+    world.switch_login(tenant, "1")
 }
 
 /// Returns the name of a Released Database whose twin is in use, and the Secret that its team had.
@@ -91,21 +90,18 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
 
 fn restored_database_is_revoked(with_status: bool) {
     let world = World::new("revoked");
-    let lab = &world.lab;
     let (database, leaked) = released(&world, "shop");
     let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
     replace_cluster(&world, &back_up(&world), with_status);
     world.annotate(DATABASE, &database, "revoke", "1");
     if with_status {
-        lab.follow(
-            &world.until_message(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION),
-            CONFIRMED_INSTANCE_ANNOTATION,
-        );
+        let advice = world.until_message(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION);
+        world.lab.follow(&advice, CONFIRMED_INSTANCE_ANNOTATION);
     }
     let advice = world.until_message(DATABASE, &database, "former-uid");
     assert!(catalog(&world) == before, "the server was changed");
 
-    lab.follow(&advice, "former-uid");
+    world.lab.follow(&advice, "former-uid");
     world.until_answered(DATABASE, &database, "revocation", "1");
     assert!(!world.logs_in(&leaked));
     assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
@@ -137,9 +133,8 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
         lab.until_reason(DATABASE, database, "Released");
         lab.start_command(&format!("covenant reopen pgdb/{database}"));
         lab.until_reason(DATABASE, database, reason);
-        lab.patch(DATABASE, database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
-        lab.delete(DATABASE, database);
-        lab.until_gone(DATABASE, database);
+        world.set_reclaim_policy(database, "Delete");
+        world.delete_and_wait(DATABASE, database);
     }
     assert_eq!([world.count("taken"), world.count("_taken")], [(0, 0); 2]);
     until_event(&world, &left, "their data and passwords stay");
@@ -172,17 +167,16 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
 #[ignore = "slow"]
 fn a_lost_database_starts_empty_after_a_restore_with_status() {
     let world = World::new("start-empty");
-    let lab = &world.lab;
     on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
     world.sql("postgres", "DROP DATABASE shop WITH (FORCE)");
     replace_cluster(&world, &backup, true);
     hand_back(&world, &["shop"]);
-    assert!(message(&lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
+    assert!(message(&world.lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
     // The request for a hand-back also says how to start empty, so wait for more than those words.
     world.until_message(TENANT, "shop", "To start empty instead, which drops");
 
-    lab.until_gone(DATABASE, &world.drop_tenant("shop"));
+    world.lab.until_gone(DATABASE, &world.drop_tenant("shop"));
     assert_eq!([world.count("shop"), world.count("_shop")], [(0, 0); 2]);
     assert!(world.logs_in(&world.tenant("shop", &new_database())));
 }
@@ -194,7 +188,7 @@ fn a_role_name_with_a_quote_and_a_backslash_stays_a_name_in_the_advice() {
     world.tenant("shop", &new_database());
     let own = uid(&world.lab.get(DATABASE, &world.database_of("shop")));
     world.sql("postgres", &format!(r#"CREATE ROLE "a""b\c"; COMMENT ON ROLE "a""b\c" IS 'covenant:{own}'"#));
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     world.follow_sql("postgres", &world.until_message(INSTANCE, "main", "GRANT"), "GRANT");
     let is_member = format!(r#"SELECT pg_has_role('{}', 'a"b\c', 'MEMBER')"#, world.server.administrator);
     assert_eq!(world.sql("postgres", &is_member), "t");

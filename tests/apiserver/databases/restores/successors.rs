@@ -38,7 +38,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
 
     // A binding without a record gets one, as after an upgrade.
     world.sql_as(&former, describe);
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     wait_until("the record", || world.sql("postgres", COMMENT) == described("next"));
 
     // The recorded Tenant needs only a hand-back.
@@ -107,7 +107,7 @@ fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
         let overlapping = message(&world.until_rotation("next", "SessionsOpen", ""));
         assert_eq!([overlapping.contains(note), world.logs_in(&former)], [request == "1"; 2], "{request}");
         drop(session);
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         world.until_rotated("next", request);
         world.lab.until(TENANT, "next", "no note", |tenant| !message(tenant).contains(note));
     }

@@ -1,6 +1,6 @@
 //! After the request, the Tenant is deleted or replaced, or a failover undoes the revocation.
 
-use harness::lab::{DATABASE, TENANT};
+use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::standby::Standby;
 use harness::world::{World, new_database};
 use serde_json::json;
@@ -12,7 +12,8 @@ fn a_revocation_outlives_the_tenant_that_asked_for_it() {
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     world.server.stop().unwrap();
     world.annotate(TENANT, "shop", "revoke", "leak");
-    let uid = world.release("shop");
+    let uid = uid(&world.lab.get(TENANT, "shop"));
+    world.release("shop");
     world.server.restart().unwrap();
     world.until_answered(DATABASE, &database, "revocation", &uid);
     assert!(!world.logs_in(&leaked));
@@ -22,8 +23,7 @@ fn a_revocation_outlives_the_tenant_that_asked_for_it() {
 #[ignore = "slow"]
 fn next_tenant_can_reuse_a_revoke_value() {
     let world = World::new("same-value");
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     world.revoke("shop", "1");
     world.reopen("shop");
     world.tenant("next", &json!({"databaseRef": {"name": database}}));

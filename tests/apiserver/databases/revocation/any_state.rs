@@ -33,7 +33,7 @@ fn revoke_runs_whatever_happened_on_the_server() {
     revokes_after(&world, "dropped", |_, _| world.sql("postgres", "DROP DATABASE dropped WITH (FORCE)"));
     revokes_after(&world, "rights", |_, _| {
         world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         world.lab.until_reason(INSTANCE, "main", "RightsMissing");
     });
 }
@@ -100,9 +100,7 @@ fn revoke_on_a_tenant_that_is_being_deleted_is_carried_out() {
 fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
     let world = World::new("revoke-retained");
     let leaked = world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    world.lab.delete(TENANT, "shop");
-    world.lab.until_reason(DATABASE, &database, "Released");
+    let database = world.release("shop");
     world.kill();
     world.annotate(DATABASE, &database, "revoke", "leak");
     world.lab.delete(DATABASE, &database);
@@ -120,7 +118,7 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
     world.tenant("other", &new_database());
     world.lab.delete(INSTANCE, "main");
     world.lab.until_reason(INSTANCE, "main", "DeletionBlocked");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
 
     world.annotate(TENANT, "shop", "revoke", "leak");
     world.until_revoked("shop", "leak");
@@ -131,7 +129,7 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
     assert_eq!(world.count("other"), (0, 0));
 
     world.sql("postgres", "ALTER ROLE shop PASSWORD 'changed by hand'");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
 }
 
@@ -141,9 +139,7 @@ fn revoke_that_waits_for_a_recreated_instance_names_the_command_that_helps() {
     let world = World::new("instance-again");
     let lab = &world.lab;
     let leaked = world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    lab.delete(TENANT, "shop");
-    lab.until_reason(DATABASE, &database, "Released");
+    let database = world.release("shop");
     world.kill();
     lab.patch(INSTANCE, "main", &json!({"metadata": {"finalizers": null}})).unwrap();
     lab.delete(INSTANCE, "main");

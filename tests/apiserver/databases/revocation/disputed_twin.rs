@@ -10,16 +10,11 @@ use harness::world::team::rotating_database;
 use harness::world::{World, majors};
 use serde_json::Value;
 
-fn owner_has_login(world: &World) -> bool {
-    world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'") == "t"
-}
-
 /// Rotates `shop` to its twin, and returns its Secret. The last step, which gives the retired owner LOGIN again, may follow
 /// the Tenant's report.
 fn switch_to_twin(world: &World, request: &str) -> Value {
-    world.annotate(TENANT, "shop", "rotate", request);
-    let secret = world.until_rotated("shop", request);
-    wait_until("the retired owner has LOGIN", || owner_has_login(world));
+    let secret = world.switch_login("shop", request);
+    wait_until("the retired owner has LOGIN", || world.role_has_login("shop"));
     secret
 }
 
@@ -49,7 +44,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         world.until_message(TENANT, "shop", "the revocation is not done");
         assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
         assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
-        assert_eq!(owner_has_login(&world), request == "4", "only what is ours is closed, and at once");
+        assert_eq!(world.role_has_login("shop"), request == "4", "only what is ours is closed, and at once");
 
         if remedy.starts_with("COMMENT") {
             world.follow_sql("postgres", &advice, remedy);
@@ -77,7 +72,7 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
     let own = uid(&lab.get(DATABASE, &world.database_of("shop")));
     let weak = Arc::downgrade(&world);
     let mark = move || {
-        if let Some(world) = weak.upgrade().filter(|world| !owner_has_login(world)) {
+        if let Some(world) = weak.upgrade().filter(|world| !world.role_has_login("shop")) {
             world.sql("postgres", &format!("COMMENT ON ROLE _shop IS 'covenant:{own}'"));
         }
     };

@@ -1,7 +1,8 @@
 //! Tests the requests that invalidate old passwords immediately: `revoke` on a Tenant or Database, and `rotate` on a
 //! Database.
 
-use harness::lab::{DATABASE, TENANT, ready};
+use harness::lab::{DATABASE, TENANT};
+use harness::world::evidence::is_ready;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database, on_each};
 use harness::{Finished as _, eventually, wait_until};
@@ -10,9 +11,7 @@ use serde_json::{Value, json};
 /// Starts a rotation and blocks its completion with a Pod, so that two logins work. Returns the old and the new Secret data.
 fn with_two_logins(world: &World, request: &str) -> [Value; 2] {
     let before = world.secret("shop");
-    world.pod(request, &["uri"]);
-    world.annotate(TENANT, "shop", "rotate", request);
-    world.until_rotation("shop", "PodsOutdated", request);
+    world.begin_rotation_held_by_pod(request, request);
     [before, world.secret("shop")]
 }
 
@@ -27,12 +26,11 @@ fn is_marked_as_revoked(world: &World) -> bool {
 fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
     let world = World::new("expired");
     world.tenant("shop", &rotating_database());
-    world.annotate(TENANT, "shop", "rotate", "1");
-    world.until_rotated("shop", "1");
+    world.switch_login("shop", "1");
     let [old, new] = with_two_logins(&world, "2");
     assert!(!is_marked_as_revoked(&world));
 
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "0s"}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"rotation": {"maxOverlap": "0s"}}));
     wait_until("the Secret has revoked-at", || is_marked_as_revoked(&world));
     assert!(!world.logs_in(&old) && world.secret("shop") == new);
 }
@@ -57,9 +55,9 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
             let _sessions =
                 [world.session(&logins[0], "postgres", held), world.session(&logins[1], "shop", "SELECT 1")];
             world.annotate(kind, name, annotation, "1");
-            world.lab.until(TENANT, "shop", answer, |tenant| {
-                tenant.pointer(answer).is_some() && ready(tenant).is_some_and(|(status, _)| status == "True")
-            });
+            world
+                .lab
+                .until(TENANT, "shop", answer, |tenant| tenant.pointer(answer).is_some() && is_ready(tenant));
             assert_eq!(
                 (world.sessions().as_str(), world.open_logins().as_str()),
                 (sessions, "shop"),
@@ -90,7 +88,7 @@ fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     world.lab.until_reason(TENANT, "shop", "Ready");
-    assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&first));
+    world.assert_login_replaced("shop", &first);
 }
 
 #[test]

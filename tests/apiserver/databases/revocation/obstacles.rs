@@ -5,7 +5,7 @@ use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::team::rotating_database;
 use harness::world::wired::hold;
-use harness::world::{World, majors, new_database};
+use harness::world::{World, guest_of, majors, new_database};
 use serde_json::{Value, json};
 
 #[test]
@@ -54,23 +54,16 @@ fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
 fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     let world = World::new("unrendered");
     let (first, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    let set_key = |value: Value| {
-        world
-            .lab
-            .patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"ADDRESS": value}}}}))
-            .unwrap();
-    };
+    let set_key =
+        |value: Value| world.patch_spec(TENANT, "shop", &json!({"delivery": {"keys": {"ADDRESS": value}}}));
     // Remove `hostaddr` from the Instance, so that the template `${hostaddr}` cannot be rendered.
     let endpoint = json!({"addressPolicy": "Resolve", "hostaddr": null});
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"endpoint": endpoint}));
     set_key(json!("${hostaddr}"));
     world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
     world.annotate(DATABASE, &database, "rotate", "1");
-    assert!(
-        world
-            .until_message(DATABASE, &database, "The rotation waits")
-            .contains("spec.delivery.keys[ADDRESS]")
-    );
+    let advice = world.until_message(DATABASE, &database, "The rotation waits");
+    assert!(advice.contains("spec.delivery.keys[ADDRESS]"));
     assert!(world.logs_in(&first));
     set_key(Value::Null);
     let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
@@ -79,11 +72,8 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
 
     set_key(json!("${hostaddr}"));
     world.annotate(TENANT, "shop", "revoke", "1");
-    assert!(
-        world
-            .until_message(TENANT, "shop", "The password was replaced")
-            .contains("spec.delivery.keys[ADDRESS]")
-    );
+    let advice = world.until_message(TENANT, "shop", "The password was replaced");
+    assert!(advice.contains("spec.delivery.keys[ADDRESS]"));
     assert!(!world.logs_in(&second));
 }
 
@@ -106,12 +96,11 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
 #[ignore = "slow"]
 fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
     let world = World::builder("no-createdb").inspected_often().start();
-    let lab = &world.lab;
     let leaked = world.tenant("shop", &rotating_database());
     world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
-    lab.until_reason(INSTANCE, "main", "RightsMissing");
+    world.lab.until_reason(INSTANCE, "main", "RightsMissing");
     world.annotate(TENANT, "shop", "revoke", "1");
-    lab.until(TENANT, "shop", "reported as done", |tenant| {
+    world.lab.until(TENANT, "shop", "reported as done", |tenant| {
         let status = &tenant["status"];
         status["login"]["revoked"] == "1"
             && status["pendingRequests"].is_null()
@@ -125,15 +114,10 @@ fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
 fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
     for major in majors() {
         let world = World::builder(&format!("encodings-{major}")).major(major).start();
-        let lab = &world.lab;
-        world.sql(
-            "template1",
-            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-        );
+        world.restrict_public_schema();
         let mut owner = new_database();
         owner["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-        let mut guest = new_database();
-        guest["delivery"] = json!({"database": "shop"});
+        let guest = guest_of("shop");
         let mut leaked = world.tenant("shop", &owner);
         let reader = world.tenant("reports", &guest);
         world.sql(
@@ -149,15 +133,15 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
         // In SQL_ASCII, the server itself rejects a text that is invalid for the client.
         for database in ["postgres", "raw"] {
             let spec = json!({"spec": {"connectRole": "monitoring", "endpoint": {"database": database}}});
-            lab.patch(INSTANCE, "main", &spec).unwrap();
-            world.restart_with(Vec::new());
+            world.lab.patch(INSTANCE, "main", &spec).unwrap();
+            world.restart_controllers();
             world.annotate(TENANT, "shop", "revoke", database);
             wait_until("a new password", || world.secret("shop") != leaked);
             assert!(!world.logs_in(&leaked));
-            lab.until_reason(INSTANCE, "main", "Ready");
+            world.lab.until_reason(INSTANCE, "main", "Ready");
             leaked = world.secret("shop");
         }
-        lab.patch(TENANT, "shop", &json!({"spec": {"grants": []}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"grants": []}));
         wait_until("the access ends", || !world.logs_in(&reader));
     }
 }

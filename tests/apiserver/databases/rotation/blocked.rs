@@ -68,9 +68,9 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         // Removing the annotation's value and `spec.rotation` cancels the pending rotation. The second login role must be
         // disabled again.
         world.annotate(TENANT, "shop", "rotate", "");
-        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"rotation": null}));
         harness::eventually("the twin is closed", || (world.open_logins() == "shop").then_some(()));
-        world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": "0s"}}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"rotation": {"minOverlap": "0s"}}));
         request_blocked_rotation(world, "4", "pg_hba.conf");
         admit("+shop");
         assert!(world.logs_in(&world.until_rotated("shop", "4")));
@@ -112,7 +112,7 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         };
         let before = settings();
         follow_advice(world, &request_blocked_rotation(world, "1", "log_statement"));
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         let twin = world.until_rotated("shop", "1");
         assert_eq!(settings(), before);
 
@@ -122,13 +122,13 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         world.sql("postgres", "ALTER ROLE _shop IN DATABASE shop SET work_mem = '9MB'");
         let before = settings();
         follow_advice(world, &request_blocked_rotation(world, "2", "work_mem"));
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         assert_eq!(world.until_rotated("shop", "2")["username"], "shop");
         assert_eq!(settings(), before);
 
         world.sql("postgres", "ALTER ROLE shop REPLICATION");
         follow_advice(world, &request_blocked_rotation(world, "3", "REPLICATION"));
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         assert!(world.logs_in(&world.until_rotated("shop", "3")));
     });
 }

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use harness::fault::{self, Request};
 use harness::lab::{DATABASE, TENANT};
+use harness::wait_until;
 use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
 use harness::world::wired::killer;
 use harness::world::{World, majors};
-use harness::{eventually_or, wait_until, wait_until_or};
 use serde_json::Value;
 
 /// The SQL statements at which to inject a fault, each with the number of matches to skip first.
@@ -35,7 +35,6 @@ const STORE_WRITES: usize = 4;
 fn rotate(world: &World, case: &str) {
     let before = world.secret("shop");
     world.annotate(TENANT, "shop", "rotate", case);
-    let owner_login = || world.sql("postgres", "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'shop'");
     let is_done = || {
         // The login may fail only if the controller has replaced the Secret since it was read.
         let secret = world.secret("shop");
@@ -45,14 +44,14 @@ fn rotate(world: &World, case: &str) {
         let is_reported =
             tenant["status"]["login"]["request"] == case && rotation(&tenant)["status"] == "True";
         // The last step, which gives a retired owner LOGIN again, may follow the Tenant's report.
-        (is_reported && owner_login() == "t").then_some(())
+        is_reported && world.role_has_login("shop")
     };
-    eventually_or(case, is_done, || format!("{:#}", world.lab.get(TENANT, "shop")["status"]));
+    wait_until(case, is_done);
     let after = world.secret("shop");
     assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
     assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
     assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
-    assert_eq!(owner_login(), "t", "{case}");
+    assert!(world.role_has_login("shop"), "{case}");
 }
 
 fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
@@ -79,11 +78,7 @@ fn rotation_survives_a_crash_at_any_statement() {
             }
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
             let database = world.drop_tenant("shop");
-            let is_gone = || {
-                world.start_if_killed();
-                world.lab.find(DATABASE, &database).is_none().then_some(())
-            };
-            eventually_or(word, is_gone, String::new);
+            world.until_despite_crashes(word, || world.lab.find(DATABASE, &database).is_none());
             assert_eq!((world.count("shop"), world.count("_shop")), ((0, 0), (0, 0)), "{word}");
         }
     }
@@ -133,14 +128,12 @@ fn two_leaders_rotate_once() {
 fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     let (world, wire) = World::builder("twin-late").start_wired();
     world.tenant("shop", &rotating_database());
-    let (resume, paused) = std::sync::mpsc::channel();
-    wire.hold("NOLOGIN PASSWORD NULL", paused);
+    let resume = wire.hold("NOLOGIN PASSWORD NULL");
     world.annotate(TENANT, "shop", "rotate", "1");
-    wait_until_or("the first leader is about to close the owner", || wire.has_matched(), String::new);
+    wait_until("the first leader is about to close the owner", || wire.has_matched());
     let _second = world.second_replica();
     world.until_rotated("shop", "1");
-    world.annotate(TENANT, "shop", "rotate", "2");
-    let owner = world.until_rotated("shop", "2");
+    let owner = world.switch_login("shop", "2");
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
@@ -159,11 +152,9 @@ fn a_revocation_is_finished_after_a_crash() {
             let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
             wire.fail_after(skipped, "COMMIT", fault.clone());
             world.annotate(TENANT, "shop", "revoke", &case);
-            let is_done = || {
-                world.start_if_killed();
-                (world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case).then_some(())
-            };
-            eventually_or(&case, is_done, String::new);
+            world.until_despite_crashes(&case, || {
+                world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case
+            });
             assert!(
                 wire.has_matched() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
                 "{case}"

@@ -15,14 +15,12 @@ use serde_json::{Value, json};
 /// Begins an overlap that a Pod keeps open. Returns the old login.
 fn overlapping(world: &World) -> Value {
     let old = world.tenant("shop", &rotating_database());
-    world.pod("api", &["uri"]);
-    world.annotate(TENANT, "shop", "rotate", "1");
-    world.until_rotation("shop", "PodsOutdated", "api");
+    world.begin_rotation_held_by_pod("api", "1");
     old
 }
 
 fn end_overlap(world: &World) {
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"maxOverlap": "1s"}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"rotation": {"maxOverlap": "1s"}}));
     wait_until("the old login is closed", || world.open_logins() == "_shop");
 }
 
@@ -72,7 +70,7 @@ fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
         );
         // Only a login test that gets its answer records the new limit.
         let database = world.database_of("shop");
-        world.lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 9}})).unwrap();
+        world.patch_spec(DATABASE, &database, &json!({"connectionLimit": 9}));
         world
             .lab
             .until(DATABASE, &database, "verified", |database| database["status"]["connectionLimit"] == 9);

@@ -12,15 +12,10 @@ use serde_json::{Value, json};
 /// How many Pods the controller lists at a time.
 const PAGE: usize = 100;
 
-fn set_overlap(world: &World, time: &str) {
-    let rotation = json!({"minOverlap": time, "maxOverlap": time});
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": rotation}})).unwrap();
-}
-
 /// Creates the Tenant `shop`, and begins an overlap of an hour. Returns the old login.
 fn begin_overlap(world: &World) -> Value {
     let old = world.tenant("shop", &rotating_database());
-    set_overlap(world, "1h");
+    world.set_overlap("shop", "1h");
     world.annotate(TENANT, "shop", "rotate", "1");
     // The overlap counts from the delivery, once that is stored.
     world
@@ -83,7 +78,7 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
     world.sql("postgres", "ALTER ROLE _shop NOLOGIN PASSWORD NULL");
     let refusals = world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_credential);
 
-    set_overlap(&world, "1s");
+    world.set_overlap("shop", "1s");
 
     wait_until("the old login is closed", || world.open_logins().is_empty());
     assert!(!world.logs_in(&old));
@@ -95,9 +90,9 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
 fn an_overlap_that_is_extended_while_its_login_is_being_closed_goes_on() {
     let (world, wire) = World::builder("extended").start_wired();
     let old = begin_overlap(&world);
-    let held = hold(&wire, "NOLOGIN PASSWORD NULL", || set_overlap(&world, "0s"));
+    let held = hold(&wire, "NOLOGIN PASSWORD NULL", || world.set_overlap("shop", "0s"));
 
-    set_overlap(&world, "1h");
+    world.set_overlap("shop", "1h");
     resume(&world, &world.database_of("shop"), held);
 
     assert!(world.logs_in(&old));
@@ -115,7 +110,7 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
     let before = stored_password();
     let held = hold(&wire, "DISCARD ALL", || world.annotate(TENANT, "shop", "rotate", "1"));
 
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": null}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"rotation": null}));
     resume(&world, &database, held);
 
     assert!(stored_password() == before, "the stored login was replaced");

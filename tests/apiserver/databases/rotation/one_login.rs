@@ -53,13 +53,7 @@ fn a_rotation_that_is_not_done_says_why() {
     import(&world);
     ask("old", json!("1"));
     assert_eq!(until_says("old", "has no effect on an imported database"), "Available");
-    let status = |name: &str| {
-        let mut command = Command::new(binary("covenant"));
-        run(
-            command.args(["status", "pgdb", name, "--wait=0s"]).env("KUBECONFIG", lab.cluster().kubeconfig()),
-            "",
-        )
-    };
+    let status = |name: &str| world.run_covenant(&["status", "pgdb", name, "--wait=0s"]);
     let output = status("old");
     assert!(output.code == 1 && output.err.contains("is not carried out"), "{}", output.err);
     assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
@@ -107,11 +101,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     };
     ask(json!("1"));
     let note = world.until_message(TENANT, "shop", "no effect on a tenant");
-    let mut status = Command::new(binary("covenant"));
-    status
-        .args(["status", "pgt", "shop", "-n", &lab.namespace])
-        .env("KUBECONFIG", lab.cluster().kubeconfig());
-    let output = run(&mut status, "");
+    let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
     let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
     assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
     let output = world.wait_for_shop("2m");
@@ -155,12 +145,9 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
     let gate = Gate::default();
     let rule = lab.proxy.on_reads(1, gate.fault(), is_compared);
-    lab.cluster()
-        .kubectl(&["label", "secret", "main-shop-postgresql", "team=shop", "-n", &lab.namespace])
-        .success();
+    world.kubectl_in_namespace(&["label", "secret", "main-shop-postgresql", "team=shop"]);
     wait_until("a delivery is under way", || lab.proxy.hits(rule) == 1);
-    let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": "1"}}});
-    lab.patch(DATABASE, &database, &edit).unwrap();
+    world.annotate(DATABASE, &database, "rotate", "1");
     world.until_answered(DATABASE, &database, "rotation", "1");
     gate.open();
     let next = eventually("a new password", || Some(world.secret("shop")).filter(|next| *next != first));
@@ -215,13 +202,8 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     lab.until_reason(TENANT, "shop", "DeliveryPending");
     let output = wait(lab.cluster().kubeconfig());
     assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);
-    let wait_for_tenant = |limit: &str| {
-        let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit];
-        run(
-            Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", lab.cluster().kubeconfig()),
-            "",
-        )
-    };
+    let wait_for_tenant =
+        |limit: &str| world.run_covenant(&["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit]);
     let output = wait_for_tenant("0s");
     assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
     lab.proxy.clear();

@@ -24,8 +24,7 @@ fn owner(world: &World) -> String {
 /// Rotates `shop`, and returns its Secret. The last step, which gives a retired owner LOGIN again, may follow the Tenant's
 /// report.
 fn rotate(world: &World, request: &str) -> Value {
-    world.annotate(TENANT, "shop", "rotate", request);
-    let secret = world.until_rotated("shop", request);
+    let secret = world.switch_login("shop", request);
     wait_until("the owner has LOGIN", || owner(world).starts_with('t'));
     secret
 }

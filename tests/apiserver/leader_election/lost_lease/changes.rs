@@ -4,18 +4,16 @@
 //! Only the backend's fence closes here. The controllers keep running and may write a status, which shows that they have
 //! come to the change and refused it.
 
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 use covenant::cluster::fence::Fence;
-use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::PostgresBackend;
 use harness::lab::{DATABASE, TENANT, controllers};
 use harness::running::Running;
 use harness::world::fixtures::import;
 use harness::world::team::rotating_database;
 use harness::world::wire::Wire;
-use harness::world::{World, new_database, store};
-use harness::{eventually_or, wait_until};
+use harness::world::{World, database_controller, guest_of, new_database};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::{changes_in, log_changes, until_disconnected};
@@ -57,8 +55,7 @@ impl Succession {
     #[track_caller]
     fn lose_lease_at(&self, text: &str, kept: &str, request: impl FnOnce()) {
         self.stop_successor();
-        let (release, until) = mpsc::channel();
-        self.wire.hold(text, until);
+        let release = self.wire.hold(text);
         let fence = Fence::open();
         let leader = self.start_leader(fence.clone());
         request();
@@ -80,8 +77,7 @@ impl Succession {
 
     fn start_leader(&self, fence: Fence) -> Running {
         controllers::start_with(&self.world.lab.proxy.kubeconfig, |client| {
-            let backend = PostgresBackend::new(client.clone(), "covenant-system", fence, store(&client, &[]));
-            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+            database_controller(client, fence, &[])
         })
     }
 
@@ -93,7 +89,7 @@ impl Succession {
             assert_unchanged();
             self.reports_refusal().then_some(())
         };
-        eventually_or("the change is refused", has_refused, || format!(", but {}", self.statuses()));
+        eventually("the change is refused", has_refused);
         leader.kill();
         until_disconnected(&self.world);
         assert_unchanged();
@@ -159,19 +155,12 @@ fn a_former_leader_neither_begins_nor_ends_a_grant() {
     let succession = Succession::new("lease-grant");
     let (world, lab) = (&succession.world, &succession.world.lab);
     // Before PostgreSQL 15, every role may create tables, which blocks a grant.
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     world.tenant("shop", &new_database());
-    let mut guest = new_database();
-    guest["delivery"] = json!({"database": "shop"});
-    lab.create(TENANT, "reports", &guest);
+    lab.create(TENANT, "reports", &guest_of("shop"));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
     let reader = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-    let set_grants = |grants: &Value| {
-        lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
-    };
+    let set_grants = |grants: &Value| world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
 
     succession.lose_lease_before(|| set_grants(&reader));
     let secret = world.until_usable("reports");
@@ -195,13 +184,11 @@ fn a_former_leader_stops_a_drop() {
         assert_eq!(world.sql("postgres", OBJECTS), empty);
     };
 
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     succession.lose_lease_before(|| drop(world.drop_tenant("shop")));
     until_dropped(&database);
 
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     succession.lose_lease_at("RENAME TO", OBJECTS, || drop(world.drop_tenant("shop")));
     until_dropped(&database);
 }

@@ -6,19 +6,17 @@
 mod changes;
 
 use std::sync::Arc;
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::Sender;
 
 use covenant::api::names::ELECTION_LEASE;
 use covenant::cluster::fence::Fence;
 use covenant::cluster::{lease, request};
-use covenant::controller::database::DatabaseController;
-use covenant::controller::database::backend::PostgresBackend;
 use covenant::controlplane::Signal;
 use harness::controller::Controller;
 use harness::fault::Fault;
 use harness::lab::{DATABASE, TENANT, controllers};
 use harness::world::wire::Wire;
-use harness::world::{World, new_database, store};
+use harness::world::{World, database_controller, new_database};
 use harness::{PATIENCE, eventually, wait_until};
 use serde_json::json;
 
@@ -36,8 +34,7 @@ impl Race {
         let (world, wire) = World::builder(id).start_wired();
         world.kill();
         log_changes(&world);
-        let (release, until) = mpsc::channel();
-        wire.hold(HELD, until);
+        let release = wire.hold(HELD);
         world.lab.create(TENANT, "shop", &new_database());
         Self { world, wire, release }
     }
@@ -162,9 +159,7 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
     let lab = &race.world.lab;
     let fence = Fence::open();
     let running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
-        let store = store(&client, &[]);
-        let backend = PostgresBackend::new(client.clone(), "covenant-system", fence.clone(), store);
-        DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+        database_controller(client, fence.clone(), &[])
     });
     wait_until("the statement is held", || race.wire.has_matched());
     fence.close();

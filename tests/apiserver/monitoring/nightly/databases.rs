@@ -240,12 +240,8 @@ impl Server<'_> {
     }
 
     fn drop_tenant(&self, name: &str, database: &str) {
-        self.covenant.cluster.patch(
-            "postgresqldatabase",
-            "",
-            database,
-            &json!({"spec": {"reclaimPolicy": "Delete"}}),
-        );
+        let edit = json!({"spec": {"reclaimPolicy": "Delete"}});
+        self.covenant.cluster.patch("postgresqldatabase", "", database, &edit);
         self.covenant.cluster.kubectl(&["delete", TENANT, name, "--namespace=team"]).success();
     }
 }

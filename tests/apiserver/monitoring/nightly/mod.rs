@@ -68,12 +68,8 @@ impl<'a> Server<'a> {
 
     fn ask(&self, kind: &str, namespace: &str, name: &str, request: &str) {
         let annotations = json!({format!("database.ayatori.ddupan.top/{request}"): "1"});
-        self.covenant.cluster.patch(
-            kind,
-            namespace,
-            name,
-            &json!({"metadata": {"annotations": annotations}}),
-        );
+        let edit = json!({"metadata": {"annotations": annotations}});
+        self.covenant.cluster.patch(kind, namespace, name, &edit);
     }
 }
 

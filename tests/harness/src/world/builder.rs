@@ -82,7 +82,7 @@ impl<'a> Builder<'a> {
         }
         if self.is_inspected_often {
             world.inspect_interval = Duration::from_secs(2);
-            world.restart_with(Vec::new());
+            world.restart_controllers();
         }
         world
     }

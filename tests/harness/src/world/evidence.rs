@@ -7,6 +7,15 @@ use super::backup::CREDENTIALS;
 use super::{World, new_database};
 use crate::lab::{DATABASE, TENANT, ready, uid};
 
+pub fn is_ready(object: &Value) -> bool {
+    ready(object).is_some_and(|(status, _)| status == "True")
+}
+
+/// Whether the Ready condition has this reason.
+pub fn has_reason(object: &Value, reason: &str) -> bool {
+    ready(object).is_some_and(|(_, found)| found == reason)
+}
+
 /// Whether `kubectl wait` or a GitOps tool would take the Tenant's current spec for Ready.
 pub fn is_ready_for_its_generation(tenant: &Value) -> bool {
     let status = &tenant["status"];
@@ -39,8 +48,7 @@ impl World {
     /// Like [`Self::check_again`], first with this controller and then with a new one, which knows only the stored status.
     pub fn check_across_restart(&self, tenant: &str) {
         self.check_again(tenant);
-        self.kill();
-        self.start();
+        self.restart_controllers();
         self.check_again(tenant);
     }
 
@@ -73,6 +81,12 @@ impl World {
         let secret = self.secret(tenant);
         assert!(self.logs_in(&secret));
         secret
+    }
+
+    #[track_caller]
+    pub fn assert_login_replaced(&self, tenant: &str, old: &Value) {
+        assert!(self.logs_in(&self.secret(tenant)), "the Secret does not work");
+        assert!(!self.logs_in(old), "the old password works");
     }
 
     pub fn set_admin_secret(&self, password: &str, authorities: &str) {

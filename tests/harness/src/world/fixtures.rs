@@ -8,41 +8,58 @@ use super::World;
 use crate::environment::Command;
 use crate::lab::{DATABASE, TENANT, uid};
 use crate::program::{Run, run};
-use crate::{Finished as _, binary, eventually, wait_until};
+use crate::{binary, eventually, wait_until};
 
 /// Runs SQL with the login in the Tenant's Secret.
 pub fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
-    let secret = world.secret(tenant);
-    let text = |key: &str| secret[key].as_str().unwrap();
-    world
-        .server
-        .psql_as(text("username"), text("password"), text("database"), sql)
-        .success()
-        .trim()
-        .to_owned()
+    world.sql_as(&world.secret(tenant), sql)
 }
 
 /// Creates a Ready Tenant, inserts a row with its name into its database, and sets the Database's reclaim policy.
 pub fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
     world.tenant(name, spec);
     as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
-    world.lab.patch(DATABASE, &world.database_of(name), &json!({"spec": {"reclaimPolicy": policy}})).unwrap();
+    world.set_reclaim_policy(&world.database_of(name), policy);
 }
 
 /// Waits until an Event about `database` contains `part` in its note. Ignores other Events, which may be left over from
 /// earlier tests.
 pub fn until_event(world: &World, database: &str, part: &str) {
-    wait_until(part, || {
-        let events = world.lab.events_in("default");
-        events
-            .iter()
-            .filter(|event| event["regarding"]["name"] == database)
-            .filter_map(|event| event["note"].as_str())
-            .any(|note| note.contains(part))
-    });
+    let says_it = |event: &Value| event["note"].as_str().is_some_and(|note| note.contains(part));
+    wait_until(part, || world.database_events(database).iter().any(says_it));
 }
 
 impl World {
+    pub fn database_events(&self, database: &str) -> Vec<Value> {
+        let mut events = self.lab.events_in("default");
+        events.retain(|event| event["regarding"]["name"] == database);
+        events
+    }
+
+    /// Lets only the owner of a new database create objects in `public`, as is the default since PostgreSQL 15.
+    pub fn restrict_public_schema(&self) {
+        self.sql(
+            "template1",
+            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+        );
+    }
+
+    /// Stores a login in `covenant-credentials`, for an import.
+    pub fn store_credential(&self, name: &str, login: &Value) {
+        let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
+            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
+            {"apiVersion": "v1", "kind": "Secret", "stringData": login,
+                "metadata": {"name": name, "namespace": "covenant-credentials"}},
+        ]});
+        self.lab.cluster().apply_text(&objects.to_string());
+    }
+
+    /// Runs `covenant` as the cluster's administrator.
+    pub fn run_covenant(&self, arguments: &[&str]) -> Run {
+        let kubeconfig = self.lab.cluster().kubeconfig();
+        run(Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", kubeconfig), "")
+    }
+
     /// Runs `covenant status --wait` for the Tenant `shop`. Its API requests go through the fault-injecting proxy.
     pub fn wait_for_shop(&self, limit: &str) -> Run {
         let arguments = ["status", "pgt/shop", "-n", &self.lab.namespace, "--wait", limit];
@@ -63,18 +80,19 @@ impl World {
             .until(kind, name, "recorded", |object| object["status"]["pendingRequests"][annotation] == value);
     }
 
-    /// Deletes a Tenant, and waits until its Database reports the deletion with the reason Released. Returns the Tenant's
-    /// UID.
+    /// Deletes a Tenant, and waits until its Database is Released. Returns the Database's name.
+    #[track_caller]
     pub fn release(&self, tenant: &str) -> String {
-        let (database, uid) = (self.database_of(tenant), uid(&self.lab.get(TENANT, tenant)));
+        let database = self.database_of(tenant);
         self.lab.delete(TENANT, tenant);
         self.lab.until_reason(DATABASE, &database, "Released");
-        uid
+        database
     }
 
     /// Deletes a Tenant and removes `spec.tenantRef` from its Database. Returns the Database after it has become Available.
     pub fn reopen(&self, tenant: &str) -> Value {
-        let (database, uid) = (self.database_of(tenant), self.release(tenant));
+        let uid = uid(&self.lab.get(TENANT, tenant));
+        let database = self.release(tenant);
         eventually("the webhook has seen the deletion", || self.lab.reopen(&database, &uid).ok());
         self.lab.until_reason(DATABASE, &database, "Available")
     }
@@ -95,12 +113,7 @@ impl World {
 pub fn import(world: &World) {
     world.sql("postgres", "CREATE ROLE old LOGIN PASSWORD 'long ago';");
     world.sql("postgres", "CREATE DATABASE old OWNER old;");
-    let credentials = json!({"apiVersion": "v1", "kind": "List", "items": [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "covenant-credentials"}},
-        {"apiVersion": "v1", "kind": "Secret", "stringData": {"username": "old", "password": "long ago"},
-            "metadata": {"name": "old", "namespace": "covenant-credentials"}},
-    ]});
-    world.lab.cluster().apply_text(&credentials.to_string());
+    world.store_credential("old", &json!({"username": "old", "password": "long ago"}));
     let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}, "reclaimPolicy": "Delete"});
     world.lab.create(DATABASE, "old", &spec);

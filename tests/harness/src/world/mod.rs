@@ -3,6 +3,7 @@
 
 pub mod backup;
 mod builder;
+mod edits;
 pub mod evidence;
 pub mod fixtures;
 pub mod held_login;
@@ -65,6 +66,12 @@ pub fn store(client: &kube::Client, flags: &[String]) -> CredentialStore {
     }
 }
 
+/// Builds the database controllers with a real backend. `flags` configure the credential store.
+pub fn database_controller(client: kube::Client, fence: Fence, flags: &[String]) -> DatabaseController {
+    let backend = PostgresBackend::new(client.clone(), "covenant-system", fence, store(&client, flags));
+    DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+}
+
 /// One test's environment: a PostgreSQL server, a namespace on an API server (`lab`), and the database controllers.
 pub struct World {
     running: Mutex<Option<Running>>,
@@ -92,6 +99,11 @@ impl World {
         *running = Some(self.second_replica());
     }
 
+    pub fn restart_controllers(&self) {
+        self.kill();
+        self.start();
+    }
+
     /// Restarts the controllers with these command-line flags, which configure the credential store.
     pub fn restart_with(&self, flags: Vec<String>) {
         self.kill();
@@ -106,6 +118,15 @@ impl World {
         }
     }
 
+    /// Waits until `holds` returns true, and restarts the controllers whenever a fault has killed them.
+    #[track_caller]
+    pub fn until_despite_crashes(&self, what: &str, holds: impl Fn() -> bool) {
+        wait_until(what, || {
+            self.start_if_killed();
+            holds()
+        });
+    }
+
     pub fn is_running(&self) -> bool {
         self.running().is_some()
     }
@@ -117,9 +138,7 @@ impl World {
     /// Starts another replica of the controllers, without leader election. It runs until the returned value is dropped.
     pub fn second_replica(&self) -> Running {
         controllers::start_with(&self.lab.proxy.kubeconfig, |client| {
-            let store = store(&client, &self.flags.lock().unwrap());
-            let backend = PostgresBackend::new(client.clone(), "covenant-system", Fence::open(), store);
-            DatabaseController::new(client, "covenant-system", "lab", Arc::new(backend))
+            database_controller(client, Fence::open(), &self.flags.lock().unwrap())
                 .inspecting_every(self.inspect_interval)
         })
     }
@@ -158,6 +177,13 @@ impl World {
         self.secret(name)
     }
 
+    /// Creates a Ready Tenant with a new database, and returns the name of its Database.
+    #[track_caller]
+    pub fn provision_database(&self, tenant: &str) -> String {
+        self.tenant(tenant, &new_database());
+        self.database_of(tenant)
+    }
+
     /// Returns the decoded data of a Tenant's Secret. Panics if the Secret does not exist.
     #[track_caller]
     pub fn secret(&self, tenant: &str) -> Value {
@@ -188,8 +214,7 @@ impl World {
     #[track_caller]
     pub fn rotate(&self, tenant: &str, request: &str) {
         let before = self.secret(tenant)["password"].clone();
-        let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
-        self.lab.patch(DATABASE, &self.database_of(tenant), &edit).unwrap();
+        self.annotate(DATABASE, &self.database_of(tenant), "rotate", request);
         wait_until("a new password", || self.secret(tenant)["password"] != before);
         self.lab.until_reason(TENANT, tenant, "Ready");
     }
@@ -202,9 +227,7 @@ impl World {
 
     /// Whether PostgreSQL accepts the username and password in this Secret data.
     pub fn logs_in(&self, secret: &Value) -> bool {
-        let text = |key: &str| secret[key].as_str().unwrap();
-        let (user, password) = (text("username"), text("password"));
-        self.server.psql_as(user, password, text("database"), "SELECT 1").is_success()
+        self.psql_as(secret, secret["database"].as_str().unwrap(), "SELECT 1").is_success()
     }
 
     /// Counts the databases and the roles with this name on the server, in that order.
@@ -232,4 +255,11 @@ pub fn instance_spec(secret: &str, port: u16) -> Value {
 /// A Tenant spec that provisions a new database on the Instance `main`.
 pub fn new_database() -> Value {
     json!({"provision": {"instanceRef": {"name": "main"}}})
+}
+
+/// Like [`new_database`], but the Secret leads to another Tenant's `database`.
+pub fn guest_of(database: &str) -> Value {
+    let mut spec = new_database();
+    spec["delivery"] = json!({"database": database});
+    spec
 }

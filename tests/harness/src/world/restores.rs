@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use super::backup::{back_up, lose, restore, restore_status};
 use super::fixtures::tenant_with_row;
 use super::{World, new_database};
-use crate::Finished as _;
 use crate::lab::{DATABASE, TENANT, message};
 
 /// Everything about the server's roles and databases that Covenant could change.
@@ -63,13 +62,9 @@ pub fn lose_cluster(world: &World) {
 
 /// Deletes a Tenant, and waits until its Secret has been garbage collected.
 pub fn delete_with_secret(world: &World, tenant: &str) {
-    let lab = &world.lab;
-    lab.delete(TENANT, tenant);
-    lab.until_gone(TENANT, tenant);
+    world.delete_and_wait(TENANT, tenant);
     let secret = format!("main-{tenant}-postgresql");
-    lab.cluster()
-        .kubectl(&["delete", "secret", &secret, "-n", &lab.namespace, "--ignore-not-found"])
-        .success();
+    world.kubectl_in_namespace(&["delete", "secret", &secret, "--ignore-not-found"]);
 }
 
 /// Deletes the Tenant `shop`, and returns the name of its Database once that is Available.

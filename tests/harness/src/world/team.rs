@@ -3,12 +3,13 @@
 use std::io::Write as _;
 use std::process::{Child, Stdio};
 
+use covenant::controlplane::Output;
 use serde_json::{Value, json};
 
 use super::{World, new_database};
 use crate::environment::Command;
-use crate::lab::{DATABASE, INSTANCE, TENANT, message, ready};
-use crate::{Finished as _, wait_until, wait_until_or};
+use crate::lab::{DATABASE, TENANT, message, ready};
+use crate::{Finished as _, wait_until};
 
 /// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it
 /// is unused.
@@ -74,6 +75,21 @@ impl World {
         self.secret(tenant)
     }
 
+    /// Sets `rotate` on a Tenant with two logins, and waits until the rotation is complete. Returns the Secret's data.
+    #[track_caller]
+    pub fn switch_login(&self, tenant: &str, request: &str) -> Value {
+        self.annotate(TENANT, tenant, "rotate", request);
+        self.until_rotated(tenant, request)
+    }
+
+    /// Creates `pod` with the Secret of `shop`, and begins a rotation. Both logins work while the Pod is outdated.
+    #[track_caller]
+    pub fn begin_rotation_held_by_pod(&self, pod: &str, request: &str) {
+        self.pod(pod, &["uri"]);
+        self.annotate(TENANT, "shop", "rotate", request);
+        self.until_rotation("shop", "PodsOutdated", pod);
+    }
+
     /// Waits until the Tenant has completed its own `revoke` with the value `request`.
     #[track_caller]
     pub fn until_revoked(&self, tenant: &str, request: &str) {
@@ -89,18 +105,12 @@ impl World {
     /// Whether the server accepts the password in this Secret data. This connects to the database `postgres`, so it also works
     /// after the Tenant's own database was dropped or given away.
     pub fn password_works(&self, secret: &Value) -> bool {
-        let text = |key: &str| secret[key].as_str().unwrap();
-        self.server.psql_as(text("username"), text("password"), "postgres", "SELECT 1").is_success()
+        self.psql_as(secret, "postgres", "SELECT 1").is_success()
     }
 
     #[track_caller]
     pub fn until_password_is_refused(&self, secret: &Value, case: &str) {
-        let statuses = || {
-            let objects = [INSTANCE, DATABASE, TENANT].into_iter().flat_map(|kind| self.lab.all(kind));
-            objects.map(|object| format!("{:#}", object["status"])).collect::<Vec<_>>().join("\n")
-        };
-        let is_refused = || !self.password_works(secret);
-        wait_until_or(&format!("{case}: the old password is refused"), is_refused, statuses);
+        wait_until(&format!("{case}: the old password is refused"), || !self.password_works(secret));
     }
 
     /// Waits until the message of the object's Ready condition contains `part`, and returns the message.
@@ -144,12 +154,16 @@ impl World {
         json!({"username": server.administrator, "password": server.administrator_password, "database": "postgres"})
     }
 
+    /// Runs statements in `database` with the login in a Secret. They may fail.
+    pub fn psql_as(&self, secret: &Value, database: &str, statements: &str) -> Output {
+        let text = |key: &str| secret[key].as_str().unwrap();
+        self.server.psql_as(text("username"), text("password"), database, statements)
+    }
+
     /// Runs statements with the login in a Secret, and returns their output.
     #[track_caller]
     pub fn sql_as(&self, secret: &Value, statements: &str) -> String {
-        let text = |key: &str| secret[key].as_str().unwrap();
-        let output = self.server.psql_as(text("username"), text("password"), text("database"), statements);
-        output.success().trim().to_owned()
+        self.psql_as(secret, secret["database"].as_str().unwrap(), statements).success().trim().to_owned()
     }
 
     /// Opens a session in `database` with the login in a Secret, and waits until it has run the statements.
@@ -175,9 +189,13 @@ impl World {
     /// Deletes a Tenant with `reclaimPolicy: Delete`, and returns the name of its Database.
     pub fn drop_tenant(&self, tenant: &str) -> String {
         let database = self.database_of(tenant);
-        self.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+        self.set_reclaim_policy(&database, "Delete");
         self.lab.delete(TENANT, tenant);
         database
+    }
+
+    pub fn role_has_login(&self, role: &str) -> bool {
+        self.sql("postgres", &format!("SELECT rolcanlogin FROM pg_roles WHERE rolname = '{role}'")) == "t"
     }
 
     /// Lists which of the roles `_shop` and `shop` can log in with a password, separated by a space.

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, Ordering};
-use std::sync::mpsc::Receiver;
+use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -105,10 +105,12 @@ impl Wire {
             Some(Planned { text: text.to_owned(), skipped, disturbance: Disturbance::Fault(fault) });
     }
 
-    /// Holds back the next statement that contains `text` until `until` receives a message.
-    pub fn hold(&self, text: &str, until: Receiver<()>) {
+    /// Holds back the next statement that contains `text` until the returned sender sends or is dropped.
+    pub fn hold(&self, text: &str) -> Sender<()> {
+        let (release, until) = mpsc::channel();
         *lock(&self.plan) =
             Some(Planned { text: text.to_owned(), skipped: 0, disturbance: Disturbance::Hold(until) });
+        release
     }
 
     /// Delays each client message from now on.

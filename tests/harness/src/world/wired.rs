@@ -1,6 +1,6 @@
 //! Guards that hold a statement in the [`Wire`] between the controllers and PostgreSQL.
 
-use std::sync::mpsc::{self, Sender};
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, Weak};
 
 use serde_json::json;
@@ -36,8 +36,7 @@ impl Drop for Held<'_> {
 /// Runs `start`, and waits until the controller sends `statement`.
 #[track_caller]
 pub fn hold<'a>(wire: &'a Wire, statement: &str, start: impl FnOnce()) -> Held<'a> {
-    let (release, released) = mpsc::channel();
-    wire.hold(statement, released);
+    let release = wire.hold(statement);
     start();
     wait_until(&format!("{statement:?} is held"), || wire.has_matched());
     // On a slow machine, the controller gives the statement up. Its next attempt must not overtake the test.

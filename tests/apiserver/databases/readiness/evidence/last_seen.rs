@@ -2,7 +2,7 @@
 
 use harness::lab::{INSTANCE, TENANT, message, ready};
 use harness::world::evidence::Store;
-use harness::world::{World, new_database};
+use harness::world::{World, guest_of, new_database};
 use serde_json::json;
 
 /// Waits until the Tenant names `cause`, and asserts that it keeps its `reason` and has dropped the `old` advice.
@@ -42,7 +42,7 @@ fn restore_without_the_credential(world: &World) {
 /// An extension is added while the store fails.
 fn add_an_extension(world: &World) {
     world.fail("shop");
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["pg_trgm"]}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"extensions": ["pg_trgm"]}));
     until_replaced(world, "shop", "ExtensionPending", "still to be installed", World::ERROR);
     world.recover("shop");
     world.until_usable("shop");
@@ -50,15 +50,13 @@ fn add_an_extension(world: &World) {
 
 /// The owner gives the grant that the guest asks for, while the admin login fails.
 fn give_a_grant(world: &World) {
-    let mut guest = new_database();
-    guest["delivery"] = json!({"database": "shop"});
-    world.lab.create(TENANT, "reports", &guest);
+    world.lab.create(TENANT, "reports", &guest_of("shop"));
     world.until_message(TENANT, "reports", "spec.grants");
     world.set_admin_secret("wrong", &world.server.authority);
     // Until its next inspection, the controller still has the working password.
     world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
     let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
     until_replaced(
         world,
         "reports",
@@ -91,10 +89,7 @@ fn revoke_a_superuser(world: &World) {
 #[ignore = "slow"]
 fn advice_is_about_the_last_check() {
     let world = &World::builder("last-seen").inspected_often().start();
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE items AS SELECT 'tea'");
     restore_without_the_credential(world);
     add_an_extension(world);

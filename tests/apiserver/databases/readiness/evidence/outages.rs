@@ -13,10 +13,7 @@ const TENANTS: [&str; 2] = ["orders", "reports"];
 
 /// Creates an owner and its guest, and returns them once both are Ready.
 fn owner_and_guest(world: &World) -> [Value; 2] {
-    world.sql(
-        "template1",
-        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-    );
+    world.restrict_public_schema();
     let mut owner = rotating_database();
     owner["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     world.tenant("orders", &owner);
@@ -50,7 +47,7 @@ fn an_outage_alone_leaves_working_tenants_ready_across_a_restart() {
     }
     assert_stay_ready();
     // This edit does not touch the Secret.
-    lab.patch(TENANT, "orders", &json!({"spec": {"rotation": {"maxOverlap": "1h"}}})).unwrap();
+    world.patch_spec(TENANT, "orders", &json!({"rotation": {"maxOverlap": "1h"}}));
     lab.until(TENANT, "orders", "Ready for the edit", is_ready_for_its_generation);
     for tenant in TENANTS {
         world.recover(tenant);

@@ -7,7 +7,7 @@ use covenant::process::clock;
 use harness::eventually;
 use harness::fault::{Fault, Proxy, Request};
 use harness::lab::{DATABASE, TENANT, message, ready};
-use harness::world::evidence::{assert_edit_waits, messages};
+use harness::world::evidence::{assert_edit_waits, has_reason, messages};
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use jiff::{SignedDuration, Timestamp};
@@ -46,7 +46,7 @@ fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
     let world = World::builder("no-admin-secret").inspected_often().start();
     world.tenant("shop", &new_database());
     world.delete_admin_secret();
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     assert_edit_waits(&world, "main", || world.repair_admin_secret());
 }
 
@@ -93,8 +93,7 @@ fn a_setting_that_fails_every_login_is_reported_in_the_servers_words() {
 fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
     let world = World::builder("held-write").inspected_often().start();
     let lab = &world.lab;
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     let gate = Arc::new(Mutex::new(()));
     let passed = gate.clone();
     lab.proxy.on_writes(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
@@ -104,7 +103,7 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
         world.annotate(kind, name, request, "1");
         // A slow look at the Secret gives the same reason while the revocation is only requested.
         let reported = lab.until(TENANT, "shop", "the password is replaced", |tenant| {
-            ready(tenant).is_some_and(|(_, reason)| reason == "DeliveryPending")
+            has_reason(tenant, "DeliveryPending")
                 && message(tenant).contains("The password was replaced on the server")
         });
         assert!(world.secret("shop") == before && !world.logs_in(&before), "{request}");
@@ -127,9 +126,7 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
         let before = lab.until_reason(TENANT, "shop", "Ready");
         let asked_at = clock::now();
         world.annotate(TENANT, "shop", "revoke", &round.to_string());
-        lab.until(TENANT, "shop", "revoked", |tenant| {
-            tenant["status"]["login"]["revoked"] == round.to_string().as_str()
-        });
+        world.until_revoked("shop", &round.to_string());
         // A busy machine can make any write slow. Only that excuses a round.
         match lab.versions_since(&before).into_iter().find(is_not_ready) {
             Some(tenant) => {

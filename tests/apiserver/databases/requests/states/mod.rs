@@ -12,7 +12,7 @@ mod withdrawn;
 use harness::lab::TENANT;
 use harness::world::World;
 use harness::world::team::rotating_database;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Creates a Tenant and rotates its password, with an overlap of an hour. Returns the old and the new Secret data, which
 /// both work.
@@ -23,9 +23,4 @@ fn tenant_in_overlap(world: &World, name: &str) -> [Value; 2] {
     world.annotate(TENANT, name, "rotate", "1");
     world.until_rotation(name, "OverlapRunning", "");
     [old, world.secret(name)]
-}
-
-fn limit_overlap(world: &World, tenant: &str, limit: &str) {
-    let rotation = json!({"minOverlap": limit, "maxOverlap": limit});
-    world.lab.patch(TENANT, tenant, &json!({"spec": {"rotation": rotation}})).unwrap();
 }

@@ -79,8 +79,7 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
     // The first rotation retires the owner, and the second one the twin.
     for request in ["1", "2"] {
         let retired = world.secret("shop");
-        world.annotate(TENANT, "shop", "rotate", request);
-        let current = world.until_rotated("shop", request);
+        let current = world.switch_login("shop", request);
         restore_login(&world, &retired);
         world.until_password_is_refused(&retired, request);
         assert!(world.logs_in(&current));
@@ -92,9 +91,7 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
 fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
     let world = World::builder("old-released").inspected_often().start();
     let leaked = world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    world.lab.delete(TENANT, "shop");
-    world.lab.until_reason(DATABASE, &database, "Released");
+    let database = world.release("shop");
     world.annotate(DATABASE, &database, "revoke", "1");
     world.until_answered(DATABASE, &database, "revocation", "1");
     world.lab.until_quiet();

@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::World;
 use harness::world::backup::CREDENTIALS;
 
-use super::{limit_overlap, tenant_in_overlap};
+use super::tenant_in_overlap;
 
 #[test]
 #[ignore = "slow"]
@@ -12,8 +12,8 @@ fn max_overlap_closes_the_old_login_without_a_tenant_or_a_stored_password() {
     let world = World::new("max-overlap");
     let released = tenant_in_overlap(&world, "released");
     let lost = tenant_in_overlap(&world, "lost");
-    limit_overlap(&world, "released", "30s");
-    limit_overlap(&world, "lost", "30s");
+    world.set_overlap("released", "30s");
+    world.set_overlap("lost", "30s");
     // Only the stored limit outlasts its Tenant.
     let name = uid(&world.lab.get(DATABASE, &world.database_of("released")));
     world.lab.cluster().wait_for("secret", CREDENTIALS, &name, |stored| {

@@ -5,7 +5,7 @@ use harness::fault::{Fault, Request};
 use harness::lab::{DATABASE, TENANT, message};
 use harness::world::team::Session;
 use harness::world::{World, new_database};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const SECRET: &str = "main-shop-postgresql";
 
@@ -50,7 +50,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     let working = world.secret("shop");
     world.kill();
     on_secret("delete", &[]);
-    lab.cluster().kubectl(&["create", "secret", "generic", SECRET, "-n", &lab.namespace]).success();
+    world.kubectl_in_namespace(&["create", "secret", "generic", SECRET]);
     world.start();
     lab.until_reason(TENANT, "shop", "SecretNameTaken");
     rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));
@@ -58,9 +58,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
 
 /// Locks the role `shop` in an open transaction of the server's administrator.
 fn lock_role(world: &World) -> Session {
-    let login =
-        json!({"username": world.server.administrator, "password": world.server.administrator_password});
-    world.session(&login, "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50")
+    world.session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50")
 }
 
 #[test]
@@ -73,7 +71,7 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
     let lock = lock_role(&world);
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "transaction");
-    world.restart_with(Vec::new());
+    world.restart_controllers();
     world.lab.until_quiet();
     assert!(world.secret("shop") == working && world.logs_in(&working));
 
@@ -86,8 +84,7 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
 #[ignore = "slow"]
 fn rotate_does_not_open_a_login_that_was_closed_while_it_waited() {
     let world = World::new("closed-meanwhile");
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     let lock = lock_role(&world);
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "transaction");

@@ -5,18 +5,12 @@ use harness::postgresql::Frozen;
 use harness::wait_until;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{limit_overlap, tenant_in_overlap};
+use super::tenant_in_overlap;
 
 /// The number of the controller's ordinary connections to one server.
 const CONNECTIONS: usize = 2;
-
-fn events_of(world: &World, database: &str) -> Vec<Value> {
-    let mut events = world.lab.events_in("default");
-    events.retain(|event| event["regarding"]["name"] == database);
-    events
-}
 
 #[test]
 #[ignore = "slow"]
@@ -46,7 +40,7 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
     for ((tenant, database), secret) in tenants.iter().zip(&databases).zip(&secrets) {
         let is_kept = world.count(tenant) == (1, 1) && world.logs_in(secret);
         let has_event =
-            |reason: &str| events_of(&world, database).iter().any(|event| event["reason"] == reason);
+            |reason: &str| world.database_events(database).iter().any(|event| event["reason"] == reason);
         if is_kept {
             kept += 1;
             wait_until("an Event says that the data stays", || has_event("DatabaseRetained"));
@@ -70,25 +64,23 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     // minutes for this statement, but only seconds for a frozen server.
     let neighbours: [&str; CONNECTIONS] = ["first", "second"];
     let holds = neighbours.map(|neighbour| {
-        let (resume, paused) = std::sync::mpsc::channel();
-        wire.hold("CREATE DATABASE", paused);
+        let resume = wire.hold("CREATE DATABASE");
         lab.create(TENANT, neighbour, &new_database());
         wait_until("the statement is held", || wire.has_matched());
         resume
     });
     // The end of an overlap could take the reserve, so a revocation holds that, just before its transaction.
-    let (reserve, paused) = std::sync::mpsc::channel();
-    wire.hold("NOT pg_is_in_recovery()", paused);
+    let reserve = wire.hold("NOT pg_is_in_recovery()");
     world.annotate(TENANT, "leaked", "revoke", "1");
     wait_until("the statement is held", || wire.has_matched());
-    limit_overlap(&world, "extended", "0s");
+    world.set_overlap("extended", "0s");
     world.annotate(TENANT, "cancelled", "rotate", "1");
     lab.until(TENANT, "cancelled", "recorded", |tenant| {
         !tenant["status"]["pendingRequests"]["rotate"].is_null()
     });
     lab.until_silent();
-    limit_overlap(&world, "extended", "1h");
-    lab.patch(TENANT, "cancelled", &json!({"spec": {"rotation": null}})).unwrap();
+    world.set_overlap("extended", "1h");
+    world.patch_spec(TENANT, "cancelled", &json!({"rotation": null}));
     drop((holds, reserve));
 
     for neighbour in neighbours {
@@ -104,11 +96,10 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
 #[ignore = "slow"]
 fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
     let world = World::new("late-policy");
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
+    let database = world.provision_database("shop");
     world.kill();
     world.lab.delete(TENANT, "shop");
-    world.lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     world.start();
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(world.count("shop"), (0, 0));

@@ -8,7 +8,7 @@ use harness::world::team::rotating_database;
 use serde_json::json;
 
 use super::replica::{logs_in, promote, start_standby};
-use super::{WARNING, assert_replaced, revoke, waiting, wired_shop};
+use super::{WARNING, revoke, waiting, wired_shop};
 
 #[test]
 #[ignore = "slow"]
@@ -27,7 +27,7 @@ fn a_revocation_waits_for_a_healthy_standby_and_not_for_a_stopped_one() {
     let output = revoke(&world);
     assert!(output.contains(WARNING), "{output}");
     assert!(world.server.log().contains("canceling"), "no commit has waited");
-    assert_replaced(&world, &leaked);
+    world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.sessions(), "0");
     until_warned(&world, "shop", "the new password");
 
@@ -51,7 +51,7 @@ fn a_failover_that_undoes_a_revocation_leads_to_a_new_one() {
     wire.redirect(standby.port);
     assert!(logs_in(&standby, &leaked));
     // Any edit brings the next inspection forward.
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"defaults": {"connectionLimit": 50}}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"defaults": {"connectionLimit": 50}}));
 
     let tenant = world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.lab.follow(&message(&tenant), "covenant revoke");
@@ -72,7 +72,7 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
     world.until_answered(TENANT, "shop", "revocation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
-    assert_replaced(&world, &leaked);
+    world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.sessions(), "0");
     assert_eq!(waiting(&world), "");
     until_warned(&world, "shop", "the new password");
@@ -91,7 +91,7 @@ fn the_old_login_of_a_rotation_is_closed() {
         drop(session);
 
         world.until_rotated("shop", "1");
-        assert_replaced(world, &old);
+        world.assert_login_replaced("shop", &old);
         until_warned(world, "shop", r#"the end of the login of "shop""#);
     });
 }

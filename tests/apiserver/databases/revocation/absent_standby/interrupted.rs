@@ -1,12 +1,10 @@
 //! Something else goes wrong while a commit waits for the standby.
 
-use std::sync::mpsc;
-
 use harness::lab::{DATABASE, TENANT};
 use harness::world::synchronous::{require_standby, until_warned};
 
 use super::replica::{logs_in, promote, start_standby};
-use super::{assert_replaced, until_waiting, waiting, wired_shop};
+use super::{until_waiting, waiting, wired_shop};
 
 #[test]
 #[ignore = "slow"]
@@ -27,7 +25,7 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
     world.start();
     world.until_answered(TENANT, "shop", "revocation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
-    assert_replaced(&world, &leaked);
+    world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.sessions(), "0");
     assert_eq!(waiting(&world), "");
     until_warned(&world, "shop", "the new password");
@@ -42,9 +40,8 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
     wire.lose_cancel_requests(true);
     world.annotate(DATABASE, &database, "rotate", "1");
     let pid = until_waiting(&world);
-    let (retry, held) = mpsc::channel();
     // Hold the next attempt before its transaction begins. The server would end an idle one, with another error.
-    wire.hold("NOT pg_is_in_recovery()", held);
+    let retry = wire.hold("NOT pg_is_in_recovery()");
 
     // The commit takes effect, and its connection breaks.
     world.sql("postgres", &format!("SELECT pg_terminate_backend({pid})"));
@@ -58,7 +55,7 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
     drop(retry);
     world.until_answered(TENANT, "shop", "rotation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
-    assert_replaced(&world, &old);
+    world.assert_login_replaced("shop", &old);
 }
 
 #[test]

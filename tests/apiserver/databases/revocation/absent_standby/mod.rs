@@ -40,26 +40,20 @@ fn revoke(world: &World) -> String {
     world.lab.run_command(&format!("covenant revoke pgt/shop -n {} 2>&1", world.lab.namespace))
 }
 
-#[track_caller]
-fn assert_replaced(world: &World, old: &Value) {
-    assert!(world.logs_in(&world.secret("shop")), "the Secret does not work");
-    assert!(!world.logs_in(old), "the old password works");
-}
-
 #[test]
 #[ignore = "slow"]
 fn a_revocation_finishes_on_the_primary_and_warns() {
     on_each("unconfirmed-revoke", |world| {
         // This must not hide the server's warning.
         world.sql("postgres", "ALTER ROLE administrator SET client_min_messages = error");
-        world.restart_with(Vec::new());
+        world.restart_controllers();
         let leaked = world.tenant("shop", &new_database());
         let _session = world.session(&leaked, "shop", "SELECT 1");
         require_standby(&world.server, "gone");
 
         let output = revoke(world);
 
-        assert_replaced(world, &leaked);
+        world.assert_login_replaced("shop", &leaked);
         assert_eq!(world.sessions(), "0");
         assert!(output.contains(WARNING), "{output}");
         until_warned(world, "shop", r#"the end of the login of "shop"; the new password of "shop""#);
@@ -82,7 +76,7 @@ fn a_single_login_gets_its_new_password() {
 
         world.until_answered(TENANT, "shop", "rotation", "1");
         world.lab.until_reason(TENANT, "shop", "Ready");
-        assert_replaced(world, &old);
+        world.assert_login_replaced("shop", &old);
         assert_eq!(world.sessions(), "1");
         until_warned(world, "shop", r#"the new password of "shop""#);
     });
@@ -103,6 +97,6 @@ fn a_switch_of_logins_waits_for_the_standby() {
 
         require_standby(&world.server, "");
         world.until_rotated("shop", "1");
-        assert_replaced(world, &old);
+        world.assert_login_replaced("shop", &old);
     });
 }

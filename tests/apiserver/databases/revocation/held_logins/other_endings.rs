@@ -4,14 +4,8 @@ use harness::lab::{DATABASE, TENANT};
 use harness::world::held_login::HeldLogin;
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database};
-use serde_json::Value;
 
 use super::assert_ended_by;
-
-fn rotate(world: &World, request: &str) -> Value {
-    world.annotate(TENANT, "shop", "rotate", request);
-    world.until_rotated("shop", request)
-}
 
 #[test]
 #[ignore = "slow"]
@@ -19,14 +13,14 @@ fn the_login_of_a_retired_role_does_not_outlive_the_rotation() {
     for major in majors() {
         let world = World::builder(&format!("held-rotation-{major}")).major(major).start();
         let owner = HeldLogin::start(&world.server, &world.tenant("shop", &rotating_database()));
-        assert_ended_by(&world, &owner, || rotate(&world, "1"));
+        assert_ended_by(&world, &owner, || world.switch_login("shop", "1"));
 
         // The twin gets LOGIN back only with the rotation after its retirement.
         world.lab.until_quiet();
         let twin = HeldLogin::start(&world.server, &world.secret("shop"));
         assert_ended_by(&world, &twin, || {
-            rotate(&world, "2");
-            rotate(&world, "3");
+            world.switch_login("shop", "2");
+            world.switch_login("shop", "3");
         });
     }
 }
@@ -38,8 +32,8 @@ fn the_login_of_the_former_team_does_not_outlive_a_reopening() {
         let world = World::builder(&format!("held-reopening-{major}")).major(major).start();
         world.tenant("shop", &rotating_database());
         // A re-opening replaces the password only if there is a twin.
-        rotate(&world, "1");
-        let owner = HeldLogin::start(&world.server, &rotate(&world, "2"));
+        world.switch_login("shop", "1");
+        let owner = HeldLogin::start(&world.server, &world.switch_login("shop", "2"));
 
         assert_ended_by(&world, &owner, || world.reopen("shop"));
     }

@@ -4,7 +4,7 @@ use harness::lab::TENANT;
 use harness::wait_until;
 use harness::world::held_login::HeldLogin;
 use harness::world::team::{Session, rotating_database};
-use harness::world::{World, majors, new_database};
+use harness::world::{World, guest_of, majors, new_database};
 use serde_json::json;
 
 use super::is_waiting;
@@ -57,9 +57,7 @@ fn a_revocation_ends_the_logins_of_owner_and_twin_behind_a_lock() {
     for major in majors() {
         let world = World::builder(&format!("held-lock-{major}")).major(major).start();
         let owner = world.tenant("shop", &rotating_database());
-        world.pod("worker", &["uri"]);
-        world.annotate(TENANT, "shop", "rotate", "1");
-        world.until_rotation("shop", "PodsOutdated", "worker");
+        world.begin_rotation_held_by_pod("worker", "1");
         let lock = lock_shop(&world);
         let logins = [owner, world.secret("shop")].map(|secret| HeldLogin::start(&world.server, &secret));
         for login in &logins {
@@ -79,14 +77,10 @@ fn a_revocation_of_a_guest_ends_only_its_login_behind_the_lock_of_the_shared_dat
     for major in majors() {
         let world = World::builder(&format!("held-guest-{major}")).major(major).start();
         // On PostgreSQL 14, grants wait for this.
-        world.sql(
-            "template1",
-            "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
-        );
+        world.restrict_public_schema();
         let mut sharing = new_database();
         sharing["grants"] = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
-        let mut reading = new_database();
-        reading["delivery"] = json!({"database": "shop"});
+        let reading = guest_of("shop");
         let secrets = [world.tenant("shop", &sharing), world.tenant("reports", &reading)];
         let lock = lock_shop(&world);
         let [owner, guest] = secrets.map(|secret| HeldLogin::start(&world.server, &secret));

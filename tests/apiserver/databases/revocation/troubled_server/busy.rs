@@ -8,7 +8,7 @@ use harness::lab::{DATABASE, TENANT};
 use harness::postgresql::Paused;
 use harness::world::synchronous::require_standby;
 use harness::world::wired::is_credential;
-use harness::world::{World, new_database};
+use harness::world::{World, guest_of, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
@@ -27,9 +27,8 @@ fn while_held(world: &World, condition: &str, scenario: impl FnOnce()) {
 /// Creates Tenants that read the database of `shop`, and returns their Secrets.
 fn guests<const N: usize>(world: &World, names: [&str; N]) -> [Value; N] {
     let grants = names.map(|name| json!({"tenantRef": {"name": name}, "access": "ReadOnly"})).to_vec();
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"grants": grants}})).unwrap();
-    let mut spec = new_database();
-    spec["delivery"] = json!({"database": "shop"});
+    world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
+    let spec = guest_of("shop");
     names.map(|name| world.tenant(name, &spec))
 }
 
@@ -65,7 +64,7 @@ fn hanging_drops_hold_up_no_revocation() {
         lab.until_reason(TENANT, "shop", "Ready");
         assert_eq!(world.sessions(), "0");
 
-        lab.patch(DATABASE, &world.database_of("shop"), &json!({"spec": {"connectionLimit": 20}})).unwrap();
+        world.patch_spec(DATABASE, &world.database_of("shop"), &json!({"connectionLimit": 20}));
         lab.until_silent();
         world.revoke("shop", "behind-its-own-check");
 
@@ -74,7 +73,7 @@ fn hanging_drops_hold_up_no_revocation() {
         lab.proxy.clear();
 
         // A revocation is no way past the queue for other work.
-        lab.patch(TENANT, "shop", &json!({"spec": {"extensions": ["citext"]}})).unwrap();
+        world.patch_spec(TENANT, "shop", &json!({"extensions": ["citext"]}));
         world.revoke("shop", "with-other-work");
         lab.until_silent();
         assert_eq!(world.sql("shop", "SELECT count(*) FROM pg_extension WHERE extname = 'citext'"), "0");
@@ -86,7 +85,6 @@ fn hanging_drops_hold_up_no_revocation() {
 #[ignore = "slow"]
 fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
     let (world, _wire) = uninspected_world("busy-others", *MAJORS.end(), "");
-    let lab = &world.lab;
     let mut spec = new_database();
     spec["rotation"] = json!({"minOverlap": "1h"});
     let old = world.tenant("shop", &spec);
@@ -98,14 +96,13 @@ fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
     beside_hanging_drops(&world, || {
         inspect(&world);
 
-        lab.patch(TENANT, "shop", &json!({"spec": {"grants": []}})).unwrap();
-        lab.until(TENANT, "shop", "without a grant", |shop| shop["status"]["grants"][0].is_null());
+        world.patch_spec(TENANT, "shop", &json!({"grants": []}));
+        world.lab.until(TENANT, "shop", "without a grant", |shop| shop["status"]["grants"][0].is_null());
         assert!(!world.logs_in(&guest));
 
         // This passes while the check for the edit is queued.
         let limit = format!("{}s", rotated.elapsed().as_secs() + 5);
-        lab.patch(TENANT, "shop", &json!({"spec": {"rotation": {"minOverlap": limit, "maxOverlap": limit}}}))
-            .unwrap();
+        world.set_overlap("shop", &limit);
         wait_until("the old login is closed", || !world.logs_in(&old));
     });
 }
@@ -127,7 +124,7 @@ fn without_the_standby_a_new_password_waits_neither_for_new_tenants_nor_for_endi
         world.lab.patch(TENANT, "shop", &edit).unwrap();
 
         world.until_revoked("shop", "1");
-        assert!(world.logs_in(&world.secret("shop")) && !world.logs_in(&leaked));
+        world.assert_login_replaced("shop", &leaked);
         assert!(guests.iter().any(|guest| world.logs_in(guest)), "the password has waited for the grants");
     });
 
@@ -150,7 +147,7 @@ fn the_checks_after_a_restart_hold_up_no_revocation() {
     world.kill();
     for team in ["a", "b"] {
         world.sql(team, HANG);
-        world.lab.patch(TENANT, team, &json!({"spec": {"extensions": ["citext"]}})).unwrap();
+        world.patch_spec(TENANT, team, &json!({"extensions": ["citext"]}));
     }
     let gate = hold_before_connecting(&world, &world.database_of("shop"));
     world.start();

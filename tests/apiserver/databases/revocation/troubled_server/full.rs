@@ -1,7 +1,5 @@
 //! The leaked login has many sessions, or the administrator can open no further one.
 
-use std::sync::mpsc;
-
 use covenant::controller::database::postgres::Session;
 use covenant::controlplane::postgresql::MAJORS;
 use harness::lab::{DATABASE, TENANT, message, ready};
@@ -10,7 +8,6 @@ use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::new_database;
 use harness::world::synchronous::require_standby;
-use serde_json::json;
 use tokio::net::TcpSocket;
 
 use super::{SMALL, fill, hold_before_connecting, inspect, log_in, processes, uninspected_world};
@@ -56,7 +53,7 @@ fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
     let lab = &world.lab;
     let secret = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
-    lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Delete"}})).unwrap();
+    world.set_reclaim_policy(&database, "Delete");
     lab.until_quiet();
     let sessions = fill(&world, &world.server, &secret);
     let gate = hold_before_connecting(&world, &database);
@@ -128,8 +125,7 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     world.tenant("shop", &new_database());
     let mut objects = vec![lab.get(TENANT, "shop"), lab.get(DATABASE, &world.database_of("shop"))];
     let [first, second] = ["a", "b"].map(|team| {
-        let (release, held) = mpsc::channel();
-        wire.hold("CREATE DATABASE", held);
+        let release = wire.hold("CREATE DATABASE");
         lab.create(TENANT, team, &new_database());
         wait_until("the statement is held", || wire.has_matched());
         objects.push(lab.get(TENANT, team));

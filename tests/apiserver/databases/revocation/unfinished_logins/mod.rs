@@ -52,7 +52,3 @@ fn begin_waiting_revocation(world: &World, tenant: &str) {
     world.annotate(TENANT, tenant, "revoke", "1");
     world.until_message(TENANT, tenant, WAITING);
 }
-
-fn has_login(world: &World, role: &str) -> bool {
-    world.sql("postgres", &format!("SELECT rolcanlogin FROM pg_roles WHERE rolname = '{role}'")) == "t"
-}

@@ -14,9 +14,7 @@ use super::{
 
 /// Rotates, and returns the new login. The old one stays open until the Pod `worker` is deleted.
 fn begin_overlap(world: &World, request: &str) -> Value {
-    world.pod("worker", &["uri"]);
-    world.annotate(TENANT, "shop", "rotate", request);
-    world.until_rotation("shop", "PodsOutdated", "worker");
+    world.begin_rotation_held_by_pod("worker", request);
     world.secret("shop")
 }
 
@@ -45,8 +43,7 @@ fn a_retired_twin_signals_nobody_and_does_not_delay_a_revocation() {
     on_each("retired-twin", |world| {
         set_authentication_timeout(world, NEVER);
         world.tenant("shop", &rotating_database());
-        world.annotate(TENANT, "shop", "rotate", "1");
-        let twin = world.until_rotated("shop", "1");
+        let twin = world.switch_login("shop", "1");
         let owner = begin_overlap(world, "2");
         let _lock = lock_lobby(world);
         let _logins = [owner, twin].map(|secret| blocked_login(world, &secret, "lobby"));
@@ -103,8 +100,7 @@ fn a_revocation_finishes_although_the_twin_is_dropped_during_its_wait() {
         set_authentication_timeout(world, NEVER);
         world.tenant("shop", &rotating_database());
         for request in ["1", "2"] {
-            world.annotate(TENANT, "shop", "rotate", request);
-            world.until_rotated("shop", request);
+            world.switch_login("shop", request);
         }
         // The login cannot be signalled, so the wait comes before the passwords are removed.
         world.sql(

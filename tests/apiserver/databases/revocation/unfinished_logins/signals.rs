@@ -1,8 +1,5 @@
 //! Logins that Covenant cannot signal, or must not.
 
-use harness::binary;
-use harness::environment::Command;
-use harness::program::run;
 use harness::world::fixtures::until_event;
 use harness::world::{World, new_database, on_each};
 
@@ -11,11 +8,7 @@ use super::{begin_waiting_revocation, blocked_login, blocked_pids, lock_lobby, s
 /// Runs `covenant revoke`, which must succeed, and returns all that it prints.
 #[track_caller]
 fn revoke(world: &World, target: &str) -> String {
-    let arguments = ["revoke", target, "-n", &world.lab.namespace, "--yes"];
-    let result = run(
-        Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", world.lab.cluster().kubeconfig()),
-        "",
-    );
+    let result = world.run_covenant(&["revoke", target, "-n", &world.lab.namespace, "--yes"]);
     assert_eq!(result.code, 0, "{}", result.err);
     result.out + &result.err
 }
@@ -54,8 +47,7 @@ fn revoke_names_a_login_that_could_not_be_ended_and_a_second_revoke_ends_it() {
 fn a_role_that_may_signal_everybody_signals_nobody() {
     on_each("signaller", |world| {
         world.tenant("shop", &new_database());
-        let database = world.database_of("shop");
-        world.release("shop");
+        let database = world.release("shop");
         world.sql("postgres", "GRANT pg_signal_backend TO shop");
         let lock = lock_lobby(world);
         let neighbour = blocked_login(world, &world.administrator(), "lobby");

@@ -6,13 +6,13 @@ use harness::world::held_login::HeldLogin;
 use harness::world::wired::hold;
 use harness::world::{World, majors, new_database, on_each};
 
-use super::{NEVER, WAITING, begin_waiting_revocation, has_login, set_authentication_timeout};
+use super::{NEVER, WAITING, begin_waiting_revocation, set_authentication_timeout};
 
 /// Waits until the controller has read the logins several more times, or has opened the role.
 fn until_looked_again(world: &World) {
     let looks = || world.server.log().matches("SELECT pid, virtualtransaction, database").count();
     let before = looks();
-    wait_until("the logins are read again", || looks() > before + 2 || has_login(world, "shop"));
+    wait_until("the logins are read again", || looks() > before + 2 || world.role_has_login("shop"));
 }
 
 #[test]
@@ -41,8 +41,7 @@ fn the_role_stays_closed_across_a_crash() {
         let login = HeldLogin::start(&world.server, &world.tenant("shop", &new_database()));
         begin_waiting_revocation(&world, "shop");
 
-        world.kill();
-        world.start();
+        world.restart_controllers();
 
         until_looked_again(&world);
         assert!(!login.works());
@@ -64,7 +63,7 @@ fn closing_a_role_that_was_opened_meanwhile_takes_a_new_list() {
 
         world.sql("postgres", "ALTER ROLE shop LOGIN");
 
-        wait_until("the role is closed again", || !has_login(world, "shop"));
+        wait_until("the role is closed again", || !world.role_has_login("shop"));
         drop(first);
         until_looked_again(world);
         assert!(!second.works());

@@ -3,11 +3,12 @@
 use std::sync::mpsc;
 
 use covenant::controlplane::postgresql::PostgreSql;
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::world::evidence::has_reason;
 use harness::world::wire::Wire;
 use harness::world::wired::hold;
 use harness::world::{World, majors, new_database, server};
-use harness::{Finished as _, eventually, wait_until};
+use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
 use super::readers::reader;
@@ -16,7 +17,7 @@ use super::{admit, check_now};
 const KEPT: &str = "keeps the earlier endpoint";
 
 fn edit(world: &World, endpoint: &Value) {
-    world.lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": endpoint}})).unwrap();
+    world.patch_spec(INSTANCE, "main", &json!({"endpoint": endpoint}));
 }
 
 #[test]
@@ -30,16 +31,12 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     edit(&world, &json!({"port": other.port}));
     world.until_message(TENANT, "shop", KEPT);
     assert!(world.secret("shop") == first);
-    world
-        .lab
-        .cluster()
-        .kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &world.lab.namespace])
-        .success();
+    world.kubectl_in_namespace(&["delete", "secret", "main-shop-postgresql"]);
     assert!(eventually("the Secret is back", || world.find_secret("shop")) == first);
 
     // A new process keeps the endpoint too, and still delivers the team's own edit.
     check_now(&world);
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"delivery": {"keys": {"URL": "${uri}"}}}));
     let edited =
         eventually("the new key", || Some(world.secret("shop")).filter(|secret| secret["URL"].is_string()));
     assert!(edited["URL"] == first["uri"]);
@@ -57,7 +54,6 @@ fn a_new_endpoint_is_delivered_only_after_the_teams_login_has_worked_there() {
     admit(&world, &["hostssl all shop"]);
     edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
     // A status that is written during a slow delivery lacks the note, so wait for both at once.
-    let has_reason = |tenant: &Value, reason: &str| ready(tenant).is_some_and(|(_, found)| found == reason);
     world.lab.until(TENANT, "shop", "refused, with the note", |tenant| {
         has_reason(tenant, "CredentialRefused") && message(tenant).contains(KEPT)
     });
@@ -84,7 +80,7 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
     let refusal = r#"user "shop", database "orders", no encryption"#;
     wait_until("the login is refused", || world.server.log().contains(refusal));
     // An edit makes the controller write the Secret, which shows the endpoint that it believes in.
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).unwrap();
+    world.patch_spec(TENANT, "shop", &json!({"delivery": {"keys": {"URL": "${uri}"}}}));
     wait_until("the new key", || world.secret("shop")["URL"].is_string());
     assert_eq!(world.secret("shop")["port"], first["port"]);
 
@@ -98,19 +94,17 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
 #[ignore = "slow"]
 fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_its_inspection() {
     let (world, earlier) = World::builder("overtaken-check").start_wired();
-    let lab = &world.lab;
-    world.tenant("shop", &new_database());
-    let database = world.database_of("shop");
-    lab.until_quiet();
+    let database = world.provision_database("shop");
+    world.lab.until_quiet();
     let proxy = Wire::start(world.server.port);
 
     // This check already knows the edited Instance, but the pool has the earlier endpoint until the inspection ends.
     let inspection = hold(&proxy, "pg_postmaster_start_time", || edit(&world, &json!({"port": proxy.port})));
     let (check, released) = mpsc::channel();
     earlier.hold("CONNECTION LIMIT", released);
-    lab.patch(DATABASE, &database, &json!({"spec": {"connectionLimit": 50}})).unwrap();
+    world.patch_spec(DATABASE, &database, &json!({"connectionLimit": 50}));
     let is_inspected = || {
-        let instance = lab.get(INSTANCE, "main");
+        let instance = world.lab.get(INSTANCE, "main");
         instance["status"]["observedGeneration"] == instance["metadata"]["generation"]
     };
     // On a slow machine, the inspection can time out before the check begins.
@@ -141,7 +135,7 @@ fn a_deleted_secret_does_not_return_with_an_untested_endpoint() {
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
-    lab.cluster().kubectl(&["delete", "secret", "main-shop-postgresql", "-n", &lab.namespace]).success();
+    world.kubectl_in_namespace(&["delete", "secret", "main-shop-postgresql"]);
     world.start();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     assert!(message(&lab.until_reason(TENANT, "shop", "DeliveryPending")).contains("not known to work"));
@@ -159,12 +153,8 @@ fn an_edited_port_is_not_taken_for_the_working_endpoint() {
     let lab = &world.lab;
     let first = world.tenant("shop", &new_database());
     let _stopped = kill_and_mistype_port(&world);
-    lab.cluster().patch(
-        "secret",
-        &lab.namespace,
-        "main-shop-postgresql",
-        &json!({"stringData": {"port": "1"}}),
-    );
+    let wrong_port = json!({"stringData": {"port": "1"}});
+    lab.cluster().patch("secret", &lab.namespace, "main-shop-postgresql", &wrong_port);
     world.start();
     lab.until_reason(TENANT, "shop", "DeliveryPending");
     assert!(world.secret("shop")["uri"] == first["uri"]);

@@ -16,5 +16,5 @@ fn admit(world: &World, lines: &[&str]) {
 
 /// Restarts the controller instead of waiting for its next check.
 fn check_now(world: &World) {
-    world.restart_with(Vec::new());
+    world.restart_controllers();
 }

@@ -4,19 +4,14 @@ use harness::lab::{DATABASE, TENANT, message};
 use harness::world::World;
 use harness::world::standby::Standby;
 use harness::world::team::rotating_database;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::check_now;
-
-fn set_overlap(world: &World, time: &str) {
-    let rotation = json!({"minOverlap": time, "maxOverlap": time});
-    world.lab.patch(TENANT, "shop", &json!({"spec": {"rotation": rotation}})).unwrap();
-}
 
 /// Switches to the twin, and lets a failover undo that. Returns the login that works again.
 fn lose_switch(world: &World, request: &str) -> Value {
     let (old, standby) = (world.until_usable("shop"), Standby::of(&world.server));
-    set_overlap(world, "1h");
+    world.set_overlap("shop", "1h");
     world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "OverlapRunning", "minOverlap");
     standby.promote(&world.server);
@@ -27,7 +22,7 @@ fn lose_switch(world: &World, request: &str) -> Value {
 
 /// Lets `maxOverlap` pass, and returns the Tenant's message after that.
 fn end_overlap(world: &World) -> String {
-    set_overlap(world, "1s");
+    world.set_overlap("shop", "1s");
     message(
         &world
             .lab
@@ -50,8 +45,7 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
         world.until_usable("shop");
         assert_eq!(world.open_logins(), "shop");
         for request in ["to-twin", "to-owner"] {
-            world.annotate(TENANT, "shop", "rotate", request);
-            world.until_rotated("shop", request);
+            world.switch_login("shop", request);
         }
     }
 }
@@ -83,8 +77,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     // From PostgreSQL 16 on, REPLICATION is no obstacle.
     let world = World::builder("attributes").major(14).start();
     world.tenant("shop", &rotating_database());
-    world.annotate(TENANT, "shop", "rotate", "1");
-    world.until_rotated("shop", "1");
+    world.switch_login("shop", "1");
     let database = world.database_of("shop");
     for (change, reason, part) in [
         ("_shop VALID UNTIL '2020-01-01'", "CredentialRefused", "VALID UNTIL"),
