@@ -14,9 +14,12 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
         world.lab.until_quiet();
         let before = world.lab.get(TENANT, "shop");
         let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
-        let lock =
-            world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
-        let _intruder = world.session(&leaked, "postgres", "SELECT 1");
+        let lock = world.open_session(
+            &world.administrator(),
+            "postgres",
+            "BEGIN; ALTER DATABASE shop RENAME TO other",
+        );
+        let _intruder = world.open_session(&leaked, "postgres", "SELECT 1");
 
         // This edit makes the controller test the login.
         let database = world.database_of("shop");
@@ -31,7 +34,7 @@ fn test_logins_do_not_pile_up_behind_the_lock_of_a_database() {
 
         world.annotate(TENANT, "shop", "revoke", "1");
         wait_until("the Secret has a new password", || world.secret("shop") != leaked);
-        assert_eq!(world.sessions(), "1", "only the session with the lock is left");
+        assert_eq!(world.session_count(), "1", "only the session with the lock is left");
         assert!(!world.logs_in(&leaked));
         world.until_message(TENANT, "shop", "has locked the database");
         assert_eq!(waiting(), "1");
@@ -54,7 +57,7 @@ fn a_restarted_controller_adds_no_login_behind_the_lock_of_a_database() {
     world.lab.until_quiet();
     let waiting = || world.sql("postgres", "SELECT count(*) FROM pg_locks WHERE NOT granted");
     let _lock =
-        world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
+        world.open_session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other");
     world.restart_controllers();
     wait_until("a test login waits", || waiting() == "1");
 
@@ -81,7 +84,7 @@ fn an_instance_that_connects_to_template1_gets_a_note() {
     let world = World::new("in-template");
     let set_database =
         |name: &str| world.patch_spec(INSTANCE, "main", &json!({"endpoint": {"database": name}}));
-    let session = world.session(&world.administrator(), "template1", "SELECT 1");
+    let session = world.open_session(&world.administrator(), "template1", "SELECT 1");
 
     set_database("template1");
 

@@ -33,7 +33,7 @@ fn begin_overlap(world: &World, round: &Round<'_>, pods: &[&str]) -> [Value; 2] 
     world.start_if_killed();
     let old = world.secret("shop");
     for pod in pods {
-        world.pod(pod, &["uri"]);
+        world.create_pod(pod, &["uri"]);
     }
     world.annotate(TENANT, "shop", "rotate", &round.number.to_string());
     world.until_rotation("shop", "PodsOutdated", pods[0]);
@@ -90,7 +90,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
     let database = world.database_of("shop");
     refuse_each_read(&world.lab.proxy, |round| {
         let leaked = begin_overlap(world, round, &["api"]);
-        let _sessions = leaked.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
+        let _sessions = leaked.each_ref().map(|login| world.open_session(login, "shop", "SELECT 1"));
         let request = round.number.to_string();
         world.annotate(TENANT, "shop", "revoke", &request);
         let controller = start_controller(world, round);
@@ -101,7 +101,7 @@ fn a_revocation_is_reported_only_once_it_is_true_when_each_read_is_refused() {
                 return false;
             }
             assert!(!leaked.iter().any(|login| world.logs_in(login)), "{round}: a revoked login works");
-            assert_eq!(world.sessions(), "0", "{round}");
+            assert_eq!(world.session_count(), "0", "{round}");
             is_ready(&tenant) && rotation(&tenant)["status"] == "True"
         };
         round.until_done_or_explained(&controller, || statuses(world), is_done);
@@ -129,7 +129,11 @@ fn a_drop_leaves_nothing_behind_when_each_read_is_refused() {
             if lab.find(DATABASE, &database).is_some() {
                 return false;
             }
-            assert_eq!(world.count("shop"), (0, 0), "{round}: the Database is gone, but not its data");
+            assert_eq!(
+                world.databases_and_roles("shop"),
+                (0, 0),
+                "{round}: the Database is gone, but not its data"
+            );
             assert!(cluster.find("secret", "covenant-credentials", &credential).is_none(), "{round}");
             lab.find(TENANT, "shop").is_none()
                 && cluster.find("secret", &lab.namespace, "main-shop-postgresql").is_none()

@@ -7,7 +7,7 @@ use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
 use harness::world::evidence::is_ready;
 use harness::world::team::rotating_database;
-use harness::world::wired::{is_credential, killer};
+use harness::world::wired::{controller_killer, is_credential};
 use harness::world::{World, new_database};
 use serde_json::json;
 
@@ -22,9 +22,10 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
     world.switch_login(&former, "1");
     let database = world.database_of(&former);
     let spec = json!({"databaseRef": {"name": database}, "rotation": {}});
-    for (kind, fault) in
-        [("refused", Fault::Answer(500)), ("crashed", Fault::KillAfter(killer(&Arc::downgrade(&world))))]
-    {
+    for (kind, fault) in [
+        ("refused", Fault::Answer(500)),
+        ("crashed", Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
+    ] {
         for position in 0.. {
             let next = format!("{kind}-{position}");
             let old = world.secret(&former);
@@ -85,7 +86,7 @@ fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
     spec["provision"]["loginRole"] = "shop_app".into();
 
     assert!(world.logs_in(&world.tenant("shop", &spec)));
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     let (world, lab) = (&measured.world, &measured.world.lab);
     let password = world.tenant("shop", &new_database())["password"].as_str().unwrap().to_owned();
     let database = world.database_of("shop");
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
     world.set_reclaim_policy(&database, "Delete");
@@ -101,7 +101,7 @@ fn a_rotation_that_waits_has_a_gauge_until_it_is_complete() {
     let (world, series) =
         (&measured.world, r#"covenant_oldest_rotation_start_timestamp_seconds{reason="PodsOutdated"}"#);
     world.tenant("shop", &harness::world::team::rotating_database());
-    world.pod("api", &["uri"]);
+    world.create_pod("api", &["uri"]);
     world.annotate(TENANT, "shop", "rotate", "1");
     measured.until_counted(series);
     world.delete_pod("api");

@@ -9,7 +9,7 @@ use harness::lab::{DATABASE, TENANT};
 use harness::world::evidence::is_ready;
 use harness::world::new_database;
 use harness::world::wire::Fault;
-use harness::world::wired::killer;
+use harness::world::wired::controller_killer;
 use serde_json::{Value, json};
 
 use super::Platform;
@@ -41,7 +41,7 @@ fn run_lifecycle(platform: &Platform, proxy: &VaultProxy, tenant: &str, places: 
     world.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, tenant);
     world.until_despite_crashes(tenant, || lab.find(DATABASE, &database).is_none());
-    assert_eq!((world.count(tenant), platform.places(&uid)), ((0, 0), vec![]), "{tenant}");
+    assert_eq!((world.databases_and_roles(tenant), platform.places(&uid)), ((0, 0), vec![]), "{tenant}");
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     let platform = Platform::new("bao-crashes");
     platform.world.lab.proxy.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
-    let kill = killer(&Arc::downgrade(&platform.world));
+    let kill = controller_killer(&Arc::downgrade(&platform.world));
     let neighbour = "secret/data/covenant/neighbour";
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
@@ -89,7 +89,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
     let platform = Platform::new("bao-api-crashes");
     platform.world.lab.proxy.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
-    let (kill, api_proxy) = (killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
+    let (kill, api_proxy) = (controller_killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
     for (word, fault) in [
         ("before", fault::Fault::KillBefore(kill.clone())),
         ("after", fault::Fault::KillAfter(kill)),

@@ -40,7 +40,7 @@ fn a_revocation_whose_password_is_not_delivered_stays_not_ready_while_vault_is_s
     world.check_across_restart("shop");
     assert!(world.secret("shop") == leaked);
     world.assert_never_ready(&reported);
-    assert_eq!(world.wait_for_shop("1s").code, 1);
+    assert_eq!(world.status_of_shop_within("1s").code, 1);
 
     platform.vault.unseal();
     assert!(world.until_usable("shop") != leaked);

@@ -21,20 +21,20 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         let before = world.secret("shop");
         world.begin_rotation_held_by_pod(round, round);
         let logins = [before, world.secret("shop")];
-        let _sessions = logins.each_ref().map(|login| world.session(login, "shop", "SELECT 1"));
+        let _sessions = logins.each_ref().map(|login| world.open_session(login, "shop", "SELECT 1"));
         platform.vault.seal();
         world.annotate(kind, name, "revoke", "leak");
         let message = world.until_message(TENANT, "shop", HALF_DONE);
         assert!(message.contains("sealed") && !message.contains("may still work"), "{message}");
-        assert_eq!((world.open_logins().as_str(), world.sessions().as_str()), ("", "0"));
-        assert_eq!(world.wait_for_shop("0s").code, 1);
+        assert_eq!((world.open_logins().as_str(), world.session_count().as_str()), ("", "0"));
+        assert_eq!(world.status_of_shop_within("0s").code, 1);
         // A revocation that has started must finish, even if the `revoke` annotation is removed and the controller restarts.
         // So after Vault is unsealed, the controller must still set a new password.
         world.remove_annotation(kind, name, "revoke");
         world.kill();
         platform.vault.unseal();
         world.start();
-        assert_eq!(world.wait_for_shop("2m").code, 0);
+        assert_eq!(world.status_of_shop_within("2m").code, 0);
         assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
         world.lab.until(DATABASE, &database, "cleared", |found| found["status"]["loginWasOpen"].is_null());
     }
@@ -46,17 +46,17 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     let platform = Platform::new("bao-locked");
     let (world, _operator) = (&platform.world, platform.operator());
     let (leaked, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     platform.vault.seal();
     world.annotate(DATABASE, &database, "revoke", "leak");
     world.until_message(DATABASE, &database, HALF_DONE);
-    assert_eq!(world.sessions(), "0");
+    assert_eq!(world.session_count(), "0");
     platform.vault.unseal();
     world.until_message(TENANT, "shop", "not permitted to log in");
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
-    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert_eq!(world.status_of_shop_within("2m").code, 0);
     let current = world.secret("shop");
     assert!(world.logs_in(&current) && !world.logs_in(&leaked));
 

@@ -48,7 +48,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     };
     works_from("openbao");
     let first = world.secret("shop");
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     works_from("openbao");
     assert!(!world.logs_in(&first));
     for write in lab.proxy.requests() {
@@ -67,7 +67,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
             tenant["status"]["installedExtensions"] == json!(extensions)
         });
         works_from(from);
-        world.rotate("shop", to);
+        world.rotate_through_database("shop", to);
         works_from(to);
     }
     lab.until_quiet();
@@ -212,7 +212,7 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     vault.call("DELETE", &format!("secret/data/covenant/{}", platform.database_uid("shop")), &json!({}));
     world.restart_with(vault.flags(&[]));
     platform.until_reason_with(DATABASE, &database, "CredentialLost", "undelete it");
-    world.rotate("shop", "2");
+    world.rotate_through_database("shop", "2");
     assert!(world.logs_in(&world.secret("shop")));
 }
 

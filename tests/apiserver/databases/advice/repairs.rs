@@ -38,7 +38,7 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     lab.follow(&world.until_message(DATABASE, &database, "will not come back"), "abandon");
     lab.until_gone(DATABASE, &database);
     world.server.restart().unwrap();
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
 #[test]
@@ -68,5 +68,5 @@ fn the_statements_for_an_instance_and_a_reader_remove_their_causes() {
     world.sql_as(&owner, harness::advice::sql(&refused, "GRANT CONNECT"));
     lab.until_reason(TENANT, "reports", "Ready");
     assert!(world.logs_in(&world.secret("reports")));
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
 }

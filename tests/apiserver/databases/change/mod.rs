@@ -100,7 +100,7 @@ impl<'a> Orders<'a> {
         let [set_policy, replace, hand_back] = steps(RENAME);
         let (cluster, before) = (self.world.lab.cluster(), self.login());
         self.start_from(policy);
-        let _session = self.world.session(&before, "orders", "TABLE items");
+        let _session = self.world.open_session(&before, "orders", "TABLE items");
         self.people.follow(&set_policy);
         self.spec["secretName"] = json!("orders-db");
         self.save();
@@ -109,7 +109,7 @@ impl<'a> Orders<'a> {
         self.people.follow(&hand_back);
 
         assert_eq!(self.assert_rows(), before);
-        assert_eq!(self.world.sessions(), "1");
+        assert_eq!(self.world.session_count(), "1");
         assert_eq!(self.world.lab.get(TENANT, &self.name())["status"]["reclaimPolicy"], "Retain");
         assert!(cluster.find("secret", &self.people.shop, "orders-db").is_some());
         let old = || cluster.find("secret", &self.people.shop, "main-orders-postgresql");
@@ -190,7 +190,7 @@ impl<'a> Orders<'a> {
         let [set_policy, replace] = steps(START_EMPTY);
         let (lab, before) = (&self.world.lab, self.login());
         let database = uid(&lab.get(DATABASE, &self.start_from(policy)));
-        let _session = self.world.session(&before, "orders", "TABLE items");
+        let _session = self.world.open_session(&before, "orders", "TABLE items");
         self.people.follow(&set_policy);
         self.set_source("provision", new_database()["provision"].take());
         self.save();
@@ -198,7 +198,7 @@ impl<'a> Orders<'a> {
 
         assert_eq!(self.world.sql_as(&self.login(), "SELECT to_regclass('items') IS NULL"), "t");
         assert!(!self.world.logs_in(&before));
-        assert_eq!(self.world.sessions(), "0");
+        assert_eq!(self.world.session_count(), "0");
         assert!(lab.all(DATABASE).iter().all(|other| uid(other) != database));
         assert_eq!(lab.get(TENANT, &self.name())["status"]["reclaimPolicy"], policy);
     }

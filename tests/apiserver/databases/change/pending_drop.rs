@@ -71,7 +71,7 @@ impl Orders<'_> {
         let name = self.start_from("Delete");
         world.sql("postgres", "CREATE ROLE boss SUPERUSER LOGIN PASSWORD 'secret'");
         let _session =
-            world.session(&json!({"username": "boss", "password": "secret"}), "orders", "SELECT 1");
+            world.open_session(&json!({"username": "boss", "password": "secret"}), "orders", "SELECT 1");
         lab.until_quiet();
         let database = lab.get(DATABASE, &name);
         let earlier = self.events_of(&database);

@@ -33,7 +33,7 @@ impl Orders<'_> {
             "CREATE ROLE analyst LOGIN PASSWORD 'secret'; GRANT CONNECT ON DATABASE orders TO analyst",
         );
         let _session =
-            world.session(&json!({"username": "analyst", "password": "secret"}), "orders", "SELECT 1");
+            world.open_session(&json!({"username": "analyst", "password": "secret"}), "orders", "SELECT 1");
         self.delete();
         world.lab.until_reason(DATABASE, &database, "DropBlockedBySessions");
 
@@ -140,5 +140,5 @@ fn an_import_is_moved_recovered_and_started_empty() {
     orders.save();
     orders.people.follow(&replace);
     assert_eq!(world.sql_as(&orders.login(), "SELECT to_regclass('items') IS NULL"), "t");
-    assert_eq!(world.count("orders"), (1, 1), "the imported role stays");
+    assert_eq!(world.databases_and_roles("orders"), (1, 1), "the imported role stays");
 }

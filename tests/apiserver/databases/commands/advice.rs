@@ -39,7 +39,7 @@ fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
     lab.follow(&waits, "abandon");
     lab.until_gone(DATABASE, &database);
     world.server.restart().unwrap();
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
 mod nightly {

@@ -28,12 +28,12 @@ fn a_team_revokes_and_rotates_its_password() {
     assert!(declined.code == 1 && declined.out.contains("[y/N]"), "{}", declined.out);
     assert_eq!(world.lab.get(TENANT, "shop")["metadata"]["annotations"], Value::Null);
 
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
     let confirmed = team.answer(&format!("revoke {tenant}"), "y");
     assert_eq!(confirmed.code, 0, "{}", confirmed.out);
     assert!(confirmed.out.contains("standby") && confirmed.out.contains("pooler"), "{}", confirmed.out);
     world.assert_login_replaced("shop", &leaked);
-    assert_eq!(world.sessions(), "0");
+    assert_eq!(world.session_count(), "0");
     assert!(
         world.lab.get(TENANT, "shop")["metadata"]["managedFields"].to_string().contains("covenant-request")
     );
@@ -108,7 +108,7 @@ fn an_unfinished_request_is_reported_and_stays_pending() {
     let revoke = || team.start(&format!("revoke {tenant} --yes"));
     revoke().until_it_says("may still work").interrupt().finish(1, "still pending");
     world.server.restart().unwrap();
-    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert_eq!(world.status_of_shop_within("2m").code, 0);
     world.assert_login_replaced("shop", &leaked);
 
     // The revocation is carried out, but an administrator has locked the team out.

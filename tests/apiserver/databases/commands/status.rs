@@ -78,7 +78,7 @@ fn status_describes_a_database_until_it_is_dropped() {
     for command in advice.lines().filter(|line| line.contains(" pgdb")).take(3) {
         lab.run_command(command);
     }
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 #[test]

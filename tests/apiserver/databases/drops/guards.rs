@@ -8,7 +8,7 @@ use harness::lab::{DATABASE, Lab, TENANT};
 use harness::wait_until;
 use harness::world::fixtures::import;
 use harness::world::wire::Fault;
-use harness::world::wired::{hold, is_credential, killer, resume_without};
+use harness::world::wired::{controller_killer, hold, is_credential, resume_without};
 use harness::world::{World, new_database};
 
 const CLOSE_LOGIN: &str = "NOLOGIN PASSWORD NULL";
@@ -25,7 +25,7 @@ fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
     drop(held);
 
     world.lab.until_gone(DATABASE, "old");
-    assert_eq!(world.count("old"), (1, 1));
+    assert_eq!(world.databases_and_roles("old"), (1, 1));
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
     drop(held);
 
     world.lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
 fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
     let (world, wire) = World::builder("abandon-resumed").start_wired();
     let secret = world.tenant("shop", &new_database());
-    wire.fail(CLOSE_LOGIN, Fault::KillBefore(killer(&Arc::downgrade(&world))));
+    wire.fail(CLOSE_LOGIN, Fault::KillBefore(controller_killer(&Arc::downgrade(&world))));
     let database = world.drop_tenant("shop");
     wait_until("the drop has started", || !world.is_running());
     let gate = Gate::default();
@@ -55,7 +55,7 @@ fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
     world.start();
     gate.until_holding();
     // A drop goes on without the credential if that read times out.
-    wire.stall(0);
+    wire.stall();
 
     world.annotate(DATABASE, &database, "abandon", "true");
     wire.resume();
@@ -97,7 +97,7 @@ fn the_start_of_a_drop_is_not_recorded_after_abandon() {
     gate.open();
 
     lab.until_gone(DATABASE, "spare");
-    assert_eq!(world.count("spare"), (1, 1));
+    assert_eq!(world.databases_and_roles("spare"), (1, 1));
     for write in lab.proxy.requests() {
         let conditions = write.body["status"]["conditions"].as_array().cloned().unwrap_or_default();
         assert!(conditions.iter().all(|condition| condition["type"] != "DropStarted"), "{write}");
@@ -114,5 +114,5 @@ fn a_credential_that_vanishes_during_the_creation_drops_nothing() {
     world.kubectl_on_credential("shop", "delete", &[]);
 
     resume_without(&world, &world.database_of("shop"), held, CLOSE_LOGIN);
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }

@@ -29,16 +29,21 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
     let grants =
         "CREATE TABLE t (); GRANT CONNECT ON DATABASE other TO shop; GRANT SELECT ON t TO shop, _shop";
     world.sql_as(&world.tenant("other", &new_database()), grants);
-    let _sessions = [&owner, &twin].map(|login| world.session(login, "other", "TABLE t"));
+    let _sessions = [&owner, &twin].map(|login| world.open_session(login, "other", "TABLE t"));
     world.sql(
         "postgres",
         "CREATE ROLE analyst LOGIN PASSWORD 'secret'; GRANT CONNECT ON DATABASE shop TO analyst",
     );
-    let _analyst = world.session(&json!({"username": "analyst", "password": "secret"}), "shop", "SELECT 1");
+    let _analyst =
+        world.open_session(&json!({"username": "analyst", "password": "secret"}), "shop", "SELECT 1");
 
     let database = world.drop_tenant("shop");
     let waiting = message(&world.lab.until_reason(DATABASE, &database, "DropBlockedBySessions"));
-    assert_eq!((world.count("shop").0, world.sessions().as_str()), (1, "1"), "only the analyst is left");
+    assert_eq!(
+        (world.databases_and_roles("shop").0, world.session_count().as_str()),
+        (1, "1"),
+        "only the analyst is left"
+    );
     for login in [&owner, &twin] {
         assert!(!world.psql_as(login, "other", "TABLE t").is_success());
     }
@@ -69,11 +74,11 @@ fn database_that_cannot_be_dropped_is_reported() {
     assert!(message(&conflict).starts_with("The data will be dropped"), "{}", message(&conflict));
     world.sql("postgres", &statements(&message(&conflict)).concat());
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("unmarked"), (0, 0));
+    assert_eq!(world.databases_and_roles("unmarked"), (0, 0));
 
     let database = world.drop_tenant("given");
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("given"), (1, 0));
+    assert_eq!(world.databases_and_roles("given"), (1, 0));
     until_event(&world, &database, "The database \"given\" on PostgreSQLInstance \"main\" was not dropped");
 }
 
@@ -123,5 +128,5 @@ fn a_database_that_a_former_leader_creates_after_the_deletion_is_dropped() {
 
     release.send(()).unwrap();
     until_event(&world, &database, "Dropped database \"shop\"");
-    wait_until("the role is dropped too", || world.count("shop") == (0, 0));
+    wait_until("the role is dropped too", || world.databases_and_roles("shop") == (0, 0));
 }

@@ -8,10 +8,12 @@ use harness::lab::{DATABASE, TENANT, message, uid};
 use harness::wait_until;
 use harness::world::fixtures::until_event;
 use harness::world::guest_of;
-use harness::world::wired::{is_credential, killer};
+use harness::world::wired::{controller_killer, is_credential};
 use serde_json::json;
 
-use super::{WARNING, assert_has_row, import, original, until_spared, without_instance, world_with_alias};
+use super::{
+    WARNING, assert_has_row, create_original, import, until_spared, without_instance, world_with_alias,
+};
 
 fn lists_databases(read: &Request) -> bool {
     read.resource() == ["postgresqldatabases"]
@@ -22,8 +24,8 @@ fn lists_databases(read: &Request) -> bool {
 fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     let world = &world_with_alias("duplicate-unknown");
     let lab = &world.lab;
-    let (database, login) = original(world, "shop", "Delete");
-    let (alone, leaked) = original(world, "alone", "Delete");
+    let (database, login) = create_original(world, "shop", "Delete");
+    let (alone, leaked) = create_original(world, "alone", "Delete");
     let unselected = lab.proxy.on_reads(usize::MAX, Fault::Answer(500), |read| {
         lists_databases(read) && !read.target.contains("fieldSelector")
     });
@@ -39,7 +41,7 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
     world.annotate(DATABASE, &alone, "revoke", "1");
     world.until_answered(DATABASE, &alone, "revocation", "1");
     assert!(!world.logs_in(&leaked));
-    assert_eq!(world.count("alone"), (1, 1));
+    assert_eq!(world.databases_and_roles("alone"), (1, 1));
     lab.until_namespace_gone(&lab.namespace);
     assert_eq!(lab.proxy.hits(unselected), 0);
 
@@ -53,7 +55,7 @@ fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
         assert!(!waiting.contains("moved"), "the team reads this: {waiting}");
     });
     until_spared(world, &database, "moved", &login);
-    assert_eq!(world.count("alone"), (0, 0));
+    assert_eq!(world.databases_and_roles("alone"), (0, 0));
 }
 
 #[test]
@@ -62,7 +64,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
     let world = &world_with_alias("duplicate-owed");
     let lab = &world.lab;
     world.restrict_public_schema();
-    let (database, leaked) = original(world, "shop", "Delete");
+    let (database, leaked) = create_original(world, "shop", "Delete");
     let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
     let guest = world.tenant("reports", &guest_of("shop"));
@@ -99,7 +101,7 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     let world = Arc::new(world_with_alias("duplicate-crash"));
     let lab = &world.lab;
     lab.proxy.exempt_from_lag();
-    let (database, login) = original(&world, "shop", "Delete");
+    let (database, login) = create_original(&world, "shop", "Delete");
     import(&world, "moved", "alias", &login);
     // A foreign finalizer keeps the last status in view.
     let finalizers = json!([lab.get(DATABASE, &database)["metadata"]["finalizers"][0], "example.com/hold"]);
@@ -115,9 +117,11 @@ fn a_crash_at_any_write_does_not_turn_sparing_into_a_drop() {
     for passing in [0, 1, 1, 1, 1, 1, 1, 2, usize::MAX] {
         let seen = AtomicUsize::new(0);
         let name = database.clone();
-        let rule = lab.proxy.on_writes(1, Fault::KillBefore(killer(&Arc::downgrade(&world))), move |write| {
-            write.target.contains(&name) && seen.fetch_add(1, Ordering::Relaxed) == passing
-        });
+        let rule = lab.proxy.on_writes(
+            1,
+            Fault::KillBefore(controller_killer(&Arc::downgrade(&world))),
+            move |write| write.target.contains(&name) && seen.fetch_add(1, Ordering::Relaxed) == passing,
+        );
         world.start();
         wait_until("a crash, or the end", || !world.is_running() || is_released());
         crashes += lab.proxy.hits(rule);

@@ -2,14 +2,14 @@
 
 use harness::lab::{DATABASE, message};
 
-use super::{import, original, world_with_alias};
+use super::{create_original, import, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
 fn servers_are_compared_although_idle_sessions_use_up_the_limit() {
     let world = &world_with_alias("duplicate-limit");
     world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
-    let (database, login) = original(world, "shop", "Retain");
+    let (database, login) = create_original(world, "shop", "Retain");
     world.lab.until_quiet();
 
     import(world, "again", "alias", &login);

@@ -23,7 +23,7 @@ fn world_with_alias(id: &str) -> World {
 }
 
 /// Creates a Tenant on `main` with one row. Returns the name of its Database, and its login.
-fn original(world: &World, name: &str, policy: &str) -> (String, Value) {
+fn create_original(world: &World, name: &str, policy: &str) -> (String, Value) {
     tenant_with_row(world, name, &new_database(), policy);
     (world.database_of(name), world.secret(name))
 }
@@ -87,7 +87,7 @@ fn assert_has_row(world: &World, login: &Value) {
 #[test]
 fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
     let world = &world_with_alias("duplicate-move");
-    let (database, login) = original(world, "shop", "Delete");
+    let (database, login) = create_original(world, "shop", "Delete");
     // The drop must find an import that the controller's cache does not have yet.
     world.lab.proxy.hold("postgresqldatabases");
     import(world, "moved", "alias", &login);
@@ -107,7 +107,7 @@ fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
 fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
     let world = &world_with_alias("duplicate-import");
     let lab = &world.lab;
-    let (database, login) = original(world, "shop", "Retain");
+    let (database, login) = create_original(world, "shop", "Retain");
     let assert_refused = |name: &str| {
         import(world, name, "alias", &login);
         let refused = lab.until(DATABASE, name, "checked", |found| {
@@ -154,7 +154,7 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
 fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
     let world = &world_with_alias("duplicate-existing");
     let lab = &world.lab;
-    let (database, login) = original(world, "shop", "Delete");
+    let (database, login) = create_original(world, "shop", "Delete");
     duplicate(world, "second", &login);
     world.restart_controllers();
     assert_has_row(world, &world.tenant("other", &claim("second")));
@@ -169,10 +169,10 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
     without_instance(world, "main", || {
         world.delete_and_wait(TENANT, "shop");
         world.delete_and_wait(DATABASE, "third");
-        assert_eq!(world.count("shop"), (0, 1));
+        assert_eq!(world.databases_and_roles("shop"), (0, 1));
     });
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
     {
         let imported = format!("{name}-imported");
         let taken = format!("{name}-taken");
-        let (database, login) = original(world, name, "Retain");
+        let (database, login) = create_original(world, name, "Retain");
         let former = uid(&lab.get(DATABASE, &database));
         world.release(name);
         world.delete_and_wait(DATABASE, &database);
@@ -207,7 +207,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
 #[ignore = "slow"]
 fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
     let world = &world_with_alias("duplicate-role");
-    let (database, login) = original(world, "shop", "Delete");
+    let (database, login) = create_original(world, "shop", "Delete");
     let import_owned = |name: &str| {
         world.sql("postgres", &format!("CREATE DATABASE {name} OWNER shop"));
         let mut owned = login.clone();
@@ -217,7 +217,7 @@ fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
     };
     import_owned("scratch");
     world.delete_and_wait(DATABASE, "scratch");
-    assert_eq!(world.count("scratch").0, 0);
+    assert_eq!(world.databases_and_roles("scratch").0, 0);
 
     let archive = import_owned("archive");
     world.lab.delete(TENANT, "shop");

@@ -5,14 +5,14 @@ use harness::lab::{DATABASE, INSTANCE, ready};
 use harness::wait_until;
 use serde_json::json;
 
-use super::{duplicate, import, original, without_instance, world_with_alias};
+use super::{create_original, duplicate, import, without_instance, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
 fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
     let world = &world_with_alias("duplicate-edited");
     let lab = &world.lab;
-    let (_, login) = original(world, "shop", "Retain");
+    let (_, login) = create_original(world, "shop", "Retain");
     import(world, "second", "alias", &login);
     lab.until_reason(DATABASE, "second", "Conflict");
 
@@ -31,7 +31,7 @@ fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
 fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_credential() {
     let world = &world_with_alias("duplicate-restart");
     let lab = &world.lab;
-    let (_, login) = original(world, "shop", "Retain");
+    let (_, login) = create_original(world, "shop", "Retain");
     world.server.stop().unwrap();
     world.restart_controllers();
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");

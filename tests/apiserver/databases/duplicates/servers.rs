@@ -6,7 +6,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::{World, instance_spec, majors, server};
 use serde_json::json;
 
-use super::{WARNING, assert_has_row, import, original, until_spared};
+use super::{WARNING, assert_has_row, create_original, import, until_spared};
 
 /// Starts a copy of the world's server as the Instance `staging`.
 fn clone(world: &World) -> PostgreSql {
@@ -30,7 +30,7 @@ fn a_clone_and_its_original_drop_independently() {
     let world = &World::new("duplicate-clone");
     let lab = &world.lab;
     let [(_, first), (database, second), (_, third)] =
-        ["one", "two", "three"].map(|name| original(world, name, "Delete"));
+        ["one", "two", "three"].map(|name| create_original(world, name, "Delete"));
     let clone = clone(world);
     for (name, login) in [("one", &first), ("two", &second)] {
         import(world, name, "staging", login);
@@ -62,7 +62,7 @@ fn a_clone_and_its_original_drop_independently() {
 fn a_clone_whose_endpoint_slips_to_production_drops_nothing_there() {
     let world = &World::new("duplicate-slip");
     let lab = &world.lab;
-    let (database, login) = original(world, "shop", "Retain");
+    let (database, login) = create_original(world, "shop", "Retain");
     let _clone = clone(world);
     import(world, "copy", "staging", &login);
     lab.until_reason(DATABASE, "copy", "Available");
@@ -83,7 +83,7 @@ fn a_clone_whose_endpoint_slips_to_production_drops_nothing_there() {
 fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
     let world = &World::new("duplicate-unrelated");
     let lab = &world.lab;
-    let (database, _) = original(world, "shop", "Delete");
+    let (database, _) = create_original(world, "shop", "Delete");
     let other = server(*majors().last().unwrap());
     other
         .psql("postgres", "CREATE ROLE shop LOGIN PASSWORD 'long ago';\nCREATE DATABASE shop OWNER shop;")
@@ -102,7 +102,7 @@ fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
     lab.delete(TENANT, "shop");
 
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
 fn a_namesake_on_a_rebuilt_and_unconfirmed_server_holds_up_no_drop() {
     let world = &World::new("duplicate-rebuilt");
     let lab = &world.lab;
-    let (database, login) = original(world, "shop", "Delete");
+    let (database, login) = create_original(world, "shop", "Delete");
     let staging = server(*majors().last().unwrap());
     world.instance("staging", &staging);
     // The server before the rebuild had this identifier.
@@ -122,5 +122,5 @@ fn a_namesake_on_a_rebuilt_and_unconfirmed_server_holds_up_no_drop() {
     lab.delete(TENANT, "shop");
 
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }

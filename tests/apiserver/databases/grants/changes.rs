@@ -7,8 +7,8 @@ use harness::world::{World, on_each};
 use serde_json::json;
 
 use super::{
-    READ, READER, WRITE, assert_out, grant, may, owner_and_reader, recheck, until_admitted, until_ended,
-    until_state,
+    READ, READER, WRITE, assert_locked_out, may_run, owner_and_reader, recheck, set_grants, until_admitted,
+    until_ended, until_state,
 };
 
 const WRITER: (&str, &str) = ("reports", "ReadWrite");
@@ -27,21 +27,21 @@ fn widening_only_adds_and_narrowing_fails_closed() {
                 "REVOKE CREATE ON SCHEMA public FROM PUBLIC",
             ),
         ] {
-            let _session = world.session(&reader, "orders", READ);
+            let _session = world.open_session(&reader, "orders", READ);
             let before = revocations();
             world.sql("orders", obstacle);
-            grant(world, &[WRITER]);
+            set_grants(world, &[WRITER]);
             until_admitted(world, "reports");
-            assert!(may(world, &reader, WRITE));
-            assert_eq!((revocations(), &*world.sessions()), (before, "1"));
+            assert!(may_run(world, &reader, WRITE));
+            assert_eq!((revocations(), &*world.session_count()), (before, "1"));
 
-            grant(world, &[READER]);
+            set_grants(world, &[READER]);
             until_state(world, "reports", "Waiting", reason);
-            assert_out(world, &reader);
+            assert_locked_out(world, &reader);
             world.sql("orders", repair);
             recheck(world);
             until_admitted(world, "reports");
-            assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+            assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
         }
     });
 }
@@ -52,7 +52,7 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     // Before PostgreSQL 16, any administrator can.
     let world = &World::builder("grant-new-admin").major(18).start();
     let (_, reader) = owner_and_reader(world);
-    grant(world, &[WRITER]);
+    set_grants(world, &[WRITER]);
     until_admitted(world, "reports");
     world.sql(
         "postgres",
@@ -70,14 +70,14 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
         recheck(world);
     };
 
-    grant(world, &[READER]);
+    set_grants(world, &[READER]);
     let message = until_state(world, "reports", "Waiting", "MembershipRemains");
-    assert_out(world, &reader);
+    assert_locked_out(world, &reader);
     follow(message);
     until_admitted(world, "reports");
-    assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+    assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
 
-    grant(world, &[]);
+    set_grants(world, &[]);
     until_ended(world, "reports", &reader);
     follow(world.until_message(TENANT, "orders", r#"REVOKE "orders-readers""#));
     assert_eq!(world.sql("postgres", "SELECT pg_has_role('reports', 'orders-readers', 'MEMBER')"), "f");

@@ -7,7 +7,9 @@ use harness::world::{World, majors, new_database, on_each};
 use harness::{eventually, health, wait_until};
 use serde_json::json;
 
-use super::{READ, blocks, grant, may, owner, owner_and_reader, recheck, until_ended, until_state};
+use super::{
+    READ, blocks, create_owner, may_run, owner_and_reader, recheck, set_grants, until_ended, until_state,
+};
 
 fn may_connect(world: &World, role: &str, database: &str) -> bool {
     world.sql("postgres", &format!("SELECT has_database_privilege('{role}', '{database}', 'CONNECT')")) == "t"
@@ -23,7 +25,7 @@ fn until_connects(world: &World, role: &str, database: &str) {
 fn postgres_exporter_discovers_old_and_new_databases() {
     on_each("exporter", |world| {
         let [create, name, end] = blocks("Monitoring logins");
-        owner(world);
+        create_owner(world);
         assert!(!world.server.log().contains("makeaclitem"), "a role was looked for without the field");
         world.sql("postgres", &create.replace("platform_admin", &world.server.administrator));
         world.lab.run_command(name);
@@ -60,14 +62,15 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 
         let watcher =
             json!({"username": "watcher", "password": "replace-this-password", "database": "orders"});
-        assert!(world.logs_in(&watcher) && !may(world, &watcher, READ));
-        let _sessions = ["orders", "later"].map(|database| world.session(&watcher, database, "SELECT 1"));
+        assert!(world.logs_in(&watcher) && !may_run(world, &watcher, READ));
+        let _sessions =
+            ["orders", "later"].map(|database| world.open_session(&watcher, database, "SELECT 1"));
         world.lab.until_gone(DATABASE, &world.drop_tenant("later"));
-        assert_eq!(world.count("later"), (0, 0));
+        assert_eq!(world.databases_and_roles("later"), (0, 0));
 
         world.sql("postgres", end);
         assert!(!world.logs_in(&watcher));
-        wait_until("its session has ended", || world.sessions() == "0");
+        wait_until("its session has ended", || world.session_count() == "0");
     });
 }
 
@@ -91,7 +94,7 @@ fn what_keeps_a_connect_role_out_is_only_a_note() {
 
     world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
     world.sql("postgres", "ALTER DATABASE busy SET default_transaction_read_only = on");
-    let lock = world.session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
+    let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
     world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
     let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
         let note = world.until_message(TENANT, tenant, "is not admitted yet");
@@ -106,10 +109,10 @@ fn what_keeps_a_connect_role_out_is_only_a_note() {
         until_connects(world, ODD, database);
     }
 
-    grant(world, &[]);
+    set_grants(world, &[]);
     let message = until_state(world, "reports", "Ending", "AccessRemains");
     assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
-    assert!(world.logs_in(&reader) && !may(world, &reader, READ));
+    assert!(world.logs_in(&reader) && !may_run(world, &reader, READ));
     world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
     world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
     recheck(world);

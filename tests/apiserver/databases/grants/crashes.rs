@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use harness::lab::DATABASE;
 use harness::world::wire::Fault;
-use harness::world::wired::killer;
+use harness::world::wired::controller_killer;
 use harness::world::{World, majors};
 
-use super::{READ, READER, WRITE, grant, groups, guest, may, owner, until_admitted, until_ended};
+use super::{
+    READ, READER, WRITE, create_guest, create_owner, groups, may_run, set_grants, until_admitted, until_ended,
+};
 
 /// Each row is one life of a database. It has a statement of the admission, and maybe one of the ending and one of the drop.
 const LIVES: [&[&str]; 8] = [
@@ -28,9 +30,9 @@ fn a_grant_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = World::builder(&format!("grant-crash-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
-        let kill = || killer(&Arc::downgrade(&world));
-        owner(&world);
-        guest(&world, "reports");
+        let kill = || controller_killer(&Arc::downgrade(&world));
+        create_owner(&world);
+        create_guest(&world, "reports");
         for statements in LIVES {
             for fault in [Fault::KillBefore(kill()), Fault::KillAfter(kill()), Fault::LoseReply] {
                 let interrupted = |stage: usize, work: &dyn Fn()| {
@@ -41,16 +43,16 @@ fn a_grant_survives_a_crash_at_any_statement() {
                     assert!(wire.has_matched(), "statement {stage} of {statements:?} was never sent");
                 };
                 interrupted(0, &|| {
-                    grant(&world, &[READER]);
+                    set_grants(&world, &[READER]);
                     let reader = until_admitted(&world, "reports");
                     world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
                     world.sql_as(&reader, "SELECT FROM items, items_id_seq, later");
-                    assert!(!may(&world, &reader, WRITE));
+                    assert!(!may_run(&world, &reader, WRITE));
                 });
                 interrupted(1, &|| {
                     let reader = world.secret("reports");
-                    let _session = world.session(&reader, "orders", READ);
-                    grant(&world, &[]);
+                    let _session = world.open_session(&reader, "orders", READ);
+                    set_grants(&world, &[]);
                     until_ended(&world, "reports", &reader);
                 });
                 interrupted(2, &|| {
@@ -60,7 +62,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
                     });
                     assert_eq!(groups(&world), "");
                 });
-                owner(&world);
+                create_owner(&world);
             }
         }
     }

@@ -9,8 +9,8 @@ use harness::{Finished as _, eventually, program};
 use serde_json::json;
 
 use super::{
-    READ, READER, WRITE, assert_out, grant, groups, guest, may, owner_and_reader, recheck, until_admitted,
-    until_ended, until_state,
+    READ, READER, WRITE, assert_locked_out, create_guest, groups, may_run, owner_and_reader, recheck,
+    set_grants, until_admitted, until_ended, until_state,
 };
 
 /// Deletes a Tenant and re-opens its Database, whose name it returns.
@@ -41,16 +41,16 @@ fn a_grant_follows_its_guest() {
         }
         let twin = world.secret("reports");
         world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
-        assert!(twin["username"] == "_reports" && may(world, &twin, "TABLE later"));
+        assert!(twin["username"] == "_reports" && may_run(world, &twin, "TABLE later"));
 
         for (access, writes, sessions) in [("ReadWrite", true, "1"), ("ReadOnly", false, "0")] {
-            let _session = world.session(&twin, "orders", READ);
-            grant(world, &[("reports", access)]);
+            let _session = world.open_session(&twin, "orders", READ);
+            set_grants(world, &[("reports", access)]);
             until_admitted(world, "reports");
-            assert_eq!((may(world, &twin, WRITE), &*world.sessions()), (writes, sessions));
+            assert_eq!((may_run(world, &twin, WRITE), &*world.session_count()), (writes, sessions));
         }
 
-        let _session = world.session(&twin, "orders", READ);
+        let _session = world.open_session(&twin, "orders", READ);
         world.patch_spec(TENANT, "reports", &json!({"delivery": null}));
         until_ended(world, "reports", &twin);
         world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": "orders"}}));
@@ -59,7 +59,7 @@ fn a_grant_follows_its_guest() {
         let database = world.database_of("reports");
         delete_with_secret(world, "reports");
         until_ended(world, "reports", &twin);
-        guest(world, "reports");
+        create_guest(world, "reports");
         hand_back(world, "reports", &database);
         let former = until_admitted(world, "reports");
 
@@ -72,12 +72,12 @@ fn a_grant_follows_its_guest() {
         );
         until_state(world, "reports", "Waiting", "RevocationRequired");
         let advice = world.until_message(TENANT, "reports", "former team");
-        assert_out(world, &world.secret("reports"));
+        assert_locked_out(world, &world.secret("reports"));
         lab.follow(&advice, "revoke");
-        assert!(may(world, &until_admitted(world, "reports"), READ) && !world.logs_in(&former));
+        assert!(may_run(world, &until_admitted(world, "reports"), READ) && !world.logs_in(&former));
 
         lab.until_gone(DATABASE, &world.drop_tenant("reports"));
-        assert_eq!(world.count("reports"), (0, 0));
+        assert_eq!(world.databases_and_roles("reports"), (0, 0));
     });
 }
 
@@ -88,19 +88,19 @@ fn grants_end_before_a_database_is_handed_on_or_deleted_even_after_an_outage() {
         let (lab, (_, reader)) = (&world.lab, owner_and_reader(world));
         world.sql("postgres", "GRANT CONNECT ON DATABASE orders TO PUBLIC");
         world.server.stop().unwrap();
-        grant(world, &[]);
+        set_grants(world, &[]);
         until_state(world, "reports", "Ending", "GrantPending");
         let database = reopen(world, "orders");
         world.server.restart().unwrap();
         recheck(world);
         let held = lab.until_reason(DATABASE, &database, "Provisioning");
-        assert!(!may(world, &reader, READ));
+        assert!(!may_run(world, &reader, READ));
         world.follow_sql("orders", &message(&held), "REVOKE CONNECT");
         lab.until_reason(DATABASE, &database, "Available");
-        assert_out(world, &reader);
+        assert_locked_out(world, &reader);
 
         world.tenant("orders", &json!({"databaseRef": {"name": database}}));
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_admitted(world, "reports");
         world.server.stop().unwrap();
         // The ending must not need the owner's password.
@@ -111,8 +111,8 @@ fn grants_end_before_a_database_is_handed_on_or_deleted_even_after_an_outage() {
         world.server.restart().unwrap();
         recheck(world);
         lab.until_gone(DATABASE, &database);
-        assert_out(world, &reader);
-        assert_eq!(world.count("orders"), (1, 1));
+        assert_locked_out(world, &reader);
+        assert_eq!(world.databases_and_roles("orders"), (1, 1));
     });
 }
 
@@ -122,9 +122,9 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
     on_each("grant-restore", |world| {
         let (owner, reader) = owner_and_reader(world);
         world.sql_as(&owner, r#"CREATE TABLE cards (); REVOKE ALL ON cards FROM "orders-readers""#);
-        let _session = world.session(&reader, "orders", READ);
-        guest(world, "worker");
-        grant(world, &[READER, ("worker", "ReadWrite")]);
+        let _session = world.open_session(&reader, "orders", READ);
+        create_guest(world, "worker");
+        set_grants(world, &[READER, ("worker", "ReadWrite")]);
         until_admitted(world, "worker");
         world.lab.until_quiet();
         let (backup, [orders, reports, worker]) =
@@ -136,15 +136,15 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         hand_back(world, "worker", &worker);
         world.lab.until_reason(TENANT, "worker", "Ready");
         world.lab.until_gone(DATABASE, &world.drop_tenant("worker"));
-        assert_eq!(world.count("worker"), (0, 0));
+        assert_eq!(world.databases_and_roles("worker"), (0, 0));
         hand_back(world, "orders", &orders);
         until_state(world, "reports", "Waiting", "AwaitingHandBack");
         hand_back(world, "reports", &reports);
         until_admitted(world, "reports");
-        assert_eq!(world.sessions(), "1");
-        assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE cards"));
+        assert_eq!(world.session_count(), "1");
+        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE cards"));
 
-        grant(world, &[]);
+        set_grants(world, &[]);
         until_ended(world, "reports", &reader);
         // A backup of the server has the guest, and a member that no grant has ever named.
         let restored = format!(
@@ -155,18 +155,21 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         world.sql("postgres", &restored);
         recheck(world);
         world.until_message(TENANT, "orders", r#"("analyst")"#);
-        assert_out(world, &reader);
-        assert!(may(world, &json!({"username": "analyst", "password": "secret"}), READ));
+        assert_locked_out(world, &reader);
+        assert!(may_run(world, &json!({"username": "analyst", "password": "secret"}), READ));
 
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_admitted(world, "reports");
-        let _session = world.session(&reader, "orders", READ);
+        let _session = world.open_session(&reader, "orders", READ);
         world.sql("postgres", r#"CREATE TABLE copied (); GRANT SELECT ON copied TO "orders-readers""#);
         // The drop ends this access too, so it must not wait for it.
         world.sql("postgres", "GRANT CONNECT ON DATABASE orders TO PUBLIC");
         let uid = uid(&world.lab.get(DATABASE, &orders));
         world.lab.until_gone(DATABASE, &world.drop_tenant("orders"));
-        assert_eq!((world.count("orders"), groups(world)), ((0, 0), format!("covenant-drop-{uid}-readers")));
+        assert_eq!(
+            (world.databases_and_roles("orders"), groups(world)),
+            ((0, 0), format!("covenant-drop-{uid}-readers"))
+        );
     });
 }
 
@@ -186,10 +189,10 @@ fn a_guests_prepared_transaction_blocks_the_owners_drop() {
 
         let database = world.drop_tenant("orders");
         let advice = world.until_message(DATABASE, &database, "ROLLBACK PREPARED 'report'");
-        assert_out(world, &reader);
+        assert_locked_out(world, &reader);
         world.follow_sql("orders", &advice, "ROLLBACK");
         world.lab.until_gone(DATABASE, &database);
-        assert_eq!((world.count("orders"), &*groups(world)), ((0, 0), ""));
+        assert_eq!((world.databases_and_roles("orders"), &*groups(world)), ((0, 0), ""));
     }
 }
 

@@ -5,7 +5,8 @@ use harness::wait_until;
 use harness::world::{World, majors};
 
 use super::{
-    READER, grant, guest, owner, owner_and_reader, recheck, until_admitted, until_ended, until_entry,
+    READER, create_guest, create_owner, owner_and_reader, recheck, set_grants, until_admitted, until_ended,
+    until_entry,
 };
 
 const LOCK: &str = "GRANT CONNECT ON DATABASE orders TO reports";
@@ -15,18 +16,18 @@ const LOCK: &str = "GRANT CONNECT ON DATABASE orders TO reports";
 fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
     for major in majors() {
         let world = &World::builder(&format!("grant-lock-{major}")).major(major).start();
-        owner(world);
-        guest(world, "reports");
-        guest(world, "worker");
+        create_owner(world);
+        create_guest(world, "reports");
+        create_guest(world, "worker");
         let released = format!("BEGIN; SAVEPOINT a; {LOCK}; RELEASE a");
         // `reports` is ended first, so the lock of `worker` is in its way too.
         for (holder, statements) in [("reports", format!("BEGIN; {LOCK}")), ("worker", released)] {
-            grant(world, &[READER, ("worker", "ReadOnly")]);
+            set_grants(world, &[READER, ("worker", "ReadOnly")]);
             let secrets = ["reports", "worker"].map(|name| (name, until_admitted(world, name)));
             let secret = world.secret(holder);
-            let _lock = world.session(&secret, holder, &statements);
-            let _other = world.session(&secret, holder, "BEGIN; CREATE TEMPORARY TABLE scratch ()");
-            grant(world, &[]);
+            let _lock = world.open_session(&secret, holder, &statements);
+            let _other = world.open_session(&secret, holder, "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+            set_grants(world, &[]);
             for (name, secret) in &secrets {
                 until_ended(world, name, secret);
             }
@@ -52,13 +53,13 @@ fn any_other_transaction_in_the_way_is_named_and_left_alone() {
             entry["state"] == "Ending" && entry["message"].as_str().is_some_and(|text| text.contains(holder))
         });
     };
-    let _older = world.session(&reader, "reports", "BEGIN; CREATE TEMPORARY TABLE scratch ()");
-    let lock = world.session(&owner, "orders", &format!("BEGIN; {LOCK}"));
+    let _older = world.open_session(&reader, "reports", "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+    let lock = world.open_session(&owner, "orders", &format!("BEGIN; {LOCK}"));
     let pid = "SELECT pid FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL";
     let pid = world.sql("postgres", pid);
-    grant(world, &[]);
+    set_grants(world, &[]);
     until_named(&format!(r#"(PID {pid} of role "orders")"#));
-    assert_eq!(world.sessions(), "2");
+    assert_eq!(world.session_count(), "2");
 
     world.kill();
     // A REVOKE that waits for the lock outlives its client. It would succeed without the lock, and keep the reader out.
@@ -72,5 +73,5 @@ fn any_other_transaction_in_the_way_is_named_and_left_alone() {
     world.sql("orders", "ROLLBACK PREPARED 'held'");
     recheck(world);
     until_ended(world, "reports", &reader);
-    assert_eq!(world.sessions(), "1");
+    assert_eq!(world.session_count(), "1");
 }

@@ -28,7 +28,7 @@ const WRITE: &str = "INSERT INTO items DEFAULT VALUES";
 const READER: (&str, &str) = ("reports", "ReadOnly");
 
 /// Creates `orders` with a table, from a template like that of PostgreSQL 15 and later. Returns its Secret.
-fn owner(world: &World) -> Value {
+fn create_owner(world: &World) -> Value {
     world.restrict_public_schema();
     let secret = world.tenant("orders", &rotating_database());
     world.sql_as(&secret, "CREATE TABLE items (id serial)");
@@ -36,14 +36,14 @@ fn owner(world: &World) -> Value {
 }
 
 /// Creates a Tenant that consents to a grant of `orders`.
-fn guest(world: &World, name: &str) {
+fn create_guest(world: &World, name: &str) {
     let mut spec = rotating_database();
     spec["delivery"] = json!({"database": "orders"});
     world.lab.create(TENANT, name, &spec);
 }
 
 /// Replaces the grants of `orders`.
-fn grant(world: &World, grants: &[(&str, &str)]) {
+fn set_grants(world: &World, grants: &[(&str, &str)]) {
     let grants: Vec<Value> =
         grants.iter().map(|(name, access)| json!({"tenantRef": {"name": name}, "access": access})).collect();
     world.patch_spec(TENANT, "orders", &json!({"grants": grants}));
@@ -51,9 +51,9 @@ fn grant(world: &World, grants: &[(&str, &str)]) {
 
 /// Creates `orders` and its reader `reports`, and returns their Secrets.
 fn owner_and_reader(world: &World) -> (Value, Value) {
-    let secret = owner(world);
-    guest(world, "reports");
-    grant(world, &[READER]);
+    let secret = create_owner(world);
+    create_guest(world, "reports");
+    set_grants(world, &[READER]);
     (secret, until_admitted(world, "reports"))
 }
 
@@ -91,11 +91,11 @@ fn until_admitted(world: &World, guest: &str) -> Value {
 #[track_caller]
 fn until_ended(world: &World, guest: &str, secret: &Value) {
     until_entry(world, guest, "the access has ended", |entry| entry["role"].is_null());
-    assert_out(world, secret);
+    assert_locked_out(world, secret);
 }
 
 #[track_caller]
-fn assert_out(world: &World, secret: &Value) {
+fn assert_locked_out(world: &World, secret: &Value) {
     let user = secret["username"].as_str().unwrap();
     let sessions = format!(
         "SELECT count(*) FROM pg_stat_activity WHERE datname = 'orders' AND usename = '{user}' AND application_name <> 'covenant'"
@@ -104,7 +104,7 @@ fn assert_out(world: &World, secret: &Value) {
     assert!(!world.logs_in(secret), "{user} can still connect");
 }
 
-fn may(world: &World, secret: &Value, statement: &str) -> bool {
+fn may_run(world: &World, secret: &Value, statement: &str) -> bool {
     world.psql_as(secret, "orders", statement).is_success()
 }
 
@@ -132,19 +132,20 @@ fn groups(world: &World) -> String {
 #[test]
 fn a_reader_has_access_until_its_grant_is_removed() {
     on_each("grant", |world| {
-        owner(world);
+        create_owner(world);
         assert!(!world.server.log().contains("pg_shdepend"), "guests were looked for without a grant");
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_state(world, "reports", "Waiting", "NoConsent");
-        guest(world, "reports");
+        create_guest(world, "reports");
         let reader = until_admitted(world, "reports");
-        assert!(may(world, &reader, READ) && !may(world, &reader, WRITE));
+        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
         assert_eq!(world.lab.get(TENANT, "reports")["status"]["grantedAccess"], "ReadOnly");
 
-        let _sessions = ["orders", "reports"].map(|database| world.session(&reader, database, "SELECT 1"));
-        grant(world, &[]);
+        let _sessions =
+            ["orders", "reports"].map(|database| world.open_session(&reader, database, "SELECT 1"));
+        set_grants(world, &[]);
         until_ended(world, "reports", &reader);
-        assert_eq!(world.sessions(), "1", "the session in its own database stays");
+        assert_eq!(world.session_count(), "1", "the session in its own database stays");
         assert_eq!(groups(world), "orders-readers orders-writers");
         world.lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
         for tenant in ["orders", "reports"] {

@@ -145,10 +145,10 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         assert!(dump.status.success(), "{}", String::from_utf8_lossy(&dump.stderr));
         assert_eq!(String::from_utf8_lossy(&dump.stdout).matches("2\tmilk").count(), 2);
 
-        let _session = world.session(&world.secret("web"), "orders", "TABLE earlier");
+        let _session = world.open_session(&world.secret("web"), "orders", "TABLE earlier");
         world.patch_spec(TENANT, "orders", &json!({"grants": null}));
         assert!(!status(world, "orders").contains("Grant to"));
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
         assert!(query(&reports, "SELECT 1").unwrap_err().contains("permission denied"));
     });
 }
@@ -190,7 +190,7 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
 
         // Move `reports` to a grant. Nobody loses a session.
         let logins = [world.secret("reports"), world.secret("packer"), analyst.clone()];
-        let sessions = logins.each_ref().map(|login| world.session(login, "orders", "TABLE later"));
+        let sessions = logins.each_ref().map(|login| world.open_session(login, "orders", "TABLE later"));
         world.sql("orders", protect_schema);
         let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
         world.patch_spec(TENANT, "orders", &json!({"grants": grants}));
@@ -200,12 +200,12 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
         });
         as_owner(world, revoke_by_hand);
         logins.iter().for_each(assert_reads);
-        assert_eq!(world.sessions(), "3");
+        assert_eq!(world.session_count(), "3");
 
         // Nothing is left to block the drop of `reports`, and the end of its grant does not touch the others.
         lab.until_gone(DATABASE, &world.drop_tenant("reports"));
         logins[1..].iter().for_each(assert_reads);
-        assert_eq!(world.sessions(), "2");
+        assert_eq!(world.session_count(), "2");
         drop(sessions);
 
         // The privileges of `packer` block the drop of its role, until an administrator runs the SQL from the status message.
@@ -223,8 +223,8 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
         // Delete the Tenant `orders` while the analyst's role and the Tenant `packer` are still connected to its database.
         create_reader("packer");
         world.sql("postgres", &format!("GRANT pg_signal_backend TO {administrator}"));
-        let _sessions =
-            [analyst, world.secret("packer")].map(|login| world.session(&login, "orders", "TABLE later"));
+        let _sessions = [analyst, world.secret("packer")]
+            .map(|login| world.open_session(&login, "orders", "TABLE later"));
         lab.until_gone(DATABASE, &world.drop_tenant("orders"));
         let mut own = world.secret("packer");
         own["database"] = json!("packer");

@@ -7,8 +7,8 @@ use harness::world::{World, majors, new_database, on_each};
 use harness::{eventually, wait_until};
 
 use super::{
-    READ, READER, WRITE, assert_out, grant, guest, may, owner_and_reader, recheck, until_admitted,
-    until_ended, until_state,
+    READ, READER, WRITE, assert_locked_out, create_guest, may_run, owner_and_reader, recheck, set_grants,
+    until_admitted, until_ended, until_state,
 };
 
 #[test]
@@ -25,11 +25,11 @@ fn the_statements_in_a_grants_message_remove_its_obstacle() {
             "orders",
             "GRANT CREATE ON SCHEMA public, scratch TO PUBLIC; GRANT CONNECT ON DATABASE orders TO PUBLIC",
         );
-        guest(world, "reports");
-        grant(world, &[("reports", "ReadWrite")]);
+        create_guest(world, "reports");
+        set_grants(world, &[("reports", "ReadWrite")]);
         // The guest can log in, but is not Ready without the grant's privileges.
         world.until_message(TENANT, "reports", "ALTER SCHEMA public");
-        assert!(!may(world, &world.secret("reports"), READ));
+        assert!(!may_run(world, &world.secret("reports"), READ));
         follow("Waiting", "PublicCanCreate", "ALTER SCHEMA");
         world.until_message(TENANT, "reports", "scratch");
         follow("Waiting", "PublicCanCreate", "REVOKE CREATE");
@@ -38,24 +38,24 @@ fn the_statements_in_a_grants_message_remove_its_obstacle() {
         // Since PostgreSQL 16, each grantor has a membership of its own.
         if world.sql("postgres", "SELECT current_setting('server_version_num')::int >= 160000") == "t" {
             world.sql("postgres", r#"GRANT "orders-writers" TO reports"#);
-            grant(world, &[READER]);
+            set_grants(world, &[READER]);
             follow("Waiting", "MembershipRemains", "REVOKE");
         }
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_admitted(world, "reports");
-        assert!(may(world, &secret, READ) && !may(world, &secret, WRITE));
+        assert!(may_run(world, &secret, READ) && !may_run(world, &secret, WRITE));
 
-        let _cursor = world.session(&secret, "orders", "DECLARE c CURSOR WITH HOLD FOR TABLE items");
+        let _cursor = world.open_session(&secret, "orders", "DECLARE c CURSOR WITH HOLD FOR TABLE items");
         world.sql("postgres", r#"COMMENT ON ROLE "orders-readers" IS NULL"#);
-        grant(world, &[]);
+        set_grants(world, &[]);
         follow("Ending", "GroupConflict", "COMMENT ON ROLE");
         follow("Ending", "AccessRemains", "REVOKE CONNECT");
         until_ended(world, "reports", &secret);
 
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_admitted(world, "reports");
-        let lock = world.session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
-        grant(world, &[]);
+        let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
+        set_grants(world, &[]);
         until_state(world, "reports", "Ending", "GrantFailed");
         drop(lock);
         recheck(world);
@@ -78,7 +78,7 @@ fn a_deletion_says_how_to_end_the_grants_of_a_database_with_another_owner() {
             eventually("it names the cause", || advice_to_restore_owner(&lab.get(DATABASE, &database)));
         world.follow_sql("postgres", &advice, "OWNER TO");
         lab.until_gone(DATABASE, &database);
-        assert_out(world, &reader);
+        assert_locked_out(world, &reader);
     });
 }
 
@@ -108,7 +108,7 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
     ] {
         until_at_rest();
         world.sql("orders", &damage.replace("ADMIN", &world.server.administrator));
-        wait_until(damage, || may(world, &reader, READ));
+        wait_until(damage, || may_run(world, &reader, READ));
     }
     until_at_rest();
     assert_eq!(logins_during_inspections(), 0);

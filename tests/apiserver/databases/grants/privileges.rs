@@ -5,7 +5,8 @@ use harness::world::{World, on_each};
 use harness::{program, wait_until};
 
 use super::{
-    READ, READER, WRITE, grant, guest, may, owner, recheck, until_admitted, until_entry, until_state,
+    READ, READER, WRITE, create_guest, create_owner, may_run, recheck, set_grants, until_admitted,
+    until_entry, until_state,
 };
 
 const ODD: &str = "\"a\"\"; DROP TABLE items; --\".\"Größe.$$'\n%I\"";
@@ -21,7 +22,7 @@ fn end_sessions(world: &World) {
 #[ignore = "slow"]
 fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
     on_each("grant-tables", |world| {
-        let owner = owner(world);
+        let owner = create_owner(world);
         let objects = format!(
             r#"CREATE SCHEMA "a""; DROP TABLE items; --"; CREATE TABLE {ODD} (id serial);
                CREATE TABLE parts (id int) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF parts DEFAULT;
@@ -30,11 +31,12 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         );
         world.sql_as(&owner, &objects);
         world.sql("orders", "CREATE TABLE strangers ()");
-        let _migration = world.session(&owner, "orders", "BEGIN; CREATE TABLE uncommitted ()");
-        let _vacuum = world.session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
-        guest(world, "reports");
-        guest(world, "worker");
-        grant(world, &[READER, ("worker", "ReadWrite")]);
+        let _migration = world.open_session(&owner, "orders", "BEGIN; CREATE TABLE uncommitted ()");
+        let _vacuum =
+            world.open_session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
+        create_guest(world, "reports");
+        create_guest(world, "worker");
+        set_grants(world, &[READER, ("worker", "ReadWrite")]);
         assert!(until_state(world, "reports", "Waiting", "Preparing").contains("(PID "));
         world.sql("postgres", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'orders' AND backend_xid IS NOT NULL");
         until_entry(world, "reports", "it names the busy table", |entry| {
@@ -55,12 +57,12 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
             "INSERT INTO later.items DEFAULT VALUES",
             "CREATE TEMPORARY TABLE t ()",
         ] {
-            assert!(may(world, &writer, statement) && !may(world, &reader, statement), "{statement}");
+            assert!(may_run(world, &writer, statement) && !may_run(world, &reader, statement), "{statement}");
         }
         for statement in
             ["TRUNCATE items", "ALTER TABLE items ADD x int", "CREATE TABLE t ()", "SET ROLE orders"]
         {
-            assert!(!may(world, &writer, statement), "{statement}");
+            assert!(!may_run(world, &writer, statement), "{statement}");
         }
 
         world.sql("orders", "DROP TABLE strangers; GRANT INSERT ON items TO reports");
@@ -70,7 +72,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         });
 
         world.sql_as(&owner, "DROP SCHEMA public CASCADE; CREATE SCHEMA public; CREATE TABLE items ()");
-        assert!(may(world, &reader, READ));
+        assert!(may_run(world, &reader, READ));
         for options in ["", "--no-privileges"] {
             let script =
                 format!("dump=$(pg_dump --clean {options}) && psql -X -1 -v ON_ERROR_STOP=1 <<<\"$dump\"");
@@ -82,7 +84,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
                 ("PGPASSWORD", owner["password"].as_str().unwrap()),
             ]);
             let result = program::run(bash.env("PGPORT", world.server.port.to_string()), "");
-            assert!(result.code == 0 && may(world, &reader, READ), "{options}: {}", result.err);
+            assert!(result.code == 0 && may_run(world, &reader, READ), "{options}: {}", result.err);
         }
 
         world.kill();
@@ -90,16 +92,16 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
             &owner,
             "DROP OWNED BY orders; CREATE SCHEMA IF NOT EXISTS public; CREATE TABLE items ()",
         );
-        assert!(!may(world, &reader, READ));
+        assert!(!may_run(world, &reader, READ));
         world.start();
-        wait_until("prepared again", || may(world, &reader, READ));
+        wait_until("prepared again", || may_run(world, &reader, READ));
 
         world.kill();
         world.sql("postgres", "DROP DATABASE orders WITH (FORCE)");
         world.sql("postgres", "CREATE DATABASE orders OWNER orders");
         world.sql_as(&owner, "CREATE TABLE items ()");
         world.start();
-        wait_until("admitted again", || may(world, &writer, WRITE));
+        wait_until("admitted again", || may_run(world, &writer, WRITE));
     });
 }
 
@@ -107,18 +109,18 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
 #[ignore = "slow"]
 fn a_writer_cannot_alter_a_table_with_its_second_login() {
     on_each("grant-alter", |world| {
-        let owner = owner(world);
-        guest(world, "worker");
-        grant(world, &[("worker", "ReadWrite")]);
+        let owner = create_owner(world);
+        create_guest(world, "worker");
+        set_grants(world, &[("worker", "ReadWrite")]);
         let first = until_admitted(world, "worker");
         let writer = world.switch_login("worker", "1");
         assert_ne!(writer["username"], first["username"]);
         world.sql_as(&owner, "CREATE TABLE later (id serial)");
 
         for table in ["items", "later"] {
-            assert!(may(world, &writer, &format!("INSERT INTO {table} DEFAULT VALUES")), "{table}");
+            assert!(may_run(world, &writer, &format!("INSERT INTO {table} DEFAULT VALUES")), "{table}");
             let alter = format!("ALTER TABLE {table} ADD price int");
-            assert!(!may(world, &writer, &alter) && may(world, &owner, &alter), "{table}");
+            assert!(!may_run(world, &writer, &alter) && may_run(world, &owner, &alter), "{table}");
         }
     });
 }

@@ -9,7 +9,7 @@ use harness::world::team::rotation;
 use harness::world::{World, majors, on_each, server};
 use serde_json::{Value, json};
 
-use super::{READ, READER, WRITE, blocks, grant, guest, recheck, until_admitted};
+use super::{READ, READER, WRITE, blocks, create_guest, recheck, set_grants, until_admitted};
 
 const PAGE: &str = include_str!("../../../../docs/postgresql-takeover.md");
 /// The names in the page's Tenant.
@@ -259,8 +259,8 @@ fn as_bitnami_leaves_it_and_after_an_import() {
         assert!(!world.logs_in(&old_login("bystander")));
         assert_eq!(world.sql("postgres", "SELECT rolcreatedb FROM pg_roles WHERE rolname = 'orders'"), "f");
         rotate_twice(world, || ());
-        guest(world, "reports");
-        grant(world, &[READER]);
+        create_guest(world, "reports");
+        set_grants(world, &[READER]);
         assert_eq!(world.sql_as(&until_admitted(world, "reports"), READ), "4");
     });
 }
@@ -280,7 +280,7 @@ fn a_wrong_name_is_refused_and_a_login_stops_acting_as_its_group() {
         let page = Page::new(world);
         let refusal = page.refused("database: shop, loginRole: shop");
         assert!(refusal.contains("spec.database 'shop', but psql is connected to orders"), "{refusal}");
-        assert_eq!(world.count("shop"), (0, 1));
+        assert_eq!(world.databases_and_roles("shop"), (0, 1));
         page.take_over("database: orders, loginRole: shop", &old_login("shop"));
         rotate_twice(world, || ());
     });

@@ -7,20 +7,20 @@ use harness::world::wire::Wire;
 use harness::world::wired::{Held, hold, resume_without};
 use serde_json::json;
 
-use super::{READER, grant, guest, owner};
+use super::{READER, create_guest, create_owner, set_grants};
 
 const ADMIT: &str = r#"GRANT "orders-readers" TO "reports""#;
 
 /// Creates `orders`, and the guest `reports`, which has no grant yet.
 fn create_both(world: &World) {
-    owner(world);
-    guest(world, "reports");
+    create_owner(world);
+    create_guest(world, "reports");
     world.lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
 }
 
 fn hold_admission<'a>(world: &World, wire: &'a Wire) -> Held<'a> {
     create_both(world);
-    hold(wire, ADMIT, || grant(world, &[READER]))
+    hold(wire, ADMIT, || set_grants(world, &[READER]))
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn a_grant_that_is_removed_during_the_admission_is_not_committed() {
     let (world, wire) = World::builder("grant-removed").start_wired();
     let held = hold_admission(&world, &wire);
 
-    grant(&world, &[]);
+    set_grants(&world, &[]);
 
     resume_without(&world, &world.database_of("orders"), held, "COMMIT");
 }
@@ -55,7 +55,7 @@ fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted(
     world.lab.proxy.on_writes(usize::MAX, gate.fault(), |write| {
         write.body["status"]["guestRoles"] == json!(["reports"])
     });
-    grant(&world, &[READER]);
+    set_grants(&world, &[READER]);
     gate.until_holding();
     let held = hold(&wire, "orders-readers", || gate.open());
 

@@ -4,7 +4,8 @@ use harness::world::{World, on_each};
 use harness::{advice, wait_until};
 
 use super::{
-    READ, READER, WRITE, grant, guest, may, owner, owner_and_reader, recheck, until_admitted, until_entry,
+    READ, READER, WRITE, create_guest, create_owner, may_run, owner_and_reader, recheck, set_grants,
+    until_admitted, until_entry,
 };
 
 const GROUPS: &str = r#""orders-readers", "orders-writers""#;
@@ -19,14 +20,14 @@ fn until_entry_says(world: &World, part: &str) -> String {
 #[test]
 fn a_table_is_withheld_before_the_first_guest_consents() {
     on_each("withheld-early", |world| {
-        let owner = owner(world);
+        let owner = create_owner(world);
         world.sql_as(&owner, "CREATE TABLE tokens ()");
-        grant(world, &[READER]);
+        set_grants(world, &[READER]);
         until_entry_says(world, "are prepared");
         world.sql_as(&owner, &format!("REVOKE ALL ON tokens FROM {GROUPS}"));
-        guest(world, "reports");
+        create_guest(world, "reports");
         let reader = until_admitted(world, "reports");
-        assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
+        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE tokens"));
         until_entry_says(world, "tokens");
     });
 }
@@ -44,16 +45,16 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         world.sql_as(&owner, "CREATE TABLE newer ()");
         recheck(world);
         let note = until_entry_says(world, "no new schemas or sequences or tables");
-        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE newer"));
+        assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
 
         world.sql_as(&owner, advice::sql(&note, "ALTER DEFAULT PRIVILEGES"));
         world.sql_as(&owner, "CREATE SCHEMA later; CREATE TABLE later.items (id serial)");
-        assert!(may(world, &reader, "SELECT FROM later.items, later.items_id_seq"));
+        assert!(may_run(world, &reader, "SELECT FROM later.items, later.items_id_seq"));
         recheck(world);
         until_entry(world, "reports", "one note is left", |entry| {
             !entry["message"].to_string().contains("no new")
         });
-        assert!(!may(world, &reader, READ) && !may(world, &reader, "TABLE newer"));
+        assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
     });
 }
 
@@ -62,7 +63,7 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
 fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
     on_each("withheld-transferred", |world| {
         let (owner, guest) = owner_and_reader(world);
-        grant(world, &[("reports", "ReadWrite")]);
+        set_grants(world, &[("reports", "ReadWrite")]);
         until_admitted(world, "reports");
         world.sql_as(&owner, &format!("CREATE TABLE tokens (); REVOKE ALL ON tokens FROM {GROUPS}"));
         // pg_upgrade does not restore an ACL that equals the default, so the withheld table then looks like a transferred one.
@@ -76,12 +77,12 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
         for name in [r#""loaded"."items""#, r#""loaded"."items_id_seq""#] {
             recheck(world);
             let note = until_entry_says(world, name);
-            assert!(!may(world, &guest, insert));
+            assert!(!may_run(world, &guest, insert));
             world.sql_as(&owner, advice::sql(&note, name));
         }
         recheck(world);
         until_entry_says(world, "tokens");
-        assert!(may(world, &guest, insert) && !may(world, &guest, "TABLE tokens"));
+        assert!(may_run(world, &guest, insert) && !may_run(world, &guest, "TABLE tokens"));
     });
 }
 
@@ -95,7 +96,7 @@ fn repairing_the_groups_shares_no_withheld_table() {
             let prepared = "SELECT count(*) FROM pg_shdescription WHERE description LIKE '% prepared'";
             wait_until("both are marked", || world.sql("postgres", prepared) == "2");
             until_entry_says(world, "tokens");
-            assert!(may(world, &reader, READ) && !may(world, &reader, "TABLE tokens"));
+            assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE tokens"));
         };
         world.sql("orders", r#"DROP OWNED BY "orders-writers"; DROP ROLE "orders-writers""#);
         recheck(world);
@@ -111,8 +112,8 @@ fn repairing_the_groups_shares_no_withheld_table() {
         until_prepared();
 
         // The new group of writers has nothing, and the note says so.
-        grant(world, &[("reports", "ReadWrite")]);
+        set_grants(world, &[("reports", "ReadWrite")]);
         until_entry_says(world, r#"TO "orders-writers""#);
-        assert!(!may(world, &reader, WRITE));
+        assert!(!may_run(world, &reader, WRITE));
     });
 }

@@ -30,7 +30,7 @@ impl Run<'_> {
                     require(has_reason(&instance, "ServerUnreachable"), "the Instance reports the wrong port")
                 });
             }
-            Outage::SlowServer { at_change } => self.wire.stall(at_change),
+            Outage::SlowServer { at_change } => self.wire.stall_at_change(at_change),
             Outage::StandbyAway => require_standby(&world.server, "gone"),
             Outage::ServerFull => self.fill_server(),
             Outage::RolesLocked => {

@@ -40,12 +40,12 @@ fn until_ended(world: &World, pid: &str) {
 fn a_login_that_times_out_is_ended_on_the_server() {
     let world = world_with_quiet_shop("timed-out-login");
     let ready = world.lab.get(TENANT, "shop");
-    let _application = world.session(&world.secret("shop"), "shop", "SELECT 1");
+    let _application = world.open_session(&world.secret("shop"), "shop", "SELECT 1");
 
     let pid = hang_login(&world, 50);
 
     until_ended(&world, &pid);
-    assert_eq!(world.sessions(), "1");
+    assert_eq!(world.session_count(), "1");
     world.assert_ready_unchanged(&ready);
 }
 

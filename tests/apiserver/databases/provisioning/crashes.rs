@@ -9,7 +9,7 @@ use harness::lab::{DATABASE, TENANT, uid};
 use harness::wait_until;
 use harness::world::evidence::is_ready;
 use harness::world::wire::Fault;
-use harness::world::wired::killer;
+use harness::world::wired::controller_killer;
 use harness::world::{World, majors, new_database};
 use serde_json::json;
 
@@ -68,7 +68,11 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
     world.lab.delete(TENANT, "shop");
     world.until_despite_crashes(case, || world.lab.find(DATABASE, &database).is_none());
     let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
-    assert_eq!((world.count("shop"), world.sql("postgres", left).as_str()), ((0, 0), "0"), "{case}");
+    assert_eq!(
+        (world.databases_and_roles("shop"), world.sql("postgres", left).as_str()),
+        ((0, 0), "0"),
+        "{case}"
+    );
     assert_eq!(world.sql("postgres", neighbours), before, "{case}");
     assert!(world.lab.cluster().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
 }
@@ -81,8 +85,8 @@ fn lifecycle_survives_a_crash_at_any_statement() {
         world.lab.proxy.exempt_from_lag();
         for statement in STATEMENTS {
             for (word, fault) in [
-                ("killed before", Fault::KillBefore(killer(&Arc::downgrade(&world)))),
-                ("killed after", Fault::KillAfter(killer(&Arc::downgrade(&world)))),
+                ("killed before", Fault::KillBefore(controller_killer(&Arc::downgrade(&world)))),
+                ("killed after", Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
                 ("reply lost", Fault::LoseReply),
             ] {
                 wire.fail(statement, fault);
@@ -100,8 +104,8 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
     world.lab.proxy.exempt_from_lag();
     for (method, path) in SECRETS {
         for (word, fault) in [
-            ("killed before", fault::Fault::KillBefore(killer(&Arc::downgrade(&world)))),
-            ("killed after", fault::Fault::KillAfter(killer(&Arc::downgrade(&world)))),
+            ("killed before", fault::Fault::KillBefore(controller_killer(&Arc::downgrade(&world)))),
+            ("killed after", fault::Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
             ("reply lost", fault::Fault::LoseReply),
         ] {
             let is_it = move |write: &Request| write.method == method && names(write, path);

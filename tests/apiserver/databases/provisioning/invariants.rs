@@ -31,7 +31,7 @@ fn the_attempt_is_recorded_before_any_write() {
             assert!(message(&database).contains("was not made for this PostgreSQLDatabase"), "{database:#}");
         }
         assert_eq!(world.sql("postgres", "SELECT oid, datname, datdba FROM pg_database ORDER BY 1"), before);
-        assert_eq!(world.count("foreign_one"), (1, 0), "no role was made");
+        assert_eq!(world.databases_and_roles("foreign_one"), (1, 0), "no role was made");
         // After the conflicting databases and role are dropped, provisioning must resume automatically.
         world.sql("postgres", "DROP DATABASE taken;");
         world.sql("postgres", "DROP ROLE taken; DROP DATABASE foreign_one;");
@@ -63,7 +63,7 @@ fn lost_database_is_not_recreated() {
         world.lab.patch_status(DATABASE, &database, &json!({"identity": null, "attempt": null}));
         world.restart_controllers();
         world.lab.until_reason(DATABASE, &database, "DatabaseLost");
-        assert_eq!(world.count("shop"), (0, 1));
+        assert_eq!(world.databases_and_roles("shop"), (0, 1));
         // Simulate a restore from a dump: the database has a new OID and lets PUBLIC connect. The controller must accept it
         // and revoke that access.
         world.sql("postgres", "CREATE DATABASE shop OWNER shop;");
@@ -89,12 +89,12 @@ fn drop_spares_a_new_database_of_the_same_name() {
         world.lab.delete(TENANT, "shop");
         world.lab.until_gone(DATABASE, &database);
         assert_eq!(world.sql("shop", "SELECT count(*) FROM precious"), "0", "the successor is whole");
-        assert_eq!(world.count("shop"), (1, 0), "only the role went");
+        assert_eq!(world.databases_and_roles("shop"), (1, 0), "only the role went");
         // For comparison: a database that was not replaced is dropped together with its role.
         world.tenant("cart", &new_database());
         let database = world.drop_tenant("cart");
         world.lab.until_gone(DATABASE, &database);
-        assert_eq!(world.count("cart"), (0, 0));
+        assert_eq!(world.databases_and_roles("cart"), (0, 0));
         assert_eq!(
             world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'covenant-drop%'"),
             "0"
@@ -106,7 +106,7 @@ fn drop_spares_a_new_database_of_the_same_name() {
 fn no_password_in_clear_text() {
     on_each("no-clear-text", |world| {
         let first = world.tenant("shop", &new_database());
-        world.rotate("shop", "1");
+        world.rotate_through_database("shop", "1");
         let second = world.secret("shop");
         let log = world.server.log();
         assert!(log.contains("CREATE ROLE"), "the log has every statement");
@@ -148,7 +148,10 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &dropped);
         until_any_event_says(world, "\"dropped\"");
         drop(frozen);
-        assert_eq!((world.count("kept"), world.count("dropped")), ((1, 1), (1, 1)));
+        assert_eq!(
+            (world.databases_and_roles("kept"), world.databases_and_roles("dropped")),
+            ((1, 1), (1, 1))
+        );
     });
 }
 
@@ -216,7 +219,7 @@ fn a_restored_cluster_takes_its_databases_over() {
 fn a_rotation_delivers_a_verified_password() {
     on_each("verified-rotation", |world| {
         let before = world.tenant("shop", &new_database());
-        world.rotate("shop", "monday");
+        world.rotate_through_database("shop", "monday");
         let after = world.secret("shop");
         assert!(world.logs_in(&after) && !world.logs_in(&before));
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
@@ -320,7 +323,7 @@ fn password_changed_by_the_team_is_reported_and_not_reset() {
         assert!(message(&refused).contains("covenant revoke"), "{}", message(&refused));
         world.lab.until_reason(TENANT, "shop", "CredentialRefused");
         assert!(world.server.psql_as(user, "their own", "shop", "SELECT 1").is_success());
-        world.rotate("shop", "again");
+        world.rotate_through_database("shop", "again");
         assert!(world.logs_in(&world.secret("shop")));
     });
 }
@@ -334,7 +337,7 @@ fn an_import_is_dropped_by_its_own_role() {
         assert!(world.logs_in(&secret));
         world.lab.delete(TENANT, "shop");
         world.lab.until_gone(DATABASE, "old");
-        assert_eq!(world.count("old"), (0, 1), "the role stays");
+        assert_eq!(world.databases_and_roles("old"), (0, 1), "the role stays");
         until_any_event_says(world, "role \"old\"");
         world.lab.cluster().kubectl(&["get", "secret", "old", "-n", "covenant-credentials"]).success();
     });

@@ -55,7 +55,7 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     let lab = &world.lab;
     world.patch_spec(INSTANCE, "main", &json!({"defaults": {"reclaimPolicy": "Delete"}}));
     let first = world.tenant("shop", &new_database());
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     // The controller deletes an immutable Secret, and creates it again.
     lab.cluster().patch("secret", &lab.namespace, SECRET, &json!({"immutable": true}));
     eventually("it is replaced", || {
@@ -75,7 +75,7 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
     ] {
         assert!(kinds.contains(expected), "{kinds:?}");
     }
-    world.rotate("shop", "2");
+    world.rotate_through_database("shop", "2");
     assert_eq!(land_late(&world, &writes), BTreeSet::new());
     assert!(world.logs_in(&world.secret("shop")));
 

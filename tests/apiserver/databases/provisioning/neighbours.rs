@@ -18,7 +18,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
             let held = format!(
                 "BEGIN; ALTER ROLE {team} PASSWORD 'mine'; ALTER DATABASE {team} CONNECTION LIMIT 50"
             );
-            let session = world.session(&secret, "postgres", &held);
+            let session = world.open_session(&secret, "postgres", &held);
             world.annotate(DATABASE, &world.database_of(team), "rotate", "1");
             (team, secret, session)
         });
@@ -29,7 +29,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
         assert!(world.logs_in(&world.tenant("shop", &new_database())));
         for (team, ..) in &teams {
             world.lab.until_gone(DATABASE, &world.drop_tenant(team));
-            assert_eq!(world.count(team), (0, 0));
+            assert_eq!(world.databases_and_roles(team), (0, 0));
         }
     });
 }
@@ -98,7 +98,7 @@ mod nightly {
     fn the_instance_names_what_keeps_template1_from_being_copied() {
         let world = World::builder("template").inspected_often().start();
         let first = world.tenant("first", &new_database());
-        let session = world.session(&first, "template1", "SELECT 1");
+        let session = world.open_session(&first, "template1", "SELECT 1");
         let note = world.until_message(INSTANCE, "main", "template1 has sessions, now from \"first\"");
         world.lab.create(TENANT, "shop", &new_database());
         world.until_message(TENANT, "shop", "There is 1 other session using the database");

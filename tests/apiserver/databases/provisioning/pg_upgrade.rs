@@ -65,7 +65,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
     until_granted("ReadOnly");
 
     for name in ["shop", "earlier"] {
-        world.rotate(name, "after the upgrade");
+        world.rotate_through_database(name, "after the upgrade");
         let secret = world.secret(name);
         assert!(new.psql_as(name, secret["password"].as_str().unwrap(), name, "SELECT 1").is_success());
         world.set_reclaim_policy(&world.database_of(name), "Delete");

@@ -55,7 +55,7 @@ fn no_output_contains_a_password() {
         world.kill();
         let controller = TracedController::start(world);
         let first = world.tenant("shop", &new_database());
-        world.rotate("shop", "1");
+        world.rotate_through_database("shop", "1");
         let second = world.secret("shop");
         // Make the controller's login fail. The controller copies PostgreSQL's error into the status, which must not leak a
         // password.

@@ -34,12 +34,12 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
             wait_until("the limit follows", || limit() == expected);
         }
         world.kubectl_in_namespace(&["delete", "pgt", "chat"]);
-        wait_until("the database is dropped", || world.count("chat") == (0, 0));
+        wait_until("the database is dropped", || world.databases_and_roles("chat") == (0, 0));
 
         world.lab.create(TENANT, "klingon", &provision(json!({"locale": "tlh_QO.UTF-8"})));
         let tenant = world.lab.until_reason(TENANT, "klingon", "ProvisioningFailed");
         assert!(message(&tenant).contains("tlh_QO.UTF-8"), "{}", message(&tenant));
-        assert_eq!(world.count("klingon"), (0, 0));
+        assert_eq!(world.databases_and_roles("klingon"), (0, 0));
     });
 }
 
@@ -70,7 +70,7 @@ fn a_new_database_is_ready_only_when_its_role_can_create_a_table() {
         // Revoke CREATE on `public` in an existing database. The controller must report the missing privilege, but not grant
         // it again.
         world.sql("portal", "REVOKE CREATE ON SCHEMA public FROM portal");
-        world.rotate("portal", "1");
+        world.rotate_through_database("portal", "1");
         world.until_message(TENANT, "portal", "cannot create tables");
         assert_eq!(world.sql("portal", "SELECT has_schema_privilege('portal', 'public', 'CREATE')"), "f");
     });

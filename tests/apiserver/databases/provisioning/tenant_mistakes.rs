@@ -20,7 +20,7 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
     let tenant = lab.until_reason(TENANT, "shop", "SecretNameTaken");
     assert_eq!(tenant["status"]["phase"], "Pending");
     assert!(message(&tenant).contains("set spec.secretName to another name"), "{}", message(&tenant));
-    assert_eq!((lab.all(DATABASE).len(), world.count("shop")), (0, (0, 0)));
+    assert_eq!((lab.all(DATABASE).len(), world.databases_and_roles("shop")), (0, (0, 0)));
 
     world.patch_spec(TENANT, "shop", &json!({"secretName": "db-new"}));
     assert_eq!(lab.until_reason(TENANT, "shop", "Ready")["status"]["secretName"], "db-new");
@@ -32,7 +32,7 @@ fn a_taken_secret_name_can_be_corrected_before_anything_is_created() {
 fn an_edit_of_the_secret_is_undone_with_an_event() {
     let world = World::new("edited");
     world.tenant("shop", &new_database());
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     let before = world.secret("shop");
     let edit = json!({"stringData": {"DATABASE_URL": "canary", "host": "canary"}}).to_string();
     world.kubectl_in_namespace(&["patch", "secret", "main-shop-postgresql", "-p", &edit]);
@@ -79,7 +79,7 @@ fn a_refusal_in_the_shared_database_holds_nothing_up() {
     world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": "orders"}}));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
     lab.until_gone(DATABASE, &world.drop_tenant("reports"));
-    assert_eq!((world.count("reports"), world.count("orders")), ((0, 0), (1, 1)));
+    assert_eq!((world.databases_and_roles("reports"), world.databases_and_roles("orders")), ((0, 0), (1, 1)));
 }
 
 #[test]

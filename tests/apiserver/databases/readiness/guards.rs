@@ -36,7 +36,7 @@ fn a_deleted_secret_does_not_return_with_a_password_that_the_server_lacks() {
     // The replacement of a lost credential is stored first, and the lock keeps it from the server.
     world.kubectl_on_credential("shop", "delete", &[]);
     let lock =
-        world.session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50");
+        world.open_session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50");
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "transaction");
     // A new controller does not know which login was delivered last.

@@ -45,7 +45,7 @@ fn an_edit_during_a_delivery_is_reported_only_once_the_secret_has_it() {
 fn logins_are_verified_when_the_server_has_restarted() {
     let world = world_with_shop("restored");
     let verifier = world.sql("postgres", "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'");
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     world.lab.until_quiet();
     // Restore the old password and restart PostgreSQL, as a restore from a backup would. The controller must notice the
     // restart and test the login again, although it never saw the server down.

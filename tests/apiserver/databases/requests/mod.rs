@@ -34,11 +34,11 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
             None => world.remove_annotation(kind, name, annotation),
         }
         world.kill();
-        let output = world.wait_for_shop("0s");
+        let output = world.status_of_shop_within("0s");
         assert!(output.code == 1 && output.err.contains(&format!("{annotation}=\"leak\"")), "{}", output.err);
         world.server.restart().unwrap();
         world.start();
-        assert_eq!(world.wait_for_shop("2m").code, 0, "{kind} {annotation}");
+        assert_eq!(world.status_of_shop_within("2m").code, 0, "{kind} {annotation}");
         assert!(world.logs_in(&world.secret("shop")) && world.secret("shop") != leaked);
         wait_until("the old login is closed", || !world.logs_in(&leaked));
         world.lab.until(kind, name, "cleared", |object| object["status"]["pendingRequests"].is_null());
@@ -73,7 +73,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.proxy.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let output = std::thread::scope(|scope| {
-        let waiting = scope.spawn(|| world.wait_for_shop("2m"));
+        let waiting = scope.spawn(|| world.status_of_shop_within("2m"));
         wait_until("the command has seen the request", || world.lab.proxy.hits(rule) == 1);
         world.remove_annotation(TENANT, "shop", "revoke");
         waiting.join().unwrap()
@@ -97,9 +97,9 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
     for next in ["second", "third"] {
         let former = world.secret(tenant);
-        let _session = world.session(&former, "shop", "SELECT 1");
+        let _session = world.open_session(&former, "shop", "SELECT 1");
         let available = world.reopen(tenant);
-        assert!(!world.logs_in(&former) && world.sessions() == "0", "{tenant}");
+        assert!(!world.logs_in(&former) && world.session_count() == "0", "{tenant}");
         assert!(!message(&available).contains("former tenant"));
         assert!(world.logs_in(&world.tenant(next, &json!({"databaseRef": {"name": database}}))));
         tenant = next;
@@ -134,7 +134,7 @@ fn a_hand_back_replays_no_request_and_blocks_no_value() {
         world.until_message(DATABASE, &database, "hand-back");
         world.annotate(DATABASE, &database, "hand-back", "now");
         world.lab.until_reason(DATABASE, &database, "Bound");
-        assert_eq!(world.wait_for_shop("2m").code, 0);
+        assert_eq!(world.status_of_shop_within("2m").code, 0);
         assert!(world.secret("shop") == secret && world.logs_in(&secret));
     }
     world.revoke("shop", "1");

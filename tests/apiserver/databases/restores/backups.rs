@@ -4,7 +4,7 @@
 use covenant::api::names::CREDENTIAL_UID_ANNOTATION;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, uid};
 use harness::world::backup::{CREDENTIALS, back_up, restore, restore_status};
-use harness::world::fixtures::{as_tenant, tenant_with_row};
+use harness::world::fixtures::{sql_as_tenant, tenant_with_row};
 use harness::world::restores::{delete_with_secret, hand_back, lose_cluster, name};
 use harness::world::team::rotating_database;
 use harness::world::{World, majors, new_database, server};
@@ -63,7 +63,7 @@ fn the_manual_shows_what_each_step_of_a_restore_prints() {
     until_offered();
     run(&format!("kubectl get pgt -n {}", lab.namespace));
     run(&format!("covenant hand-back pgdb/{database}"));
-    assert_eq!(as_tenant(&world, "orders", "TABLE rows"), "orders");
+    assert_eq!(sql_as_tenant(&world, "orders", "TABLE rows"), "orders");
     assert!(missing.is_empty(), "the manual lacks:\n{}", missing.join("\n"));
 }
 
@@ -78,7 +78,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
     }
     // Leave one answered request of each sort on the objects. None of them may be repeated.
     world.switch_login("rotated", "1");
-    world.rotate("reset", "1");
+    world.rotate_through_database("reset", "1");
     world.annotate(TENANT, "revoked", "revoke", "1");
     world.until_revoked("revoked", "1");
     world.lab.until_at_rest();
@@ -96,7 +96,7 @@ fn one_backup_is_restored_twice_with_the_same_data_and_passwords() {
         assert!(verifiers(&world) == passwords, "a password was changed");
         for (tenant, secret) in tenants.iter().zip(&secrets) {
             assert!(world.secret(tenant) == *secret, "the Secret of {tenant} has changed");
-            assert_eq!(as_tenant(&world, tenant, "TABLE rows"), *tenant);
+            assert_eq!(sql_as_tenant(&world, tenant, "TABLE rows"), *tenant);
         }
         for former in backup.iter().filter(|object| object["kind"] == DATABASE) {
             assert!(
@@ -131,7 +131,7 @@ fn a_backup_of_an_earlier_release_needs_only_a_hand_back() {
     hand_back(&world, &["shop"]);
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.secret("shop") == secret, "the Secret has changed");
-    assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
+    assert_eq!(sql_as_tenant(&world, "shop", "TABLE rows"), "shop");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     restore(&world, &backup);
     hand_back(&world, &tenants);
     world.lab.run_command(ALL_READY);
-    world.rotate("changed", "1");
+    world.rotate_through_database("changed", "1");
 
     let other_uid = uid(backup.iter().find(|object| name(object) == shop).unwrap());
     let misled = backup.iter_mut().find(|object| name(object) == edited).unwrap();
@@ -166,7 +166,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
         lab.follow(&world.until_message(DATABASE, &database, finding), "former-uid");
         lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "covenant rotate");
         lab.until_reason(TENANT, tenant, "Ready");
-        assert_eq!(as_tenant(&world, tenant, "TABLE rows"), tenant);
+        assert_eq!(sql_as_tenant(&world, tenant, "TABLE rows"), tenant);
     }
 }
 
@@ -240,7 +240,7 @@ fn a_dropped_database_is_not_created_again_by_a_restore() {
     hand_back(&world, &["shop"]);
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.until_quiet();
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 /// The Database stays in the cluster, so the restored status names it by its current UID. In the second round, the restored
@@ -261,7 +261,7 @@ fn a_namespace_is_restored_twice_with_its_status() {
         hand_back(&world, &["shop"]);
         let tenant = world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(world.secret("shop") == secret, "the Secret has changed");
-        assert_eq!(as_tenant(&world, "shop", "TABLE rows"), "shop");
+        assert_eq!(sql_as_tenant(&world, "shop", "TABLE rows"), "shop");
         let owner = "-ojsonpath={.metadata.ownerReferences[*].uid}";
         assert_eq!(
             world.kubectl_in_namespace(&["get", "secret", "main-shop-postgresql", owner]),

@@ -6,7 +6,8 @@ use covenant::cluster::fence::Fence;
 use harness::lab::{DATABASE, GROUP, INSTANCE, TENANT, message, uid};
 use harness::running::Running;
 use harness::world::backup::{CREDENTIALS, back_up, lose, restore, restore_status};
-use harness::world::fixtures::{as_tenant, tenant_with_row};
+use harness::world::fixtures::{sql_as_tenant, tenant_with_row};
+use harness::world::restores::Statuses;
 use harness::world::{World, database_controller, new_database};
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
@@ -49,14 +50,14 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
     lab.follow(&message(&waiting), "hand-back");
     lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!((world.database_of("shop"), world.secret("shop")), (database.clone(), secret));
-    assert_eq!(as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
+    assert_eq!(sql_as_tenant(&world, "shop", "SELECT name FROM rows"), "shop");
 
     // The recovered Tenant must work like any other: rotate its password, then delete it and its database.
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     world.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 #[test]
@@ -84,7 +85,7 @@ fn a_hand_back_that_was_restored_from_a_backup_is_ignored() {
     world.until_message(TENANT, "shop", &format!("covenant hand-back pgdb/{database}"));
 }
 
-fn ten_tenants_survive_a_restore(with_status: bool) {
+fn ten_tenants_survive_a_restore(statuses: Statuses) {
     let world = World::new("restore");
     let lab = &world.lab;
     let names: Vec<String> = (0..10).map(|index| format!("team{index}")).collect();
@@ -102,7 +103,7 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     let backup = back_up(&world);
     lose(&world, &backup);
     restore(&world, &backup);
-    if with_status {
+    if statuses == Statuses::Restored {
         restore_status(&world, &backup);
     }
     world.start();
@@ -120,15 +121,15 @@ fn ten_tenants_survive_a_restore(with_status: bool) {
     for ((name, database), secret) in names.iter().zip(&databases).zip(&secrets) {
         lab.until_reason(TENANT, name, "Ready");
         assert_eq!((&world.database_of(name), &world.secret(name)), (database, secret));
-        assert_eq!(as_tenant(&world, name, "SELECT name FROM rows"), *name);
+        assert_eq!(sql_as_tenant(&world, name, "SELECT name FROM rows"), *name);
     }
     assert_eq!((lab.all(DATABASE).len(), lab.claims().len()), (10, 20));
     assert!(lab.is_refused(&["get", "secret", "-n", CREDENTIALS, &former_uid]), "the password has moved");
-    world.rotate(&names[0], "1");
+    world.rotate_through_database(&names[0], "1");
     assert!(world.logs_in(&world.secret(&names[0])));
 }
 
-fn tenants_are_restored_before_their_databases(with_status: bool) {
+fn tenants_are_restored_before_their_databases(statuses: Statuses) {
     let world = World::new("order");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
@@ -142,11 +143,11 @@ fn tenants_are_restored_before_their_databases(with_status: bool) {
         backup.into_iter().partition(|object| object["kind"] == DATABASE);
     restore(&world, &others);
     lab.until_reason(TENANT, "shop", "ProvisioningFailed");
-    if with_status {
+    if statuses == Statuses::Restored {
         restore_status(&world, &others);
     }
     restore(&world, &databases);
-    if with_status {
+    if statuses == Statuses::Restored {
         restore_status(&world, &databases);
     }
 
@@ -160,7 +161,7 @@ fn tenants_are_restored_before_their_databases(with_status: bool) {
     for (name, database, secret) in before {
         lab.until_reason(TENANT, name, "Ready");
         assert_eq!((world.database_of(name), world.secret(name)), (database, secret));
-        assert_eq!(as_tenant(&world, name, "SELECT name FROM rows"), name);
+        assert_eq!(sql_as_tenant(&world, name, "SELECT name FROM rows"), name);
     }
     assert_eq!((lab.all(DATABASE).len(), lab.claims().len()), (2, 4));
 }
@@ -168,13 +169,13 @@ fn tenants_are_restored_before_their_databases(with_status: bool) {
 #[test]
 #[ignore = "slow"]
 fn tenants_are_restored_before_their_databases_without_status() {
-    tenants_are_restored_before_their_databases(false);
+    tenants_are_restored_before_their_databases(Statuses::Lost);
 }
 
 #[test]
 #[ignore = "slow"]
 fn tenants_are_restored_before_their_databases_with_status() {
-    tenants_are_restored_before_their_databases(true);
+    tenants_are_restored_before_their_databases(Statuses::Restored);
 }
 
 /// Creates a Tenant `other` that fails to provision, because a leftover database and role already have the name `shop`.
@@ -336,12 +337,12 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn ten_tenants_survive_a_restore_without_status() {
-        ten_tenants_survive_a_restore(false);
+        ten_tenants_survive_a_restore(Statuses::Lost);
     }
 
     #[test]
     #[ignore = "slow"]
     fn ten_tenants_survive_a_restore_with_status() {
-        ten_tenants_survive_a_restore(true);
+        ten_tenants_survive_a_restore(Statuses::Restored);
     }
 }

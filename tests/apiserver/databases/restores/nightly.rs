@@ -76,7 +76,7 @@ fn a_restart_reads_a_limited_number_of_credentials_at_once() {
     wait_until("each Database and Tenant has read its credential", || {
         lab.proxy.hits(reads) == 2 * tenants.len()
     });
-    world.rotate(&tenants[0], "1");
+    world.rotate_through_database(&tenants[0], "1");
     let most = most.load(Ordering::SeqCst);
     assert!((2..=LIMIT).contains(&most), "{most} reads at once");
 }

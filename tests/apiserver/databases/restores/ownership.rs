@@ -5,7 +5,7 @@ use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
 use harness::world::backup::back_up;
 use harness::world::fixtures::{tenant_with_row, until_event};
-use harness::world::restores::{catalog, delete_with_secret, hand_back, replace_cluster};
+use harness::world::restores::{Statuses, catalog, delete_with_secret, hand_back, replace_cluster};
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ fn released(world: &World, tenant: &str) -> (String, Value) {
     (database, secret)
 }
 
-fn names_were_reused(with_status: bool) {
+fn names_were_reused(statuses: Statuses) {
     let world = World::new("reused");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
@@ -36,7 +36,7 @@ fn names_were_reused(with_status: bool) {
     tenant_with_row(&world, "other", &names, "Retain");
     let (others, before) = (world.secret("other"), catalog(&world));
 
-    replace_cluster(&world, &backup, with_status);
+    replace_cluster(&world, &backup, statuses);
     hand_back(&world, &["shop"]);
     world.until_message(DATABASE, &database, "the OIDs differ from the recorded ones");
     assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
@@ -46,7 +46,7 @@ fn names_were_reused(with_status: bool) {
     until_event(
         &world,
         &database,
-        if with_status { "was not dropped" } else { "nothing was dropped or revoked" },
+        if statuses == Statuses::Restored { "was not dropped" } else { "nothing was dropped or revoked" },
     );
     assert!(catalog(&world) == before, "the server was changed");
     assert_eq!(world.sql_as(&others, "TABLE rows"), "other");
@@ -55,13 +55,13 @@ fn names_were_reused(with_status: bool) {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_without_status_leaves_another_teams_database_alone() {
-    names_were_reused(false);
+    names_were_reused(Statuses::Lost);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_with_status_leaves_another_teams_database_alone() {
-    names_were_reused(true);
+    names_were_reused(Statuses::Restored);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     world.kill();
     world.sql("postgres", "COMMENT ON DATABASE shop IS NULL");
 
-    replace_cluster(&world, &backup, false);
+    replace_cluster(&world, &backup, Statuses::Lost);
     hand_back(&world, &["shop"]);
     for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
         let warning = world.until_message(kind, name, "another team may have got it");
@@ -88,13 +88,13 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     assert!(world.logs_in(&others) && !world.logs_in(&former));
 }
 
-fn restored_database_is_revoked(with_status: bool) {
+fn restored_database_is_revoked(statuses: Statuses) {
     let world = World::new("revoked");
     let (database, leaked) = released(&world, "shop");
-    let (_session, before) = (world.session(&leaked, "shop", "SELECT 1"), catalog(&world));
-    replace_cluster(&world, &back_up(&world), with_status);
+    let (_session, before) = (world.open_session(&leaked, "shop", "SELECT 1"), catalog(&world));
+    replace_cluster(&world, &back_up(&world), statuses);
     world.annotate(DATABASE, &database, "revoke", "1");
-    if with_status {
+    if statuses == Statuses::Restored {
         let advice = world.until_message(DATABASE, &database, CONFIRMED_INSTANCE_ANNOTATION);
         world.lab.follow(&advice, CONFIRMED_INSTANCE_ANNOTATION);
     }
@@ -104,19 +104,19 @@ fn restored_database_is_revoked(with_status: bool) {
     world.lab.follow(&advice, "former-uid");
     world.until_answered(DATABASE, &database, "revocation", "1");
     assert!(!world.logs_in(&leaked));
-    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
+    assert_eq!([world.open_logins(), world.session_count()], ["shop", "0"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_released_database_is_revoked_after_a_restore_without_status() {
-    restored_database_is_revoked(false);
+    restored_database_is_revoked(Statuses::Lost);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_released_database_is_revoked_after_a_restore_with_status() {
-    restored_database_is_revoked(true);
+    restored_database_is_revoked(Statuses::Restored);
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
     let lab = &world.lab;
     let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
     let former = uid(&lab.get(DATABASE, &taken));
-    replace_cluster(&world, &back_up(&world), false);
+    replace_cluster(&world, &back_up(&world), Statuses::Lost);
     world.annotate(DATABASE, &taken, "former-uid", &former);
     lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
     for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
@@ -136,7 +136,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
         world.set_reclaim_policy(database, "Delete");
         world.delete_and_wait(DATABASE, database);
     }
-    assert_eq!([world.count("taken"), world.count("_taken")], [(0, 0); 2]);
+    assert_eq!([world.databases_and_roles("taken"), world.databases_and_roles("_taken")], [(0, 0); 2]);
     until_event(&world, &left, "their data and passwords stay");
     assert_eq!(world.sql_as(&secret, "TABLE rows"), "left");
 }
@@ -152,7 +152,7 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
     let before = on_twin(&world, "shop", &claim);
     let mut backup = back_up(&world);
     backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
-    replace_cluster(&world, &backup, false);
+    replace_cluster(&world, &backup, Statuses::Lost);
     lab.create(DATABASE, "orders", &spec);
     let advice = world.until_message(DATABASE, "orders", "closes both logins and sets a new password");
     assert!(world.logs_in(&before));
@@ -170,14 +170,14 @@ fn a_lost_database_starts_empty_after_a_restore_with_status() {
     on_twin(&world, "shop", &rotating_database());
     let (database, backup) = (world.database_of("shop"), back_up(&world));
     world.sql("postgres", "DROP DATABASE shop WITH (FORCE)");
-    replace_cluster(&world, &backup, true);
+    replace_cluster(&world, &backup, Statuses::Restored);
     hand_back(&world, &["shop"]);
     assert!(message(&world.lab.until_reason(DATABASE, &database, "DatabaseLost")).contains("To start empty"));
     // The request for a hand-back also says how to start empty, so wait for more than those words.
     world.until_message(TENANT, "shop", "To start empty instead, which drops");
 
     world.lab.until_gone(DATABASE, &world.drop_tenant("shop"));
-    assert_eq!([world.count("shop"), world.count("_shop")], [(0, 0); 2]);
+    assert_eq!([world.databases_and_roles("shop"), world.databases_and_roles("_shop")], [(0, 0); 2]);
     assert!(world.logs_in(&world.tenant("shop", &new_database())));
 }
 

@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, TENANT, message};
 use harness::world::backup::back_up;
 use harness::world::fixtures::tenant_with_row;
 use harness::world::restores::{
-    catalog, claim, delete_with_secret, hand_back, reopen, replace_cluster, until_refused,
+    Statuses, catalog, claim, delete_with_secret, hand_back, reopen, replace_cluster, until_refused,
 };
 use harness::world::{World, new_database};
 use harness::{Finished as _, wait_until};
@@ -28,7 +28,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     let database = reopen(&world);
 
     // An open transaction locks the comment. Without the record, there is no Secret.
-    let lock = world.session(&former, "shop", &format!("BEGIN; {describe}"));
+    let lock = world.open_session(&former, "shop", &format!("BEGIN; {describe}"));
     lab.create(TENANT, "next", &claim(&database));
     world.until_message(TENANT, "next", "cannot record");
     assert!(lab.cluster().find("secret", &lab.namespace, "main-next-postgresql").is_none());
@@ -43,13 +43,13 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
 
     // The recorded Tenant needs only a hand-back.
     let newer = back_up(&world);
-    replace_cluster(&world, &newer, false);
+    replace_cluster(&world, &newer, Statuses::Lost);
     hand_back(&world, &["next"]);
     lab.until_reason(TENANT, "next", "Ready");
 
     let before = catalog(&world);
     world.server.stop().unwrap();
-    replace_cluster(&world, &older, false);
+    replace_cluster(&world, &older, Statuses::Lost);
     hand_back(&world, &["shop"]);
     let waiting = lab.until_reason(DATABASE, &database, "ServerUnreachable");
     assert_eq!(waiting["status"]["handBackPending"], true);
@@ -63,7 +63,7 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     lab.follow(&conflict, "former-uid");
     lab.until_reason(TENANT, "shop", "Ready");
     assert_eq!(world.sql("postgres", COMMENT), described("shop"));
-    replace_cluster(&world, &newer, true);
+    replace_cluster(&world, &newer, Statuses::Restored);
     hand_back(&world, &["next"]);
     let conflict = until_refused(&world, &database, "next", "shop");
 
@@ -102,7 +102,7 @@ fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
     world.until_message(TENANT, "next", note);
     // The first and the third rotation both retire the owner, but only the first retires the former team's password.
     for request in ["1", "2", "3"] {
-        let session = world.session(&world.secret("next"), "shop", "SELECT 1");
+        let session = world.open_session(&world.secret("next"), "shop", "SELECT 1");
         world.annotate(TENANT, "next", "rotate", request);
         let overlapping = message(&world.until_rotation("next", "SessionsOpen", ""));
         assert_eq!([overlapping.contains(note), world.logs_in(&former)], [request == "1"; 2], "{request}");

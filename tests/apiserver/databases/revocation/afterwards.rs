@@ -40,9 +40,9 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
     world.annotate(TENANT, "shop", "revoke", "1");
     world.until_revoked("shop", "1");
     standby.promote(&world.server);
-    let _intruder = world.session(&leaked, "shop", "SELECT 1");
+    let _intruder = world.open_session(&leaked, "shop", "SELECT 1");
     world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
     world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
     world.until_usable("shop");
-    assert!(!world.logs_in(&leaked) && world.sessions() == "0");
+    assert!(!world.logs_in(&leaked) && world.session_count() == "0");
 }

@@ -107,7 +107,7 @@ fn revoke_holds_a_deleted_database_until_the_password_is_refused() {
     world.start();
     world.lab.until_gone(DATABASE, &database);
     assert!(!world.password_works(&leaked));
-    assert_eq!(world.count("shop"), (1, 1));
+    assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
 
     let database = world.drop_tenant("other");
     world.lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("other"), (0, 0));
+    assert_eq!(world.databases_and_roles("other"), (0, 0));
 
     world.sql("postgres", "ALTER ROLE shop PASSWORD 'changed by hand'");
     world.restart_controllers();

@@ -36,14 +36,14 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
     ] {
         let leaked = switch_to_twin(&world, request);
-        let _session = world.session(&leaked, "shop", "SELECT 1");
+        let _session = world.open_session(&leaked, "shop", "SELECT 1");
         world.sql("postgres", accident);
         world.annotate(TENANT, "shop", "revoke", request);
         world.until_message(DATABASE, &database, "the revocation is not done");
         let advice = world.until_message(DATABASE, &database, remedy);
         world.until_message(TENANT, "shop", "the revocation is not done");
         assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
-        assert_eq!([world.open_logins(), world.sessions()], ["_shop", "1"], "{accident}");
+        assert_eq!([world.open_logins(), world.session_count()], ["_shop", "1"], "{accident}");
         assert_eq!(world.role_has_login("shop"), request == "4", "only what is ours is closed, and at once");
 
         if remedy.starts_with("COMMENT") {
@@ -52,7 +52,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
             lab.follow(&advice, remedy);
         }
         world.until_revoked("shop", request);
-        assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"], "{accident}");
+        assert_eq!([world.open_logins(), world.session_count()], ["shop", "0"], "{accident}");
         assert!(world.logs_in(&world.secret("shop")));
         // The next round must not read this round's advice.
         lab.until_reason(DATABASE, &database, "Bound");
@@ -65,7 +65,7 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
     let world = Arc::new(World::new("marked"));
     let lab = &world.lab;
     world.tenant("shop", &rotating_database());
-    let _session = world.session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
+    let _session = world.open_session(&switch_to_twin(&world, "1"), "shop", "SELECT 1");
     world.sql("postgres", "COMMENT ON ROLE _shop IS NULL");
 
     // After it has closed the owner, the controller reads the credential, and then the catalog.
@@ -81,5 +81,5 @@ fn a_twin_that_is_marked_during_a_revocation_loses_its_sessions() {
     world.until_revoked("shop", "1");
     lab.proxy.clear();
     lab.until_quiet();
-    assert_eq!([world.open_logins(), world.sessions()], ["shop", "0"]);
+    assert_eq!([world.open_logins(), world.session_count()], ["shop", "0"]);
 }

@@ -52,14 +52,16 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
             // in an open transaction.
             let held =
                 if annotation == "revoke" { "BEGIN; ALTER ROLE shop PASSWORD 'mine'" } else { "SELECT 1" };
-            let _sessions =
-                [world.session(&logins[0], "postgres", held), world.session(&logins[1], "shop", "SELECT 1")];
+            let _sessions = [
+                world.open_session(&logins[0], "postgres", held),
+                world.open_session(&logins[1], "shop", "SELECT 1"),
+            ];
             world.annotate(kind, name, annotation, "1");
             world
                 .lab
                 .until(TENANT, "shop", answer, |tenant| tenant.pointer(answer).is_some() && is_ready(tenant));
             assert_eq!(
-                (world.sessions().as_str(), world.open_logins().as_str()),
+                (world.session_count().as_str(), world.open_logins().as_str()),
                 (sessions, "shop"),
                 "{answer}"
             );
@@ -96,10 +98,10 @@ fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
 fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
     let world = World::new("former-team");
     let (secret, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    let _session = world.session(&secret, "shop", "SELECT 1");
+    let _session = world.open_session(&secret, "shop", "SELECT 1");
     world.lab.delete(TENANT, "shop");
     world.lab.until_reason(DATABASE, &database, "Released");
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_answered(DATABASE, &database, "rotation", "1");
-    assert!(world.sessions() == "0" && !world.logs_in(&secret));
+    assert!(world.session_count() == "0" && !world.logs_in(&secret));
 }

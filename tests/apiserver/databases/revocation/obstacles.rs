@@ -88,7 +88,7 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     let note = world.until_message(TENANT, "shop", "a superuser runs: ");
     assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
     world.follow_sql("postgres", &note, "NOREPLICATION");
-    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert_eq!(world.status_of_shop_within("2m").code, 0);
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }
 

@@ -27,13 +27,13 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         let taken = request_blocked_rotation(world, "1", "which another role has");
         assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
         // Add the next blocker before removing this one, or a retry in between would rotate.
-        world.pod("chart", &["password"]);
+        world.create_pod("chart", &["password"]);
         world.follow_sql("postgres", &taken, "RENAME");
 
-        world.pod("url", &["URL"]);
+        world.create_pod("url", &["URL"]);
         let mount =
             json!({"volumeMounts": [{"name": "db", "mountPath": "/password", "subPath": "password"}]});
-        world.pod_with(
+        world.create_pod_with(
             "file",
             &mount,
             &json!([{"name": "db", "secret": {"secretName": "main-shop-postgresql"}}]),

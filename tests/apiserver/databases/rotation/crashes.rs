@@ -9,7 +9,7 @@ use harness::lab::{DATABASE, TENANT};
 use harness::wait_until;
 use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
-use harness::world::wired::killer;
+use harness::world::wired::controller_killer;
 use harness::world::{World, majors};
 use serde_json::Value;
 
@@ -55,7 +55,7 @@ fn rotate(world: &World, case: &str) {
 }
 
 fn faults(world: &Arc<World>) -> [(&'static str, Fault); 3] {
-    let kill = killer(&Arc::downgrade(world));
+    let kill = controller_killer(&Arc::downgrade(world));
     [
         ("before", Fault::KillBefore(kill.clone())),
         ("after", Fault::KillAfter(kill)),
@@ -79,7 +79,11 @@ fn rotation_survives_a_crash_at_any_statement() {
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
             let database = world.drop_tenant("shop");
             world.until_despite_crashes(word, || world.lab.find(DATABASE, &database).is_none());
-            assert_eq!((world.count("shop"), world.count("_shop")), ((0, 0), (0, 0)), "{word}");
+            assert_eq!(
+                (world.databases_and_roles("shop"), world.databases_and_roles("_shop")),
+                ((0, 0), (0, 0)),
+                "{word}"
+            );
         }
     }
 }
@@ -90,7 +94,7 @@ fn rotation_survives_a_crash_at_any_write() {
     let (world, _wire) = World::builder("twin-writes").start_wired();
     world.lab.proxy.exempt_from_lag();
     world.tenant("shop", &rotating_database());
-    let kill = killer(&Arc::downgrade(&world));
+    let kill = controller_killer(&Arc::downgrade(&world));
     let writes =
         (0..STORE_WRITES).map(|skipped| ("/covenant-credentials/", skipped)).chain([("-postgresql", 0)]);
     for (path, skipped) in writes {

@@ -60,7 +60,7 @@ fn held(webhook: &Probe) -> BTreeSet<String> {
 fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
     on_each("deadline-deferrable", |world| {
         let old = overlapping(world);
-        let _writer = world.session(
+        let _writer = world.open_session(
             &old,
             "shop",
             "ALTER DATABASE shop SET default_transaction_isolation = serializable;
@@ -76,7 +76,7 @@ fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
             .until(DATABASE, &database, "verified", |database| database["status"]["connectionLimit"] == 9);
         end_overlap(world);
         world.until_rotated("shop", "1");
-        assert!(!world.logs_in(&old) && world.sessions() == "0");
+        assert!(!world.logs_in(&old) && world.session_count() == "0");
     });
 }
 
@@ -87,7 +87,7 @@ fn access_ends_and_is_reported_while_every_login_to_the_database_hangs() {
         overlapping(world);
         world.sql("postgres", "CREATE ROLE maintenance SUPERUSER LOGIN PASSWORD 'secret'");
         let maintenance = json!({"username": "maintenance", "password": "secret"});
-        let _vacuum = world.session(&maintenance, "shop", "BEGIN; LOCK pg_class");
+        let _vacuum = world.open_session(&maintenance, "shop", "BEGIN; LOCK pg_class");
         end_overlap(world);
 
         let database = world.database_of("shop");
@@ -107,7 +107,7 @@ fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
         eventually("the write is held", || held(&webhook).pop_first());
         // Timestamps have whole seconds, and the Pod must be newer than the write's.
         std::thread::sleep(Duration::from_millis(1100));
-        world.pod("api", &["uri"]);
+        world.create_pod("api", &["uri"]);
         assert_eq!(world.secret("shop"), old);
         drop(webhook);
         let tenant = world.lab.until(TENANT, "shop", "delivered", |tenant| {

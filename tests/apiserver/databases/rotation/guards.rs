@@ -40,7 +40,7 @@ fn assert_rotation_waits(world: &World, reason: &str) {
 fn a_pod_on_the_second_page_keeps_the_old_login_open() {
     let world = World::new("second-page");
     let old = world.tenant("shop", &rotating_database());
-    world.pod("worker", &["uri"]);
+    world.create_pod("worker", &["uri"]);
     // Pods are listed by name, so these fill the first page.
     for number in 0..PAGE {
         world.lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Pod",
@@ -59,7 +59,7 @@ fn a_pod_on_the_second_page_keeps_the_old_login_open() {
 fn pods_that_cannot_be_listed_keep_the_old_login_open() {
     let world = World::new("unlisted-pods");
     let old = world.tenant("shop", &rotating_database());
-    world.pod("worker", &["uri"]);
+    world.create_pod("worker", &["uri"]);
     world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "PodsOutdated", "");
 
@@ -138,7 +138,7 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
     let world = World::new("unread-tenant");
     let lab = &world.lab;
     let old = world.tenant("shop", &new_database());
-    let _session = world.session(&old, "shop", "SELECT 1");
+    let _session = world.open_session(&old, "shop", "SELECT 1");
     let gate = Gate::default();
     lab.proxy.on_writes(1, gate.fault(), |write| {
         write.resource()[0] == "secrets" && write.target.contains("dryRun")
@@ -152,5 +152,5 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
 
     world.until_answered(TENANT, "shop", "rotation", "1");
     assert_eq!(lab.proxy.hits(failures), 3);
-    assert_eq!(world.sessions(), "1");
+    assert_eq!(world.session_count(), "1");
 }

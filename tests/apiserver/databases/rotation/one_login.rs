@@ -29,7 +29,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
         .spawn()
         .unwrap();
     wait_until("the role is at its limit", || sessions() == "1");
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     world.until_answered(TENANT, "shop", "rotation", "1");
     assert_eq!(sessions(), "1");
     drop(application.stdin.take());
@@ -104,7 +104,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
     let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
     assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
-    let output = world.wait_for_shop("2m");
+    let output = world.status_of_shop_within("2m");
     assert!(output.code == 1 && output.err.contains("has no spec.rotation"), "{}", output.err);
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));

@@ -42,7 +42,7 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     // blocked.
     world.kill();
     world.sql("postgres", "ALTER ROLE shop NOLOGIN PASSWORD 'set by the team'");
-    world.pod("chart", &["password"]);
+    world.create_pod("chart", &["password"]);
     world.annotate(TENANT, "shop", "rotate", "2");
     world.start();
     world.until_rotation("shop", "RotationBlocked", "chart");

@@ -203,5 +203,5 @@ fn a_former_leader_does_not_drop_an_import_after_a_slow_login() {
     let login = "user\0old\0database\0postgres\0";
     succession.lose_lease_at(login, OBJECTS, || world.lab.delete(DATABASE, "old"));
     world.lab.until_gone(DATABASE, "old");
-    assert_eq!(world.count("old"), (0, 1));
+    assert_eq!(world.databases_and_roles("old"), (0, 1));
 }

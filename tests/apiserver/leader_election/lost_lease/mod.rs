@@ -62,9 +62,9 @@ impl Race {
 
     /// Lets the statement through, and shows that it runs only now.
     fn release_statement(&self) {
-        assert_eq!(self.world.count("shop"), (0, 1), "only the role exists yet");
+        assert_eq!(self.world.databases_and_roles("shop"), (0, 1), "only the role exists yet");
         self.release.send(()).unwrap();
-        wait_until("the statement has run", || self.world.count("shop") == (1, 1));
+        wait_until("the statement has run", || self.world.databases_and_roles("shop") == (1, 1));
     }
 
     /// The changes that the server has logged after the held statement.

@@ -137,7 +137,7 @@ pub fn assert_edit_waits(world: &World, error: &str, recover: impl FnOnce()) {
     world.check_across_restart("shop");
     assert!(world.secret("shop")["DB_HOST"].is_null(), "the outage does not keep the key from the Secret");
     world.assert_never_ready(&edited);
-    assert_eq!(world.wait_for_shop("1s").code, 1);
+    assert_eq!(world.status_of_shop_within("1s").code, 1);
     world.lab.until(TENANT, "shop", "says why", |tenant| messages(tenant).contains(error));
 
     recover();

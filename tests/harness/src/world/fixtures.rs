@@ -11,14 +11,14 @@ use crate::program::{Run, run};
 use crate::{binary, eventually, wait_until};
 
 /// Runs SQL with the login in the Tenant's Secret.
-pub fn as_tenant(world: &World, tenant: &str, sql: &str) -> String {
+pub fn sql_as_tenant(world: &World, tenant: &str, sql: &str) -> String {
     world.sql_as(&world.secret(tenant), sql)
 }
 
 /// Creates a Ready Tenant, inserts a row with its name into its database, and sets the Database's reclaim policy.
 pub fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
     world.tenant(name, spec);
-    as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
+    sql_as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
     world.set_reclaim_policy(&world.database_of(name), policy);
 }
 
@@ -61,7 +61,7 @@ impl World {
     }
 
     /// Runs `covenant status --wait` for the Tenant `shop`. Its API requests go through the fault-injecting proxy.
-    pub fn wait_for_shop(&self, limit: &str) -> Run {
+    pub fn status_of_shop_within(&self, limit: &str) -> Run {
         let arguments = ["status", "pgt/shop", "-n", &self.lab.namespace, "--wait", limit];
         run(
             Command::new(binary("covenant")).args(arguments).env("KUBECONFIG", &self.lab.proxy.kubeconfig),

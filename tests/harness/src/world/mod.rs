@@ -212,7 +212,7 @@ impl World {
 
     /// Sets the `rotate` annotation on the Tenant's Database, and waits until the Tenant's Secret has a new password.
     #[track_caller]
-    pub fn rotate(&self, tenant: &str, request: &str) {
+    pub fn rotate_through_database(&self, tenant: &str, request: &str) {
         let before = self.secret(tenant)["password"].clone();
         self.annotate(DATABASE, &self.database_of(tenant), "rotate", request);
         wait_until("a new password", || self.secret(tenant)["password"] != before);
@@ -231,7 +231,7 @@ impl World {
     }
 
     /// Counts the databases and the roles with this name on the server, in that order.
-    pub fn count(&self, name: &str) -> (u32, u32) {
+    pub fn databases_and_roles(&self, name: &str) -> (u32, u32) {
         let count = |table: &str, column: &str| {
             self.sql("postgres", &format!("SELECT count(*) FROM {table} WHERE {column} = '{name}'"))
                 .parse()

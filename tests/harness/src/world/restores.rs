@@ -16,10 +16,17 @@ pub fn catalog(world: &World) -> String {
     )
 }
 
-pub fn replace_cluster(world: &World, backup: &[Value], with_status: bool) {
+/// Whether a restore brings back the objects' statuses.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Statuses {
+    Restored,
+    Lost,
+}
+
+pub fn replace_cluster(world: &World, backup: &[Value], statuses: Statuses) {
     lose_cluster(world);
     restore(world, backup);
-    if with_status {
+    if statuses == Statuses::Restored {
         restore_status(world, backup);
     }
     world.start();
@@ -102,7 +109,7 @@ pub fn assert_successor_is_left_alone(world: &World) {
     let successors = world.secret("next");
     let before = catalog(world);
 
-    replace_cluster(world, &backup, true);
+    replace_cluster(world, &backup, Statuses::Restored);
     hand_back(world, &["shop"]);
     until_refused(world, &database, "shop", "next");
     world.annotate(DATABASE, &database, "rotate", "1");

@@ -16,7 +16,7 @@ pub fn require_standby(server: &PostgreSql, name: &str) {
 
 /// Waits until `tenant` and its Database both have the warning, and it names `change`.
 #[track_caller]
-pub fn until_warned(world: &World, tenant: &str, change: &str) {
+pub fn until_unconfirmed(world: &World, tenant: &str, change: &str) {
     let database = world.database_of(tenant);
     for (namespace, name) in [(world.lab.namespace.as_str(), tenant), ("default", &database)] {
         let event = eventually("the warning", || {

@@ -85,7 +85,7 @@ impl World {
     /// Creates `pod` with the Secret of `shop`, and begins a rotation. Both logins work while the Pod is outdated.
     #[track_caller]
     pub fn begin_rotation_held_by_pod(&self, pod: &str, request: &str) {
-        self.pod(pod, &["uri"]);
+        self.create_pod(pod, &["uri"]);
         self.annotate(TENANT, "shop", "rotate", request);
         self.until_rotation("shop", "PodsOutdated", pod);
     }
@@ -120,17 +120,17 @@ impl World {
     }
 
     /// Creates a Pod that references these keys of the Tenant `shop`'s Secret. There is no node, so the Pod never runs.
-    pub fn pod(&self, name: &str, keys: &[&str]) {
+    pub fn create_pod(&self, name: &str, keys: &[&str]) {
         let variable = |(index, key)| {
             let reference = json!({"name": "main-shop-postgresql", "key": key});
             json!({"name": format!("V{index}"), "valueFrom": {"secretKeyRef": reference}})
         };
         let env: Vec<Value> = keys.iter().enumerate().map(variable).collect();
-        self.pod_with(name, &json!({"env": env}), &json!([]));
+        self.create_pod_with(name, &json!({"env": env}), &json!([]));
     }
 
     /// Creates a Pod with the given container fields and volumes.
-    pub fn pod_with(&self, name: &str, container: &Value, volumes: &Value) {
+    pub fn create_pod_with(&self, name: &str, container: &Value, volumes: &Value) {
         let mut container = container.clone();
         (container["name"], container["image"]) = (json!("app"), json!("app"));
         let objects = json!({"apiVersion": "v1", "kind": "List", "items": [
@@ -167,7 +167,7 @@ impl World {
     }
 
     /// Opens a session in `database` with the login in a Secret, and waits until it has run the statements.
-    pub fn session(&self, secret: &Value, database: &str, statements: &str) -> Session {
+    pub fn open_session(&self, secret: &Value, database: &str, statements: &str) -> Session {
         let text = |key: &str| secret[key].as_str().unwrap();
         let mut psql = Command::new(self.server.programs().join("psql"));
         psql.args(["--no-psqlrc", "--host=127.0.0.1", "--port", &self.server.port.to_string(), database]);
@@ -181,8 +181,8 @@ impl World {
         session
     }
 
-    /// Counts the sessions opened by [`Self::session`] that are still connected.
-    pub fn sessions(&self) -> String {
+    /// Counts the sessions opened by [`Self::open_session`] that are still connected.
+    pub fn session_count(&self) -> String {
         self.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'session-%'")
     }
 

@@ -84,9 +84,13 @@ impl Wire {
         Self { port, server, plan, delay, stall, loses_cancel_requests }
     }
 
-    /// Sets whether requests to cancel a statement are discarded.
-    pub fn lose_cancel_requests(&self, are_lost: bool) {
-        self.loses_cancel_requests.store(are_lost, Ordering::Relaxed);
+    /// Discards requests to cancel a statement.
+    pub fn lose_cancel_requests(&self) {
+        self.loses_cancel_requests.store(true, Ordering::Relaxed);
+    }
+
+    pub fn relay_cancel_requests(&self) {
+        self.loses_cancel_requests.store(false, Ordering::Relaxed);
     }
 
     /// Sends new connections to another server, as a load balancer would.
@@ -121,8 +125,12 @@ impl Wire {
     /// Simulates a very slow server: holds back the messages of all clients until [`Self::resume`]. The stall begins with
     /// change number `at_change`, counted from now, or at once if that is zero. If a client disconnects meanwhile, its
     /// messages are discarded.
-    pub fn stall(&self, at_change: u32) {
+    pub fn stall_at_change(&self, at_change: u32) {
         *lock(&self.stall) = Some(at_change);
+    }
+
+    pub fn stall(&self) {
+        self.stall_at_change(0);
     }
 
     pub fn resume(&self) {

@@ -11,7 +11,7 @@ use crate::fault::Request;
 use crate::lab::DATABASE;
 use crate::wait_until;
 
-pub fn killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
+pub fn controller_killer(world: &Weak<World>) -> Arc<dyn Fn() + Send + Sync> {
     let world = world.clone();
     Arc::new(move || {
         if let Some(world) = world.upgrade() {
@@ -40,7 +40,7 @@ pub fn hold<'a>(wire: &'a Wire, statement: &str, start: impl FnOnce()) -> Held<'
     start();
     wait_until(&format!("{statement:?} is held"), || wire.has_matched());
     // On a slow machine, the controller gives the statement up. Its next attempt must not overtake the test.
-    wire.stall(0);
+    wire.stall();
     Held { wire, _release: release }
 }
 

@@ -81,7 +81,7 @@ fn revoke_a_superuser(world: &World) {
     let advice = message(&found);
     let (_, cause) = advice.split_once("the revocation is not done").unwrap();
     world.follow_sql("postgres", cause, "ALTER ROLE");
-    assert_eq!(world.wait_for_shop("2m").code, 0);
+    assert_eq!(world.status_of_shop_within("2m").code, 0);
     assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
 }
 

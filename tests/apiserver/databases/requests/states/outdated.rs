@@ -37,7 +37,7 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
     let world = World::new("old-store");
     world.tenant("shop", &new_database());
     let backup = back_up_credential(&world);
-    world.rotate("shop", "1");
+    world.rotate_through_database("shop", "1");
     let working = world.secret("shop");
     let database = world.database_of("shop");
     world.until_answered(DATABASE, &database, "rotation", "1");

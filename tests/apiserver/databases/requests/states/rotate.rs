@@ -58,7 +58,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
 
 /// Locks the role `shop` in an open transaction of the server's administrator.
 fn lock_role(world: &World) -> Session {
-    world.session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50")
+    world.open_session(&world.administrator(), "postgres", "BEGIN; ALTER ROLE shop CONNECTION LIMIT 50")
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn abandon_keeps_a_database_whose_drop_has_not_started() {
 
     let mut kept = 0;
     for ((tenant, database), secret) in tenants.iter().zip(&databases).zip(&secrets) {
-        let is_kept = world.count(tenant) == (1, 1) && world.logs_in(secret);
+        let is_kept = world.databases_and_roles(tenant) == (1, 1) && world.logs_in(secret);
         let has_event =
             |reason: &str| world.database_events(database).iter().any(|event| event["reason"] == reason);
         if is_kept {
@@ -102,5 +102,5 @@ fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
     world.set_reclaim_policy(&database, "Delete");
     world.start();
     world.lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }

@@ -3,7 +3,7 @@
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::wait_until;
 use harness::world::on_each;
-use harness::world::synchronous::{require_standby, until_warned};
+use harness::world::synchronous::{require_standby, until_unconfirmed};
 use harness::world::team::rotating_database;
 use serde_json::json;
 
@@ -23,13 +23,13 @@ fn a_revocation_waits_for_a_healthy_standby_and_not_for_a_stopped_one() {
     assert!(!world.server.log().contains("canceling"), "a wait was cancelled");
 
     standby.stop().unwrap();
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
     let output = revoke(&world);
     assert!(output.contains(WARNING), "{output}");
     assert!(world.server.log().contains("canceling"), "no commit has waited");
     world.assert_login_replaced("shop", &leaked);
-    assert_eq!(world.sessions(), "0");
-    until_warned(&world, "shop", "the new password");
+    assert_eq!(world.session_count(), "0");
+    until_unconfirmed(&world, "shop", "the new password");
 
     standby.restart().unwrap();
     let secret = world.secret("shop");
@@ -63,9 +63,9 @@ fn a_failover_that_undoes_a_revocation_leads_to_a_new_one() {
 #[ignore = "slow"]
 fn a_revocation_finishes_although_every_cancel_request_is_lost() {
     let (world, wire, leaked) = wired_shop("lost-cancel");
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
     require_standby(&world.server, "gone");
-    wire.lose_cancel_requests(true);
+    wire.lose_cancel_requests();
 
     world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
 
@@ -73,9 +73,9 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
     world.assert_login_replaced("shop", &leaked);
-    assert_eq!(world.sessions(), "0");
+    assert_eq!(world.session_count(), "0");
     assert_eq!(waiting(&world), "");
-    until_warned(&world, "shop", "the new password");
+    until_unconfirmed(&world, "shop", "the new password");
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
 fn the_old_login_of_a_rotation_is_closed() {
     on_each("unconfirmed-retire", |world| {
         let old = world.tenant("shop", &rotating_database());
-        let session = world.session(&old, "shop", "SELECT 1");
+        let session = world.open_session(&old, "shop", "SELECT 1");
         world.annotate(TENANT, "shop", "rotate", "1");
         world.until_rotation("shop", "SessionsOpen", "");
         require_standby(&world.server, "gone");
@@ -92,6 +92,6 @@ fn the_old_login_of_a_rotation_is_closed() {
 
         world.until_rotated("shop", "1");
         world.assert_login_replaced("shop", &old);
-        until_warned(world, "shop", r#"the end of the login of "shop""#);
+        until_unconfirmed(world, "shop", r#"the end of the login of "shop""#);
     });
 }

@@ -1,7 +1,7 @@
 //! Something else goes wrong while a commit waits for the standby.
 
 use harness::lab::{DATABASE, TENANT};
-use harness::world::synchronous::{require_standby, until_warned};
+use harness::world::synchronous::{require_standby, until_unconfirmed};
 
 use super::replica::{logs_in, promote, start_standby};
 use super::{until_waiting, waiting, wired_shop};
@@ -10,10 +10,10 @@ use super::{until_waiting, waiting, wired_shop};
 #[ignore = "slow"]
 fn a_revocation_finishes_after_a_crash_during_the_wait() {
     let (world, wire, leaked) = wired_shop("crash-in-wait");
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
     require_standby(&world.server, "gone");
     // Unlike a process that crashes, the test's controller would still send one.
-    wire.lose_cancel_requests(true);
+    wire.lose_cancel_requests();
     world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
     let orphan = until_waiting(&world);
 
@@ -21,14 +21,14 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
 
     assert_eq!(waiting(&world), orphan);
     assert!(world.logs_in(&leaked), "the commit is visible");
-    wire.lose_cancel_requests(false);
+    wire.relay_cancel_requests();
     world.start();
     world.until_answered(TENANT, "shop", "revocation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
     world.assert_login_replaced("shop", &leaked);
-    assert_eq!(world.sessions(), "0");
+    assert_eq!(world.session_count(), "0");
     assert_eq!(waiting(&world), "");
-    until_warned(&world, "shop", "the new password");
+    until_unconfirmed(&world, "shop", "the new password");
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn a_commit_without_an_answer_is_not_done_and_the_delivered_login_is_tested() {
     let (world, wire, old) = wired_shop("unknown-outcome");
     let database = world.database_of("shop");
     require_standby(&world.server, "gone");
-    wire.lose_cancel_requests(true);
+    wire.lose_cancel_requests();
     world.annotate(DATABASE, &database, "rotate", "1");
     let pid = until_waiting(&world);
     // Hold the next attempt before its transaction begins. The server would end an idle one, with another error.
@@ -65,7 +65,7 @@ fn a_change_on_a_primary_that_was_replaced_is_repeated_on_the_new_one() {
     let standby = start_standby(&world);
     standby.stop().unwrap();
     promote(&standby);
-    wire.lose_cancel_requests(true);
+    wire.lose_cancel_requests();
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     let pid = until_waiting(&world);
 

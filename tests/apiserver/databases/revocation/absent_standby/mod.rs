@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use harness::eventually;
 use harness::lab::{DATABASE, TENANT};
-use harness::world::synchronous::{require_standby, until_warned};
+use harness::world::synchronous::{require_standby, until_unconfirmed};
 use harness::world::team::rotating_database;
 use harness::world::wire::Wire;
 use harness::world::{World, new_database, on_each};
@@ -48,15 +48,15 @@ fn a_revocation_finishes_on_the_primary_and_warns() {
         world.sql("postgres", "ALTER ROLE administrator SET client_min_messages = error");
         world.restart_controllers();
         let leaked = world.tenant("shop", &new_database());
-        let _session = world.session(&leaked, "shop", "SELECT 1");
+        let _session = world.open_session(&leaked, "shop", "SELECT 1");
         require_standby(&world.server, "gone");
 
         let output = revoke(world);
 
         world.assert_login_replaced("shop", &leaked);
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
         assert!(output.contains(WARNING), "{output}");
-        until_warned(world, "shop", r#"the end of the login of "shop"; the new password of "shop""#);
+        until_unconfirmed(world, "shop", r#"the end of the login of "shop"; the new password of "shop""#);
 
         require_standby(&world.server, "");
         let output = revoke(world);
@@ -69,7 +69,7 @@ fn a_revocation_finishes_on_the_primary_and_warns() {
 fn a_single_login_gets_its_new_password() {
     on_each("unconfirmed-reset", |world| {
         let old = world.tenant("shop", &new_database());
-        let _session = world.session(&old, "shop", "SELECT 1");
+        let _session = world.open_session(&old, "shop", "SELECT 1");
         require_standby(&world.server, "gone");
 
         world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
@@ -77,8 +77,8 @@ fn a_single_login_gets_its_new_password() {
         world.until_answered(TENANT, "shop", "rotation", "1");
         world.lab.until_reason(TENANT, "shop", "Ready");
         world.assert_login_replaced("shop", &old);
-        assert_eq!(world.sessions(), "1");
-        until_warned(world, "shop", r#"the new password of "shop""#);
+        assert_eq!(world.session_count(), "1");
+        until_unconfirmed(world, "shop", r#"the new password of "shop""#);
     });
 }
 

@@ -11,7 +11,7 @@ use super::is_waiting;
 
 fn lock_shop(world: &World) -> Session {
     world.lab.until_quiet();
-    world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other")
+    world.open_session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE shop RENAME TO other")
 }
 
 /// Lets `login` pass the checks of its password and of LOGIN, after which it asks for the lock of the database `shop`.
@@ -36,14 +36,14 @@ fn a_revocation_ends_an_open_session_and_a_password_exchange() {
         let world = World::builder(&format!("held-exchange-{major}")).major(major).start();
         let leaked = world.tenant("shop", &new_database());
         assert!(HeldLogin::start(&world.server, &leaked).works());
-        let _session = world.session(&leaked, "shop", "SELECT 1");
+        let _session = world.open_session(&leaked, "shop", "SELECT 1");
         let login = HeldLogin::start(&world.server, &leaked);
         let is_revoked = || world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == "1";
 
         world.annotate(TENANT, "shop", "revoke", "1");
 
         wait_until("the revocation is done, or waits", || is_revoked() || is_waiting(&world));
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
         assert!(!world.logs_in(&leaked));
         assert!(!login.works(), "the login has survived");
         wait_until("the revocation is done", is_revoked);

@@ -57,12 +57,12 @@ fn hanging_drops_hold_up_no_revocation() {
     let (world, _wire) = uninspected_world("busy-revoke", *MAJORS.end(), "");
     let lab = &world.lab;
     let leaked = world.tenant("shop", &new_database());
-    let _session = world.session(&leaked, "shop", "SELECT 1");
+    let _session = world.open_session(&leaked, "shop", "SELECT 1");
 
     beside_hanging_drops(&world, || {
         world.revoke("shop", "plain");
         lab.until_reason(TENANT, "shop", "Ready");
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
 
         world.patch_spec(DATABASE, &world.database_of("shop"), &json!({"connectionLimit": 20}));
         lab.until_silent();

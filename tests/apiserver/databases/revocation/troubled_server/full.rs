@@ -67,7 +67,7 @@ fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
     assert_eq!(world.open_logins(), "shop");
     drop(sessions);
     lab.until_gone(DATABASE, &database);
-    assert_eq!(world.count("shop"), (0, 0));
+    assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
 #[test]
@@ -94,8 +94,8 @@ fn all_sessions_are_signalled_before_any_is_waited_for() {
         let [leaked, neighbour] = ["shop", "neighbour"].map(|team| world.tenant(team, &new_database()));
         world.lab.until_quiet();
         let _bystanders = [
-            world.session(&neighbour, "neighbour", "SELECT 1"),
-            world.session(&world.administrator(), "shop", "SELECT 1"),
+            world.open_session(&neighbour, "neighbour", "SELECT 1"),
+            world.open_session(&world.administrator(), "shop", "SELECT 1"),
         ];
         let sessions: Vec<Session> =
             (0..200).map(|_| log_in(&world, &world.server, &leaked).unwrap()).collect();
@@ -112,7 +112,7 @@ fn all_sessions_are_signalled_before_any_is_waited_for() {
         world.until_revoked("shop", "1");
         assert!(world.logs_in(&world.secret("shop")));
         wait_until("all have ended", || sessions.iter().all(Session::is_closed));
-        assert_eq!(world.sessions(), "2");
+        assert_eq!(world.session_count(), "2");
     }
 }
 
@@ -146,7 +146,7 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     lab.until_quiet();
 
     // Covenant now has only one session, but the server is not full.
-    let _other = world.session(&world.administrator(), "postgres", "SELECT 1");
+    let _other = world.open_session(&world.administrator(), "postgres", "SELECT 1");
     assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
     for version in objects.iter().flat_map(|object| lab.versions_since(object)) {
         assert!(!messages(&version).contains("too many"), "{:#}", version["status"]);

@@ -28,7 +28,7 @@ fn set_authentication_timeout(world: &World, time: &str) {
 /// Creates the database `lobby`, to which every role may connect, and locks it. Covenant's own logins are not affected.
 fn lock_lobby(world: &World) -> Session {
     world.sql("postgres", "CREATE DATABASE lobby OWNER administrator");
-    world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE lobby RENAME TO other")
+    world.open_session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE lobby RENAME TO other")
 }
 
 /// The process IDs of the logins that wait for a database's lock.

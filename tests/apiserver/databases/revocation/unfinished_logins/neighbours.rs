@@ -23,7 +23,7 @@ fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() 
             world.tenant(name, &new_database());
         }
         let leaked = world.tenant("shop", &new_database());
-        let _session = world.session(&leaked, "shop", "SELECT 1");
+        let _session = world.open_session(&leaked, "shop", "SELECT 1");
         let stalled = HeldLogin::start(&world.server, &world.administrator());
         for name in others {
             world.annotate(TENANT, name, "revoke", "1");
@@ -35,7 +35,7 @@ fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() 
         begin_waiting_revocation(world, "shop");
 
         assert!(!world.logs_in(&leaked));
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
         assert!(world.secret("shop") == leaked);
         assert!(stalled.works());
         for name in others.into_iter().chain(["shop"]) {
@@ -60,7 +60,7 @@ fn the_work_of_others_is_neither_awaited_nor_ended() {
         let blog = world.tenant("blog", &new_database());
         start_slow_autovacuum(&world);
         let standby = start_replication(&world);
-        let _open = world.session(&blog, "postgres", "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
+        let _open = world.open_session(&blog, "postgres", "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
         // The open transaction keeps this one's read locks, with the ID of a process that is gone.
         world.sql(
             "postgres",
@@ -72,7 +72,7 @@ fn the_work_of_others_is_neither_awaited_nor_ended() {
 
         world.revoke("shop", "1");
 
-        assert_eq!(world.sessions(), "2");
+        assert_eq!(world.session_count(), "2");
         drop(lock);
         assert!(login.works());
         world.server.stop().unwrap();
@@ -124,8 +124,11 @@ fn a_login_to_a_database_that_the_role_cannot_enter_is_not_awaited() {
         // Now no refused signal can show whose the login is.
         world.sql("postgres", "GRANT pg_signal_backend TO shop");
         world.lab.until_quiet();
-        let lock =
-            world.session(&world.administrator(), "postgres", "BEGIN; ALTER DATABASE blog RENAME TO other");
+        let lock = world.open_session(
+            &world.administrator(),
+            "postgres",
+            "BEGIN; ALTER DATABASE blog RENAME TO other",
+        );
         let login = blocked_login(world, &blog, "blog");
 
         world.revoke("shop", "1");

@@ -83,12 +83,12 @@ fn rotate_on_a_bound_database_keeps_sessions_and_awaits_no_login() {
     on_each("plain-reset", |world| {
         set_authentication_timeout(world, NEVER);
         let secret = world.tenant("shop", &new_database());
-        let _session = world.session(&secret, "shop", "SELECT 1");
+        let _session = world.open_session(&secret, "shop", "SELECT 1");
         let login = HeldLogin::start(&world.server, &secret);
 
-        world.rotate("shop", "1");
+        world.rotate_through_database("shop", "1");
 
-        assert_eq!(world.sessions(), "1");
+        assert_eq!(world.session_count(), "1");
         assert!(login.works());
     });
 }

@@ -139,11 +139,11 @@ fn a_process_without_a_database_is_forgotten_at_the_bound() {
 fn a_revocation_works_without_pg_locks() {
     on_each("hidden-locks", |world| {
         let leaked = world.tenant("shop", &new_database());
-        let _session = world.session(&leaked, "shop", "SELECT 1");
+        let _session = world.open_session(&leaked, "shop", "SELECT 1");
         world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
 
         world.revoke("shop", "1");
 
-        assert_eq!(world.sessions(), "0");
+        assert_eq!(world.session_count(), "0");
     });
 }

@@ -35,7 +35,7 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
 
     let user = blocked.split_once("with the user ").unwrap().1.split(' ').next().unwrap();
     let advised = ["hostssl shop all", &format!("hostssl orders {user}")];
-    world.pod("old", &["uri"]);
+    world.create_pod("old", &["uri"]);
     admit(&world, &advised);
     check_now(&world);
     world.until_rotation("shop", "PodsOutdated", "old");
