@@ -39,11 +39,8 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
 
     let database = world.drop_tenant("shop");
     let waiting = message(&world.lab.until_reason(DATABASE, &database, "DropBlockedBySessions"));
-    assert_eq!(
-        (world.databases_and_roles("shop").0, world.session_count().as_str()),
-        (1, "1"),
-        "only the analyst is left"
-    );
+    assert_eq!(world.databases_and_roles("shop").0, 1);
+    assert_eq!(world.session_count(), "1", "only the analyst is left");
     for login in [&owner, &twin] {
         assert!(!world.psql_as(login, "other", "TABLE t").is_success());
     }

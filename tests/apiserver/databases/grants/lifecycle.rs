@@ -166,10 +166,8 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         world.sql("postgres", "GRANT CONNECT ON DATABASE orders TO PUBLIC");
         let uid = uid(&world.lab.get(DATABASE, &orders));
         world.lab.until_gone(DATABASE, &world.drop_tenant("orders"));
-        assert_eq!(
-            (world.databases_and_roles("orders"), groups(world)),
-            ((0, 0), format!("covenant-drop-{uid}-readers"))
-        );
+        assert_eq!(world.databases_and_roles("orders"), (0, 0));
+        assert_eq!(groups(world), format!("covenant-drop-{uid}-readers"));
     });
 }
 

@@ -68,11 +68,8 @@ fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
     world.lab.delete(TENANT, "shop");
     world.until_despite_crashes(case, || world.lab.find(DATABASE, &database).is_none());
     let left = "SELECT count(*) FROM pg_roles WHERE rolname LIKE 'shop%' OR rolname LIKE 'covenant-drop%'";
-    assert_eq!(
-        (world.databases_and_roles("shop"), world.sql("postgres", left).as_str()),
-        ((0, 0), "0"),
-        "{case}"
-    );
+    assert_eq!(world.databases_and_roles("shop"), (0, 0), "{case}");
+    assert_eq!(world.sql("postgres", left).as_str(), "0", "{case}");
     assert_eq!(world.sql("postgres", neighbours), before, "{case}");
     assert!(world.lab.cluster().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
 }

@@ -148,10 +148,8 @@ fn deleting_never_hangs_for_ever() {
         world.lab.until_gone(DATABASE, &dropped);
         until_any_event_says(world, "\"dropped\"");
         drop(frozen);
-        assert_eq!(
-            (world.databases_and_roles("kept"), world.databases_and_roles("dropped")),
-            ((1, 1), (1, 1))
-        );
+        assert_eq!(world.databases_and_roles("kept"), (1, 1));
+        assert_eq!(world.databases_and_roles("dropped"), (1, 1));
     });
 }
 

@@ -43,11 +43,9 @@ fn names_were_reused(statuses: Statuses) {
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "the new password is not verified yet");
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
-    until_event(
-        &world,
-        &database,
-        if statuses == Statuses::Restored { "was not dropped" } else { "nothing was dropped or revoked" },
-    );
+    let outcome =
+        if statuses == Statuses::Restored { "was not dropped" } else { "nothing was dropped or revoked" };
+    until_event(&world, &database, outcome);
     assert!(catalog(&world) == before, "the server was changed");
     assert_eq!(world.sql_as(&others, "TABLE rows"), "other");
 }

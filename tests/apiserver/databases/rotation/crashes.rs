@@ -79,11 +79,8 @@ fn rotation_survives_a_crash_at_any_statement() {
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
             let database = world.drop_tenant("shop");
             world.until_despite_crashes(word, || world.lab.find(DATABASE, &database).is_none());
-            assert_eq!(
-                (world.databases_and_roles("shop"), world.databases_and_roles("_shop")),
-                ((0, 0), (0, 0)),
-                "{word}"
-            );
+            assert_eq!(world.databases_and_roles("shop"), (0, 0), "{word}");
+            assert_eq!(world.databases_and_roles("_shop"), (0, 0), "{word}");
         }
     }
 }
