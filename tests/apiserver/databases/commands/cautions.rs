@@ -72,6 +72,8 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
         ["covenant-tenant-viewer", "covenant-resource-admin"].map(|role| User::new(&world, role));
     let database = world.provision_database("shop");
     set_policy_delete(&world, &database);
+    let blog_database = world.provision_database("blog");
+    lab.until(TENANT, "blog", "the policy is Retain", |blog| blog["status"]["reclaimPolicy"] == "Retain");
     world.kill();
     lab.delete(TENANT, "shop");
     let warns = |user: &User| {
@@ -102,6 +104,13 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
         &json!({"conditions": [condition("DropStarted", "True", "Deleting")]}),
     );
     assert!(warns(&admin));
+
+    // The reverse: the Tenant's status still says Retain, so only its Database shows the drop.
+    world.set_reclaim_policy(&blog_database, "Delete");
+    lab.delete(TENANT, "blog");
+    assert_eq!(lab.get(TENANT, "blog")["status"]["reclaimPolicy"], "Retain");
+    let report = admin.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
+    assert!(report.contains(DROP), "{report}");
 }
 
 #[test]
