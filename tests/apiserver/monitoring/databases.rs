@@ -49,7 +49,7 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     world.rotate_through_database("shop", "1");
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
     let table = world.kubectl_in_namespace(&["get", "pgt"]);
     assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");

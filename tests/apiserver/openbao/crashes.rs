@@ -38,7 +38,7 @@ fn run_lifecycle(platform: &Platform, proxy: &VaultProxy, tenant: &str, places: 
         assert_eq!(platform.places(&platform.database_uid(tenant)), [*place], "{tenant}");
     }
     let (database, uid) = (world.database_of(tenant), platform.database_uid(tenant));
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, tenant);
     world.until_despite_crashes(tenant, || lab.find(DATABASE, &database).is_none());
     assert_eq!((world.databases_and_roles(tenant), platform.places(&uid)), ((0, 0), vec![]), "{tenant}");

@@ -72,7 +72,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     }
     lab.until_quiet();
 
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     assert!(platform.places(&id).is_empty() && platform.object("externalsecret", DELIVERED).is_null());
@@ -198,7 +198,7 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     platform.until_reason_with(DATABASE, &database, "CredentialStoreFailed", "sealed");
     lab.create(TENANT, "late", &new_database());
     platform.until_reason_with(TENANT, "late", "ProvisioningFailed", "sealed");
-    world.delete_and_wait(TENANT, "leaving");
+    world.lab.delete_and_wait(TENANT, "leaving");
     assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
     assert!(world.logs_in(&first));
     platform.delete("secret", DELIVERED);

@@ -33,7 +33,7 @@ fn a_database_is_repaired_released_and_abandoned_by_its_messages() {
     lab.until_reason(DATABASE, &database, "Available");
 
     world.server.stop().unwrap();
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.delete(DATABASE, &database);
     lab.follow(&world.until_message(DATABASE, &database, "will not come back"), "abandon");
     lab.until_gone(DATABASE, &database);

@@ -93,7 +93,7 @@ impl<'a> Orders<'a> {
     }
 
     fn delete(&self) {
-        self.world.delete_and_wait(TENANT, &self.name());
+        self.world.lab.delete_and_wait(TENANT, &self.name());
     }
 
     fn rename(&mut self, policy: &str) {

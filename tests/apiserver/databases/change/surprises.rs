@@ -72,7 +72,7 @@ fn what_earlier_attempts_left_behind_does_not_mislead() {
     // An earlier Tenant of the same name has left a Released Database.
     let earlier = json!({"instanceRef": {"name": "main"}, "database": "earlier", "loginRole": "earlier"});
     world.tenant("orders", &json!({"provision": earlier}));
-    world.delete_and_wait(TENANT, "orders");
+    world.lab.delete_and_wait(TENANT, "orders");
     let mut orders = Orders::new(world, new_database());
     orders.delete_and_undo("Delete");
 

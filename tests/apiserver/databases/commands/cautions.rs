@@ -9,7 +9,7 @@ use super::user::{GROUP, User};
 const DROP: &str = "The data will be dropped";
 
 fn set_policy_delete(world: &World, database: &str) {
-    world.set_reclaim_policy(database, "Delete");
+    world.lab.set_reclaim_policy(database, "Delete");
     world.lab.until(TENANT, "shop", "the policy is Delete", |it| it["status"]["reclaimPolicy"] == "Delete");
 }
 
@@ -20,7 +20,7 @@ fn the_offer_of_a_take_over_says_that_the_former_password_stays_valid() {
     let lab = &world.lab;
     let former = world.tenant("shop", &new_database());
     let database = world.release("shop");
-    world.delete_and_wait(DATABASE, &database);
+    world.lab.delete_and_wait(DATABASE, &database);
 
     let names = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"});
     lab.create(TENANT, "other", &json!({"provision": names}));
@@ -65,7 +65,7 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
 
 #[test]
 #[ignore = "slow"]
-fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
+fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     let world = World::new("abandoned");
     let lab = &world.lab;
     let [team, admin] =
@@ -106,7 +106,7 @@ fn status_announces_no_drop_that_was_abandoned_while_the_controller_is_down() {
     assert!(warns(&admin));
 
     // The reverse: the Tenant's status still says Retain, so only its Database shows the drop.
-    world.set_reclaim_policy(&blog_database, "Delete");
+    world.lab.set_reclaim_policy(&blog_database, "Delete");
     lab.delete(TENANT, "blog");
     assert_eq!(lab.get(TENANT, "blog")["status"]["reclaimPolicy"], "Retain");
     let report = admin.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
@@ -170,7 +170,7 @@ mod nightly {
         lab.create(TENANT, "shop", &spec);
         lab.until_reason(TENANT, "shop", "ProvisioningFailed");
         let database = world.database_of("shop");
-        world.delete_and_wait(TENANT, "shop");
+        world.lab.delete_and_wait(TENANT, "shop");
         lab.create(TENANT, "shop", &new_database());
         world.until_message(DATABASE, &database, "cannot be handed back");
 

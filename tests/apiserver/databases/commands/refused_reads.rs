@@ -29,7 +29,7 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
         assert!(run.code != 0 && says_why, "{round}: {}{}", run.out, run.err);
         assert_eq!(holder(), owner, "{round}");
 
-        world.delete_and_wait(TENANT, "rival");
+        world.lab.delete_and_wait(TENANT, "rival");
         let mut run = reopen();
         round.allow();
         if run.code != 0 {

@@ -80,7 +80,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
     lab.tenant_for("rival", &database);
     question.answer("y").finish(1, "rival would be able to take it");
     assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
-    world.delete_and_wait(TENANT, "rival");
+    world.lab.delete_and_wait(TENANT, "rival");
 
     let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
     lab.tenant_for("rival", &database);

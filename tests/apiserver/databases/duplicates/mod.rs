@@ -120,7 +120,7 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
         lab.until_reason(DATABASE, name, "Conflict");
     };
     let delete = |name: &str| {
-        world.delete_and_wait(DATABASE, name);
+        world.lab.delete_and_wait(DATABASE, name);
         assert_has_row(world, &login);
     };
     assert_refused("of-bound");
@@ -167,8 +167,8 @@ fn existing_duplicates_keep_serving_and_only_the_last_one_drops() {
 
     duplicate(world, "third", &login);
     without_instance(world, "main", || {
-        world.delete_and_wait(TENANT, "shop");
-        world.delete_and_wait(DATABASE, "third");
+        world.lab.delete_and_wait(TENANT, "shop");
+        world.lab.delete_and_wait(DATABASE, "third");
         assert_eq!(world.databases_and_roles("shop"), (0, 1));
     });
     lab.until_gone(DATABASE, &database);
@@ -187,7 +187,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
         let (database, login) = create_original(world, name, "Retain");
         let former = uid(&lab.get(DATABASE, &database));
         world.release(name);
-        world.delete_and_wait(DATABASE, &database);
+        world.lab.delete_and_wait(DATABASE, &database);
         import(world, &imported, "main", &login);
         lab.until_reason(DATABASE, &imported, "Available");
         let mut spec = Lab::database_spec(name);
@@ -216,7 +216,7 @@ fn a_drop_spares_the_role_of_an_import_but_an_import_drops_its_own_database() {
         owned
     };
     import_owned("scratch");
-    world.delete_and_wait(DATABASE, "scratch");
+    world.lab.delete_and_wait(DATABASE, "scratch");
     assert_eq!(world.databases_and_roles("scratch").0, 0);
 
     let archive = import_owned("archive");

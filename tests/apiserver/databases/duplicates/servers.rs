@@ -37,7 +37,7 @@ fn a_clone_and_its_original_drop_independently() {
         lab.until_reason(DATABASE, name, "Available");
     }
 
-    world.delete_and_wait(DATABASE, "one");
+    world.lab.delete_and_wait(DATABASE, "one");
     assert!(!has_database(&clone, "one"));
     assert_has_row(world, &first);
 

@@ -79,7 +79,7 @@ fn lost_database_is_not_recreated() {
 fn drop_spares_a_new_database_of_the_same_name() {
     on_each("successor", |world| {
         let database = world.provision_database("shop");
-        world.set_reclaim_policy(&database, "Delete");
+        world.lab.set_reclaim_policy(&database, "Delete");
         world.kill();
         // An administrator replaces Covenant's database with an unrelated one of the same name.
         world.sql("postgres", "ALTER DATABASE shop RENAME TO moved; ALTER DATABASE moved OWNER TO postgres;");
@@ -133,13 +133,13 @@ fn deleting_never_hangs_for_ever() {
             world.tenant(name, &new_database());
         }
         let (kept, dropped) = (world.database_of("kept"), world.database_of("dropped"));
-        world.set_reclaim_policy(&dropped, "Delete");
+        world.lab.set_reclaim_policy(&dropped, "Delete");
         let frozen = Frozen::new(&world.server);
         for name in ["kept", "dropped"] {
-            world.delete_and_wait(TENANT, name);
+            world.lab.delete_and_wait(TENANT, name);
         }
         world.lab.until_reason(DATABASE, &kept, "Released");
-        world.delete_and_wait(DATABASE, &kept);
+        world.lab.delete_and_wait(DATABASE, &kept);
         let waits = world.lab.until_reason(DATABASE, &dropped, "ServerUnreachable");
         assert!(message(&waits).contains("abandon"), "{}", message(&waits));
         // The `abandon` annotation lets the Database object be deleted without dropping the database. Any value must work,

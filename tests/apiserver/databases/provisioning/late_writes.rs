@@ -100,6 +100,6 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
 
     // The late Database is left to an administrator. Despite its policy, deleting it must leave the successor's data alone.
     lab.until(DATABASE, &database, "released", |late| late["status"]["phase"] == "Released");
-    world.delete_and_wait(DATABASE, &database);
+    world.lab.delete_and_wait(DATABASE, &database);
     assert!(world.logs_in(&successor));
 }

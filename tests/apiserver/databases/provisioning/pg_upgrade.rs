@@ -4,8 +4,8 @@ use covenant::api::names::CONFIRMED_SERVER_ANNOTATION;
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::environment::Command;
 use harness::lab::{INSTANCE, TENANT};
+use harness::wait_until;
 use harness::world::{World, new_database, server};
-use harness::{Finished as _, wait_until};
 use serde_json::json;
 
 /// Upgrades the data of `old` into `new`, and starts `new`.
@@ -68,7 +68,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
         world.rotate_through_database(name, "after the upgrade");
         let secret = world.secret(name);
         assert!(new.psql_as(name, secret["password"].as_str().unwrap(), name, "SELECT 1").is_success());
-        world.set_reclaim_policy(&world.database_of(name), "Delete");
+        world.lab.set_reclaim_policy(&world.database_of(name), "Delete");
         world.kubectl_in_namespace(&["delete", "pgt", name]);
     }
     let left = "SELECT count(*) FROM pg_roles WHERE shobj_description(oid, 'pg_authid') LIKE 'covenant:%'";

@@ -93,7 +93,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
         lab.create(TENANT, "shop", &spec);
     };
     let recreate = |locale| {
-        world.delete_and_wait(TENANT, "shop");
+        world.lab.delete_and_wait(TENANT, "shop");
         create(locale);
     };
     create("en_UK.UTF-8");

@@ -54,7 +54,7 @@ fn a_tenant_that_is_created_again_gets_its_database_back_with_one_command() {
 
     // The recovered Tenant must work like any other: rotate its password, then delete it and its database.
     world.rotate_through_database("shop", "1");
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     assert_eq!(world.databases_and_roles("shop"), (0, 0));
@@ -183,7 +183,7 @@ fn tenants_are_restored_before_their_databases_with_status() {
 fn blocked_by_a_retained_database(world: &World) -> (Value, String) {
     tenant_with_row(world, "shop", &new_database(), "Retain");
     let retained = world.release("shop");
-    world.delete_and_wait(DATABASE, &retained);
+    world.lab.delete_and_wait(DATABASE, &retained);
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
     world.lab.create(TENANT, "other", &spec);

@@ -131,8 +131,8 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
         lab.until_reason(DATABASE, database, "Released");
         lab.start_command(&format!("covenant reopen pgdb/{database}"));
         lab.until_reason(DATABASE, database, reason);
-        world.set_reclaim_policy(database, "Delete");
-        world.delete_and_wait(DATABASE, database);
+        world.lab.set_reclaim_policy(database, "Delete");
+        world.lab.delete_and_wait(DATABASE, database);
     }
     assert_eq!([world.databases_and_roles("taken"), world.databases_and_roles("_taken")], [(0, 0); 2]);
     until_event(&world, &left, "their data and passwords stay");

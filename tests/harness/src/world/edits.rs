@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::World;
 use crate::Finished as _;
-use crate::lab::{DATABASE, TENANT};
+use crate::lab::TENANT;
 
 impl World {
     #[track_caller]
@@ -12,20 +12,9 @@ impl World {
         self.lab.patch(kind, name, &json!({"spec": spec})).unwrap();
     }
 
-    #[track_caller]
-    pub fn set_reclaim_policy(&self, database: &str, policy: &str) {
-        self.patch_spec(DATABASE, database, &json!({"reclaimPolicy": policy}));
-    }
-
     /// Makes the overlap of the Tenant's two logins last exactly `time`.
     pub fn set_overlap(&self, tenant: &str, time: &str) {
         self.patch_spec(TENANT, tenant, &json!({"rotation": {"minOverlap": time, "maxOverlap": time}}));
-    }
-
-    #[track_caller]
-    pub fn delete_and_wait(&self, kind: &str, name: &str) {
-        self.lab.delete(kind, name);
-        self.lab.until_gone(kind, name);
     }
 
     /// Runs `kubectl` in the test's namespace, and returns its output.

@@ -19,7 +19,7 @@ pub fn sql_as_tenant(world: &World, tenant: &str, sql: &str) -> String {
 pub fn tenant_with_row(world: &World, name: &str, spec: &Value, policy: &str) {
     world.tenant(name, spec);
     sql_as_tenant(world, name, &format!("CREATE TABLE rows AS SELECT '{name}' AS name"));
-    world.set_reclaim_policy(&world.database_of(name), policy);
+    world.lab.set_reclaim_policy(&world.database_of(name), policy);
 }
 
 /// Waits until an Event about `database` contains `part` in its note. Ignores other Events, which may be left over from

@@ -69,7 +69,7 @@ pub fn lose_cluster(world: &World) {
 
 /// Deletes a Tenant, and waits until its Secret has been garbage collected.
 pub fn delete_with_secret(world: &World, tenant: &str) {
-    world.delete_and_wait(TENANT, tenant);
+    world.lab.delete_and_wait(TENANT, tenant);
     let secret = format!("main-{tenant}-postgresql");
     world.kubectl_in_namespace(&["delete", "secret", &secret, "--ignore-not-found"]);
 }

@@ -189,7 +189,7 @@ impl World {
     /// Deletes a Tenant with `reclaimPolicy: Delete`, and returns the name of its Database.
     pub fn drop_tenant(&self, tenant: &str) -> String {
         let database = self.database_of(tenant);
-        self.set_reclaim_policy(&database, "Delete");
+        self.lab.set_reclaim_policy(&database, "Delete");
         self.lab.delete(TENANT, tenant);
         database
     }

@@ -99,7 +99,7 @@ fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
     let database = world.provision_database("shop");
     world.kill();
     world.lab.delete(TENANT, "shop");
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     world.start();
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(world.databases_and_roles("shop"), (0, 0));

@@ -53,7 +53,7 @@ fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
     let lab = &world.lab;
     let secret = world.tenant("shop", &new_database());
     let database = world.database_of("shop");
-    world.set_reclaim_policy(&database, "Delete");
+    world.lab.set_reclaim_policy(&database, "Delete");
     lab.until_quiet();
     let sessions = fill(&world, &world.server, &secret);
     let gate = hold_before_connecting(&world, &database);

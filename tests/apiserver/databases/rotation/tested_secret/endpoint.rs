@@ -1,7 +1,5 @@
 //! Tests changes of an Instance's endpoint and CA.
 
-use std::sync::mpsc;
-
 use covenant::controlplane::postgresql::PostgreSql;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::evidence::has_reason;
@@ -100,8 +98,7 @@ fn a_new_endpoint_is_delivered_although_a_check_at_the_earlier_one_ends_after_it
 
     // This check already knows the edited Instance, but the pool has the earlier endpoint until the inspection ends.
     let inspection = hold(&proxy, "pg_postmaster_start_time", || edit(&world, &json!({"port": proxy.port})));
-    let (check, released) = mpsc::channel();
-    earlier.hold("CONNECTION LIMIT", released);
+    let check = earlier.hold("CONNECTION LIMIT");
     world.patch_spec(DATABASE, &database, &json!({"connectionLimit": 50}));
     let is_inspected = || {
         let instance = world.lab.get(INSTANCE, "main");
