@@ -78,7 +78,7 @@ fn an_unused_database_can_be_deleted() {
 #[ignore = "slow"]
 fn cached_state_is_confirmed_by_a_live_read() {
     let lab = lab_with_orders_bound_to_shop("live-read");
-    lab.proxy.hold("postgresqltenants");
+    lab.proxy.pause_watch("postgresqltenants");
     lab.delete(DATABASE, "orders");
     lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     lab.until_reason(TENANT, "shop", "DatabaseDeleting");
@@ -88,7 +88,7 @@ fn cached_state_is_confirmed_by_a_live_read() {
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
     assert!(lab.find(DATABASE, "orders").is_some(), "the Tenant still lives, whatever the store shows");
-    lab.proxy.release("postgresqltenants");
+    lab.proxy.resume_watch("postgresqltenants");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     lab.assert_invariants();
@@ -98,7 +98,7 @@ fn cached_state_is_confirmed_by_a_live_read() {
 #[ignore = "slow"]
 fn uncached_tenant_record_blocks_deletion() {
     let lab = lab_with_available_orders("uncached-record");
-    lab.just_before("CompleteBinding", |lab| lab.proxy.hold("postgresqltenants"));
+    lab.just_before("CompleteBinding", |lab| lab.proxy.pause_watch("postgresqltenants"));
     lab.bound_tenant_for("shop", "orders");
     lab.until_quiet();
     lab.allow_forged_status();
@@ -106,7 +106,7 @@ fn uncached_tenant_record_blocks_deletion() {
     lab.delete(DATABASE, "orders");
     let database = lab.until_reason(DATABASE, "orders", "DeletionBlocked");
     assert!(message(&database).contains("/shop"), "{}", message(&database));
-    lab.proxy.release("postgresqltenants");
+    lab.proxy.resume_watch("postgresqltenants");
     lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
 }

@@ -106,13 +106,13 @@ fn a_namespace_is_gone_before_its_tenants() {
     lab.until_at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());
     keep_tenants(&lab);
-    lab.proxy.hold("postgresqltenants");
+    lab.proxy.pause_watch("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");
     let asked = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
         read.target.ends_with("/namespaces/doomed-first")
     });
-    lab.proxy.release("postgresqltenants");
+    lab.proxy.resume_watch("postgresqltenants");
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
     // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
     wait_until("it is asked whether the namespace goes", || lab.proxy.hits(asked) > 0);

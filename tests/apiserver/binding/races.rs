@@ -194,7 +194,7 @@ fn the_instance_is_recreated_with_the_same_name() {
 #[ignore = "slow"]
 fn binding_decision_uses_live_reads() {
     let lab = lab_with_available_orders("stale-cache");
-    lab.proxy.hold("postgresqldatabases");
+    lab.proxy.pause_watch("postgresqldatabases");
     // The stranger does not exist, so the Database would be released at once, which ends the Conflict.
     lab.proxy.inject_always("RecordRelease", Fault::FailBefore);
     let stranger = json!({"spec": {"tenantRef": {"namespace": "other", "name": "store", "uid": "0000"}}});
@@ -203,7 +203,7 @@ fn binding_decision_uses_live_reads() {
     lab.until_reason(TENANT, "shop", "Conflict");
     assert!(!lab.has_sent("BindDatabase"), "{:?}", lab.write_steps());
     lab.proxy.clear();
-    lab.proxy.release("postgresqldatabases");
+    lab.proxy.resume_watch("postgresqldatabases");
     lab.assert_invariants();
 }
 

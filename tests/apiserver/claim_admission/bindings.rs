@@ -196,7 +196,7 @@ fn webhook_waits_for_an_uncached_tenant() {
         let name = format!("legacy{round}");
         let legacy = database(&name, "main", &name, &name);
         covenant.create(&legacy).success();
-        proxy.hold("postgresqltenants");
+        proxy.pause_watch("postgresqltenants");
         let asks = existing(&shop, &format!("asks{round}"), &name);
         let uid = covenant.created(&asks);
         let printed = covenant.patch(&legacy, &bind(&asks, &uid), &[]).failure();
@@ -207,7 +207,7 @@ fn webhook_waits_for_an_uncached_tenant() {
             wait_until("the review arrives", || received() > before);
             // A webhook that does not wait has refused by then.
             std::thread::sleep(std::time::Duration::from_millis(200));
-            proxy.release("postgresqltenants");
+            proxy.resume_watch("postgresqltenants");
             bound.join().unwrap()
         });
         let logged = eventually("three reviews are logged", || {

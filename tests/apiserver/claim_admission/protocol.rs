@@ -162,7 +162,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "lagging");
     covenant.restart_webhook_with(&proxy.kubeconfig);
     covenant.ready();
-    proxy.hold("postgresqltenants");
+    proxy.pause_watch("postgresqltenants");
     covenant.create(&existing(&shop, "asks", "lagging-legacy")).success();
     // The webhook counts a review before it answers, but may log it later.
     let labels = r#"kind="PostgreSQLDatabase",operation="update",verdict="refused",dry_run="false""#;
@@ -178,7 +178,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     });
     assert!(!reasons.borrow().iter().any(|reason| reason == "AdmissionDenied"), "{reasons:?}");
     assert_eq!(reported["status"]["phase"], "Binding");
-    proxy.release("postgresqltenants");
+    proxy.resume_watch("postgresqltenants");
     let tenant =
         covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| tenant["status"]["phase"] == "Bound");
     let database = covenant.cluster.get("pgdb", "", "lagging-legacy");

@@ -35,7 +35,7 @@ fn unfinished_work_is_named() {
     gate.open();
     lab.until_idle();
 
-    lab.proxy.hold("postgresqltenants");
+    lab.proxy.pause_watch("postgresqltenants");
     lab.tenant("late");
     wait_until("the change is missed", || {
         lab.unfinished() == ["not seen: the last change of late in a PostgreSQLTenantList"]

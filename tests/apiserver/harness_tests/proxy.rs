@@ -107,12 +107,12 @@ fn watch_events_are_held_back_while_reads_stay_current() {
     let has = |name: &str| std::fs::read_to_string(Path::new(&seen)).unwrap().contains(name);
     cluster().kubectl(&["create", "configmap", "one", "-n", &space]).success();
     wait_until("an event comes", || has("configmap/one"));
-    proxy.hold("configmaps");
+    proxy.pause_watch("configmaps");
     cluster().kubectl(&["create", "configmap", "two", "-n", &space]).success();
     let read = kubectl_through(&["get", "configmap", "two", "-o", "name"]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&read.stdout), "configmap/two\n");
     assert!(!has("configmap/two"));
-    proxy.release("configmaps");
+    proxy.resume_watch("configmaps");
     wait_until("the event comes after all", || has("configmap/two"));
     watching.kill().unwrap();
     watching.wait().unwrap();

@@ -8,7 +8,7 @@ use harness::lab::{DATABASE, Lab, TENANT};
 use harness::wait_until;
 use harness::world::fixtures::import;
 use harness::world::wire::Fault;
-use harness::world::wired::{controller_killer, hold, is_credential, resume_without};
+use harness::world::wired::{controller_killer, hold, is_credential, resume_and_assert_not_sent};
 use harness::world::{World, new_database};
 
 const CLOSE_LOGIN: &str = "NOLOGIN PASSWORD NULL";
@@ -113,6 +113,6 @@ fn a_credential_that_vanishes_during_the_creation_drops_nothing() {
 
     world.kubectl_on_credential("shop", "delete", &[]);
 
-    resume_without(&world, &world.database_of("shop"), held, CLOSE_LOGIN);
+    resume_and_assert_not_sent(&world, &world.database_of("shop"), held, CLOSE_LOGIN);
     assert_eq!(world.databases_and_roles("shop"), (1, 1));
 }

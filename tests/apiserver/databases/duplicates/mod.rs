@@ -89,7 +89,7 @@ fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
     let world = &world_with_alias("duplicate-move");
     let (database, login) = create_original(world, "shop", "Delete");
     // The drop must find an import that the controller's cache does not have yet.
-    world.lab.proxy.hold("postgresqldatabases");
+    world.lab.proxy.pause_watch("postgresqldatabases");
     import(world, "moved", "alias", &login);
     world.lab.create(TENANT, "next", &claim("moved"));
     world.lab.delete(TENANT, "shop");
@@ -97,7 +97,7 @@ fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
     let event = until_spared(world, &database, "moved", &login);
 
     assert!(event.contains("The password stays valid"), "{event}");
-    world.lab.proxy.release("postgresqldatabases");
+    world.lab.proxy.resume_watch("postgresqldatabases");
     world.lab.until_reason(TENANT, "next", "Ready");
     assert_has_row(world, &world.secret("next"));
 }

@@ -4,7 +4,7 @@ use harness::fault::Gate;
 use harness::lab::TENANT;
 use harness::world::World;
 use harness::world::wire::Wire;
-use harness::world::wired::{Held, hold, resume_without};
+use harness::world::wired::{Held, hold, resume_and_assert_not_sent};
 use serde_json::json;
 
 use super::{READER, create_guest, create_owner, set_grants};
@@ -31,7 +31,7 @@ fn a_grant_that_is_removed_during_the_admission_is_not_committed() {
 
     set_grants(&world, &[]);
 
-    resume_without(&world, &world.database_of("orders"), held, "COMMIT");
+    resume_and_assert_not_sent(&world, &world.database_of("orders"), held, "COMMIT");
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn a_role_that_changes_hands_during_the_admission_is_not_admitted() {
 
     world.sql("postgres", "COMMENT ON ROLE reports IS 'belongs to another team'");
 
-    resume_without(&world, &world.database_of("orders"), held, "COMMIT");
+    resume_and_assert_not_sent(&world, &world.database_of("orders"), held, "COMMIT");
 }
 
 #[test]
@@ -61,5 +61,5 @@ fn a_guest_that_withdraws_its_consent_just_before_the_admission_is_not_admitted(
 
     world.patch_spec(TENANT, "reports", &json!({"delivery": null}));
 
-    resume_without(&world, &world.database_of("orders"), held, ADMIT);
+    resume_and_assert_not_sent(&world, &world.database_of("orders"), held, ADMIT);
 }

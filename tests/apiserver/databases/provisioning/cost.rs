@@ -20,12 +20,12 @@ fn the_echo_of_a_delivery_causes_no_read() {
         })
     };
     // Without its watch, the controller gets the echo only after the delivery.
-    lab.proxy.hold("secrets");
+    lab.proxy.pause_watch("secrets");
     let reads = reads_of_secret(SECRET);
     world.tenant("shop", &new_database());
     lab.until_quiet();
     let without_echo = lab.proxy.hits(reads);
-    lab.proxy.release("secrets");
+    lab.proxy.resume_watch("secrets");
     lab.until_quiet();
     assert_eq!(lab.proxy.hits(reads), without_echo);
 

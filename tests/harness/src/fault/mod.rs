@@ -324,13 +324,13 @@ impl Proxy {
 
     /// Pauses the watch events for a resource such as `postgresqldatabases`, so that the controller's cache goes stale. Gets
     /// and lists are not affected.
-    pub fn hold(&self, resource: &str) {
+    pub fn pause_watch(&self, resource: &str) {
         self.log.push(&format!("injected a pause of the watch of {resource}"));
         self.held.send_modify(|held| held.push(resource.to_owned()));
     }
 
     /// Resumes the watch events of a resource.
-    pub fn release(&self, resource: &str) {
+    pub fn resume_watch(&self, resource: &str) {
         self.log.push(&format!("the watch of {resource} resumes"));
         self.held.send_modify(|held| held.retain(|known| known != resource));
     }

@@ -262,7 +262,7 @@ async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
 
 /// Streams the API server's response to the client, and simulates two faults:
 ///
-/// A watch pauses while `Proxy::hold` has paused its resource.
+/// A watch pauses while `Proxy::pause_watch` has paused its resource.
 ///
 /// If data arrives during a network partition, the stream hangs. When the partition ends, the stream fails.
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {

@@ -57,7 +57,7 @@ pub fn resume(world: &World, database: &str, held: Held<'_>) {
 
 /// Like [`resume`], and asserts that the controller does not go on to send `statement`.
 #[track_caller]
-pub fn resume_without(world: &World, database: &str, held: Held<'_>, statement: &str) {
+pub fn resume_and_assert_not_sent(world: &World, database: &str, held: Held<'_>, statement: &str) {
     let wire = held.wire;
     wire.fail(statement, Fault::LoseReply);
     resume(world, database, held);
