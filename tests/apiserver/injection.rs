@@ -34,7 +34,7 @@ fn component(covenant: &Installation, verb: &str) {
 fn install_component(covenant: &Installation) {
     component(covenant, "apply");
     eventually("Pods are sent to the webhook", || {
-        create(covenant, &pod("default", "")).err().filter(|refusal| refusal.contains("denied the request"))
+        dry_run(covenant, &pod("default", "")).err().filter(|refusal| refusal.contains("denied the request"))
     });
 }
 
@@ -86,7 +86,7 @@ fn pod(namespace: &str, contracts: &str) -> Value {
 }
 
 /// Creates the Pod in a server-side dry run. Returns the Pod after admission, or the error message if it was refused.
-fn create(covenant: &Installation, pod: &Value) -> Result<Value, String> {
+fn dry_run(covenant: &Installation, pod: &Value) -> Result<Value, String> {
     let output = covenant
         .cluster
         .kubectl_with_input(&["create", "--dry-run=server", "-o=json", "-f=-"], &pod.to_string());
@@ -141,7 +141,7 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
     {
         covenant.apply(&contract(namespace, name, "URL", workload, container));
     }
-    eventually("the webhook knows the contracts", || create(covenant, &pod(namespace, "db")).ok());
+    eventually("the webhook knows the contracts", || dry_run(covenant, &pod(namespace, "db")).ok());
     let changed = |pointer: &str, value: Value| {
         let mut pod = pod(namespace, "db");
         *pod.pointer_mut(pointer).unwrap() = value;
@@ -178,10 +178,10 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
         ),
         (changed(label, json!("enabled")), "neither \"true\" nor \"false\"", "set that label to \"true\""),
     ] {
-        let refusal = create(covenant, &pod).unwrap_err();
+        let refusal = dry_run(covenant, &pod).unwrap_err();
         assert!(refusal.contains(error) && refusal.contains(remedy), "{error}: {refusal}");
     }
-    let off = create(covenant, &changed(label, json!("false"))).unwrap();
+    let off = dry_run(covenant, &changed(label, json!("false"))).unwrap();
     assert_eq!(off["spec"]["containers"][1]["env"].as_array().unwrap().len(), 1);
 }
 
@@ -197,7 +197,7 @@ fn the_patch_adds_references_once_and_follows_the_contract() {
     covenant.apply(&migration);
     let mut given = pod(namespace, "db, migration");
     given["spec"]["initContainers"] = json!([{"name": "migrate", "image": "example.com/app"}]);
-    let stored = eventually("the Pod is admitted", || create(covenant, &given).ok());
+    let stored = eventually("the Pod is admitted", || dry_run(covenant, &given).ok());
     let optional = json!({"name": "POOL", "valueFrom": {"secretKeyRef": {"name": "db", "key": "POOL", "optional": true}}});
     assert_eq!(
         stored["spec"]["containers"][1]["env"],
@@ -205,11 +205,11 @@ fn the_patch_adds_references_once_and_follows_the_contract() {
     );
     assert_eq!(stored["spec"]["initContainers"][0]["env"], json!([reference("URL")]));
     assert_eq!(stored["spec"]["containers"][0]["env"], Value::Null);
-    assert_eq!(create(covenant, &stored).unwrap()["spec"], stored["spec"]);
+    assert_eq!(dry_run(covenant, &stored).unwrap()["spec"], stored["spec"]);
 
     db["spec"]["injection"]["mode"] = json!("Disabled");
     covenant.apply(&db);
-    eventually("the Pod is refused", || create(covenant, &given).err());
+    eventually("the Pod is refused", || dry_run(covenant, &given).err());
 }
 
 #[test]
@@ -218,14 +218,14 @@ fn a_pod_that_velero_restores_is_admitted_unchanged_before_its_contract_exists()
     let covenant = &start_with_injection();
     let (source, target) = (&namespace(covenant, "backup"), &namespace(covenant, "restore"));
     covenant.apply(&contract(source, "db", "URL", "api", "app"));
-    let backup = eventually("the Pod is admitted", || create(covenant, &pod(source, "db")).ok());
+    let backup = eventually("the Pod is admitted", || dry_run(covenant, &pod(source, "db")).ok());
     // Rebuild the Pod as Velero restores it: with only its name, labels, annotations and spec.
     let Value::Object(metadata) = &backup["metadata"] else { panic!("{backup}") };
     let mut restored = json!({"apiVersion": "v1", "kind": "Pod", "spec": backup["spec"], "metadata": {"namespace": target,
         "name": metadata["name"], "labels": metadata["labels"], "annotations": metadata["annotations"]}});
-    assert!(create(covenant, &restored).unwrap_err().contains("which does not exist"));
+    assert!(dry_run(covenant, &restored).unwrap_err().contains("which does not exist"));
     restored["metadata"]["labels"]["velero.io/restore-name"] = json!("nightly");
-    assert_eq!(create(covenant, &restored).unwrap()["spec"], backup["spec"]);
+    assert_eq!(dry_run(covenant, &restored).unwrap()["spec"], backup["spec"]);
 }
 
 #[test]

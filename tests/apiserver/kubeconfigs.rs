@@ -73,12 +73,12 @@ impl Laptop {
     #[track_caller]
     fn run(&self, program: (&str, &str), files: &str, input: &str) -> Run {
         let result = run(&mut self.command(program, files), input);
-        self.assert_discreet(&format!("{files}: {}{}", result.out, result.err));
+        self.assert_no_secret_or_panic(&format!("{files}: {}{}", result.out, result.err));
         result
     }
 
     #[track_caller]
-    fn assert_discreet(&self, output: &str) {
+    fn assert_no_secret_or_panic(&self, output: &str) {
         assert!([SECRET, &self.token, "panicked"].iter().all(|text| !output.contains(text)), "{output}");
     }
 
@@ -333,7 +333,7 @@ fn a_plugin_that_fails_at_a_renewal_is_named() {
         let log = eventually("a warning", || {
             Some(processes.last_lines("server")).filter(|log| log.contains(message))
         });
-        laptop.assert_discreet(&log);
+        laptop.assert_no_secret_or_panic(&log);
     }
 }
 

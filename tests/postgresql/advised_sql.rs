@@ -11,7 +11,7 @@ use crate::server::servers;
 async fn a_function_of_a_dropped_role_never_goes_to_a_privileged_owner() {
     for server in servers() {
         server.sql("postgres", "CREATE ROLE next_door; CREATE DATABASE next_door OWNER next_door");
-        for (host, options, inherits) in [
+        for (host, options, host_gets_it) in [
             ("of_team", "", true),
             ("of_superuser", "SUPERUSER", false),
             ("of_creator", "CREATEROLE", false),
@@ -37,7 +37,7 @@ async fn a_function_of_a_dropped_role_never_goes_to_a_privileged_owner() {
             fixture.drop_role().await.unwrap();
             assert_eq!(server.sql(host, "TABLE precious"), "7");
             let owner = server.sql(host, "SELECT who()");
-            assert!(owner.starts_with(if inherits { host } else { "covenant-kept-" }), "{host}: {owner}");
+            assert!(owner.starts_with(if host_gets_it { host } else { "covenant-kept-" }), "{host}: {owner}");
         }
     }
 }
@@ -61,7 +61,7 @@ async fn the_admin_role_gets_a_second_database_but_not_the_functions_in_it() {
 }
 
 #[tokio::test]
-async fn tables_go_to_the_new_role_without_a_superuser() {
+async fn the_advice_that_keeps_the_tables_of_a_dropped_role_needs_no_superuser() {
     for server in servers() {
         let fixture = Fixture::new(server, "managed").await;
         let role = quoted(&fixture.names.role);
@@ -102,7 +102,7 @@ async fn a_privilege_from_a_third_role_is_left_to_its_grantor() {
 }
 
 #[tokio::test]
-async fn a_name_stays_text_whatever_encoding_the_team_has_set() {
+async fn the_advised_sql_quotes_a_name_safely_under_a_shift_jis_client_encoding() {
     for server in servers() {
         let fixture = Fixture::new(server, "encoded").await;
         let database = &fixture.names.database;

@@ -41,13 +41,13 @@ async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
         let identity = server.provision(&administrator, names).await;
         let application = server.login(role, password, database).await.unwrap();
 
-        let others = [
+        let mismatches = [
             (uid, ServerIdentity { database_oid: identity.database_oid + 1, ..identity.clone() }),
             (uid, ServerIdentity { role_oid: identity.role_oid + 1, ..identity.clone() }),
             (uid, ServerIdentity { system_identifier: "1".to_owned(), ..identity.clone() }),
             (&"uid-other".to_owned(), identity.clone()),
         ];
-        for (uid, recorded) in &others {
+        for (uid, recorded) in &mismatches {
             let refused = administrator.rename_for_drop(Some(database), role, uid, recorded).await;
             assert_eq!(kind(refused), PgErrorKind::Exists, "{recorded:?}");
         }
@@ -62,10 +62,10 @@ async fn nothing_is_renamed_unless_it_has_the_recorded_identity() {
         // psql blocks this runtime, so the last ROLLBACK must be sent first.
         administrator.inspect(database, role, uid).await.unwrap();
         allow(false);
-        let refused = administrator.rename_for_drop(Some(database), role, uid, &others[1].1).await;
+        let refused = administrator.rename_for_drop(Some(database), role, uid, &mismatches[1].1).await;
         assert_eq!(kind(refused), PgErrorKind::Exists);
         allow(true);
-        let refused = administrator.rename_for_drop(None, role, uid, &others[1].1).await;
+        let refused = administrator.rename_for_drop(None, role, uid, &mismatches[1].1).await;
         assert_eq!(kind(refused), PgErrorKind::Exists);
         application.installed_extensions().await.unwrap();
         server.login(role, password, database).await.unwrap();

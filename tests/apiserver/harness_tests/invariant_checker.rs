@@ -91,7 +91,7 @@ impl Story {
         self.tenant(json!({"status": {"phase": "Bound", "databaseRef": {"name": "d", "uid": "d"}}}), true)
     }
 
-    fn goes(self) -> Self {
+    fn delete_tenant(self) -> Self {
         self.tenant(json!({"metadata": {"deletionTimestamp": "now"}}), false)
     }
 
@@ -100,7 +100,7 @@ impl Story {
         self.database(json!({"status": {"phase": "Releasing", "release": release}}), true)
     }
 
-    fn ends(self) -> Self {
+    fn finalize_tenant(self) -> Self {
         self.tenant(json!({"metadata": {"finalizers": null}}), true)
     }
 
@@ -141,9 +141,9 @@ fn a_binding_by_the_rules_breaks_nothing() {
         .binds("t")
         .records()
         .completes()
-        .goes()
+        .delete_tenant()
         .releases("Retain")
-        .ends()
+        .finalize_tenant()
         .reopened()
         .available()
         .binds("u");
@@ -176,10 +176,10 @@ fn checker_detects_each_violation() {
     bound().tenant(emptied, false).forging().breaks(&[]);
     bound().releases("Retain").breaks(&["really gone"]);
     bound().tenant(json!({"status": {"phase": "Lost"}}), true).breaks(&["really gone"]);
-    bound().goes().ends().breaks(&["verified and free"]);
+    bound().delete_tenant().finalize_tenant().breaks(&["verified and free"]);
     bound().available().breaks(&["verified and free"]);
     Story::begin()
-        .goes()
+        .delete_tenant()
         .database(json!({"spec": {"tenantRef": reference("t")}}), false)
         .completes()
         .breaks(&["mutual binding"]);
@@ -195,15 +195,15 @@ fn checker_detects_each_violation() {
 #[test]
 fn a_database_is_dropped_only_with_policy_delete() {
     let go = json!({"metadata": {"deletionTimestamp": "now"}});
-    let kept = || Story::begin().binds("t").records().completes().goes();
-    kept().releases("Delete").ends().database(go.clone(), true).breaks(&[]);
-    kept().releases("Retain").ends().database(go.clone(), false).breaks(&[]);
-    kept().releases("Retain").ends().database(go.clone(), true).breaks(&["authorized deletion"]);
+    let kept = || Story::begin().binds("t").records().completes().delete_tenant();
+    kept().releases("Delete").finalize_tenant().database(go.clone(), true).breaks(&[]);
+    kept().releases("Retain").finalize_tenant().database(go.clone(), false).breaks(&[]);
+    kept().releases("Retain").finalize_tenant().database(go.clone(), true).breaks(&["authorized deletion"]);
     let used = json!({"status": {"attempt": {"startedAt": "then"}}});
     let off = json!({"metadata": {"finalizers": null}});
     kept()
         .releases("Delete")
-        .ends()
+        .finalize_tenant()
         .database(used, false)
         .database(go, true)
         .database(off, true)
@@ -215,11 +215,11 @@ fn release_is_required_even_if_database_records_are_lost() {
     let taken_off = json!({"spec": {"tenantRef": null}});
     // In this history, the Database has no reference to its Tenant: `status.tenantRef` was never written, and
     // `spec.tenantRef` is removed.
-    let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).goes();
-    lost().ends().breaks(&["verified and free"]);
+    let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).delete_tenant();
+    lost().finalize_tenant().breaks(&["verified and free"]);
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
-    lost().database(left.clone(), true).ends().breaks(&[]);
-    lost().database(left.clone(), true).ends().available().breaks(&["verified and free"]);
+    lost().database(left.clone(), true).finalize_tenant().breaks(&[]);
+    lost().database(left.clone(), true).finalize_tenant().available().breaks(&["verified and free"]);
     // Two cases in which the Database's status is cleared. In the first, the Tenant still exists, so the controller must
     // still record the Tenant's deletion. In the second, the Tenant is already gone. No object shows that the Database was
     // ever bound, so the Database may become Available.
@@ -227,10 +227,10 @@ fn release_is_required_even_if_database_records_are_lost() {
     let empty = |story: Story| story.database(emptied.clone(), false);
     empty(Story::begin().binds("t").records().completes())
         .database(taken_off.clone(), false)
-        .goes()
-        .ends()
+        .delete_tenant()
+        .finalize_tenant()
         .breaks(&["verified and free"]);
-    empty(lost().database(left, true).ends()).available().breaks(&[]);
+    empty(lost().database(left, true).finalize_tenant()).available().breaks(&[]);
     // The Database may also become Available after its Tenant is force-deleted. Only the Tenant showed that the two were
     // bound.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);

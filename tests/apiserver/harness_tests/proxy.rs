@@ -119,7 +119,7 @@ fn watch_events_are_held_back_while_reads_stay_current() {
 }
 
 #[test]
-fn every_write_of_the_protocol_has_its_name() {
+fn each_write_is_classified_as_its_step_of_binding() {
     let group = "/apis/database.ayatori.ddupan.top/v1alpha1";
     let tenant = format!("{group}/namespaces/team/postgresqltenants/shop");
     let database = format!("{group}/postgresqldatabases");

@@ -140,7 +140,7 @@ fn a_failed_reconcile_is_counted_and_retried() {
 
 #[test]
 #[ignore = "slow"]
-fn a_database_whose_check_is_overdue_waits_for_its_server() {
+fn a_rotation_waits_for_a_stopped_server_without_a_busy_loop() {
     let measured = Measured::new("overdue");
     let (world, lab) = (&measured.world, &measured.world.lab);
     lab.database("free");

@@ -278,7 +278,7 @@ fn status_update_needs_no_extra_permission() {
 /// and must still deny the request.
 #[test]
 #[ignore = "slow"]
-fn names_of_any_length_are_refused_with_a_text() {
+fn an_author_without_permission_is_denied_even_with_very_long_names() {
     let namespace = namespace("author-long");
     let author = User::new("author-long").with_rules(&namespace, &json!([contracts_rule()]));
     let long = |letter: usize| {

@@ -236,7 +236,7 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
 }
 
 #[test]
-fn a_resource_admin_writes_no_status_and_a_tenant_editor_no_database() {
+fn a_resource_admin_may_reopen_but_not_bind_write_a_status_or_edit_tenants() {
     let admin = resource_admin("roles-admin");
     let databases = format!("postgresqldatabases.{GROUP}");
     for (verb, resource, expected) in [

@@ -125,7 +125,7 @@ fn pods_stay_outdated_while_a_new_stateful_set_adopts_them() {
 
 #[test]
 #[ignore = "slow"]
-fn a_restart_that_an_earlier_release_has_left_waiting_still_happens() {
+fn a_restart_that_an_older_covenant_has_left_blocked_still_happens() {
     let app = Application::restartable();
     let slow = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = Controller::start(&app.namespace, &slow);

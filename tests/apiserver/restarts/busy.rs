@@ -14,7 +14,7 @@ use super::{Application, LONG_AGO};
 const BUSY: Fault = Fault::Answer(429);
 const ANSWER: &str = "the API server answered with status 429";
 
-fn lists_web(read: &Request) -> bool {
+fn lists_pods_of_web(read: &Request) -> bool {
     read.resource() == ["pods"] && !read.target.contains("ledger")
 }
 
@@ -104,7 +104,7 @@ fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_
     let (proxy, _second) = app.start_controller_behind_proxy();
     let held = app.until_message_of("web", 1, "for the rollout of Deployment");
 
-    proxy.on_reads(usize::MAX, BUSY, lists_web);
+    proxy.on_reads(usize::MAX, BUSY, lists_pods_of_web);
     app.touch_secret("1");
     assert_eq!(app.until_message(ANSWER)["reason"], "PodsUnreadable");
     proxy.clear();
@@ -112,7 +112,7 @@ fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_
     assert_eq!(app.ledger_generation(), 1);
     assert_eq!(app.until_message_of("web", 1, "for the rollout of Deployment"), held);
 
-    proxy.on_reads(usize::MAX, BUSY, lists_web);
+    proxy.on_reads(usize::MAX, BUSY, lists_pods_of_web);
     app.revoke();
     app.until_ledger_restarts();
 }

@@ -35,7 +35,7 @@ impl Application {
 }
 
 #[test]
-fn a_taken_key_counts_and_edits_neither_make_nor_hide_a_change() {
+fn a_changed_key_that_pods_use_outdates_them_and_spec_edits_neither_make_nor_hide_a_change() {
     let app = Application::without_restart_on_change();
     app.set_key("mail", "old");
     let _controller = Controller::alone(&app.namespace);

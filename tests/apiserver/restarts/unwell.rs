@@ -209,7 +209,7 @@ fn a_refused_restart_gives_only_the_answer_and_holds_back_no_earlier_workload() 
 
 #[test]
 #[ignore = "slow"]
-fn a_revocation_passes_a_refused_restart() {
+fn a_revocation_restarts_the_second_workload_although_a_policy_refuses_the_first() {
     let app = Application::with_ledger();
     let _running = app.start_controller_with_policy_against("/deployments/");
     app.revoke();

@@ -31,7 +31,7 @@ fn beside_an_ageing_ca_a_renewed_leaf_is_rolled_out_and_an_expired_one_is_not() 
 
 #[test]
 #[ignore = "slow"]
-fn a_violation_that_the_pods_have_already_blocks_a_change_but_no_revocation() {
+fn an_old_violation_blocks_the_restart_for_a_change_but_not_for_a_revocation() {
     let app = Application::restartable();
     app.change_contract(&json!({"requiredKeys": [{"name": "password"}, {"name": "forgotten"}]}));
     let _controller = app.start_controller(&app.flags());

@@ -9,7 +9,7 @@ use super::kinds::{create, definition, findings, free_form, object};
 
 #[test]
 #[ignore = "slow"]
-fn secrets_that_exist_are_not_always_fine() {
+fn the_scan_reports_failing_operators_and_secrets_that_exist_but_do_not_work() {
     let cluster = cluster();
     let mut sealed = definition("bitnami.com", "SealedSecret", "Namespaced", free_form());
     sealed["spec"]["versions"][0]["name"] = json!("v1alpha1");

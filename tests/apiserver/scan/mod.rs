@@ -49,7 +49,7 @@ mod nightly {
 
     #[test]
     #[ignore = "slow"]
-    fn a_slip_with_the_secret_of_a_tenant_is_led_to_its_fix() {
+    fn a_wrong_name_or_key_of_a_tenants_secret_gets_a_suggestion() {
         let add = "add the key to spec.delivery.keys of PostgreSQLTenant \"orders\"";
         for (secret, key, said) in [
             (

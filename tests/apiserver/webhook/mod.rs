@@ -256,7 +256,7 @@ fn crd_rules_and_library_rules_agree() {
 }
 
 #[test]
-fn the_log_names_objects_and_rules_and_the_audit_log_has_the_rules() {
+fn the_log_names_the_refused_object_and_the_broken_rule() {
     let covenant = &Installation::new();
     let sample = std::fs::read_to_string(shipped("samples/refused/contract-five-faults.yaml")).unwrap();
     let object = sample.replace("name: five-faults", "name: logged");

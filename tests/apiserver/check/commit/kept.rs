@@ -85,7 +85,7 @@ fn an_ingress_or_a_vault_item_adds_a_key_only_by_a_change_that_can() {
 
 #[test]
 #[ignore = "slow"]
-fn only_the_fields_of_a_tenant_that_shape_its_secret_hide_the_values() {
+fn an_edit_of_a_tenant_gives_unknown_only_if_it_can_change_the_secret() {
     let team = Team::new();
     let spec = json!({"secretName": "web", "provision": {"instanceRef": {"name": "main"}}, "rotation": {"minOverlap": "5m"}});
     let tenant = team.object(TENANT, "web", spec);
@@ -291,7 +291,7 @@ mod nightly {
 
     #[test]
     #[ignore = "slow"]
-    fn a_missing_key_is_asked_of_the_maker_in_the_cluster() {
+    fn the_advice_for_a_missing_key_names_the_owner_of_the_secret() {
         serve(EXTERNAL, &json!({}));
         let team = Team::new();
         let maker = cluster().apply(&external(&team, &["token"], &json!({})));

@@ -18,7 +18,7 @@ use super::{Server, start_controller};
 
 const TENANT: &str = "postgresqltenant";
 
-fn quieten(port: u16) {
+fn set_log_level_to_info(port: u16) {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     write!(stream, "PUT /debug/flags/log-level HTTP/1.0\r\nContent-Length: 4\r\n\r\ninfo").unwrap();
     let mut answer = String::new();
@@ -40,8 +40,8 @@ fn the_repeated_test_request_leaves_no_trace() {
         let before = sent();
         wait_until("a test request", || sent() > before);
     };
-    quieten(covenant.health_port);
-    quieten(controller.port);
+    set_log_level_to_info(covenant.health_port);
+    set_log_level_to_info(controller.port);
     wait_until("the first test request", || controller.log().contains("SendCanary done"));
     until_another_canary();
     let traces = || {
