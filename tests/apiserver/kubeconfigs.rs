@@ -105,6 +105,7 @@ fn admin() -> Value {
     file["users"][0]["user"].clone()
 }
 
+/// The plugin `greedy` reads all of its stdin, and must not swallow the manifest that is piped to `check`.
 #[test]
 fn what_works_with_kubectl_works_here() {
     let laptop = Laptop::new("usable-kubeconfigs");
@@ -353,6 +354,6 @@ fn a_renewed_token_is_used_until_its_own_expiry() {
         assert!(status.code == 0, "{}", status.err);
         fs::read_to_string(laptop.folder.join("runs")).unwrap().lines().count()
     };
-    assert!(runs_of_the_plugin(2021) > 2, "the command sends only one request");
+    assert!(runs_of_the_plugin(2021) > 2, "an expired token must be renewed for each request");
     assert_eq!(runs_of_the_plugin(2999), 2);
 }

@@ -7,10 +7,12 @@ use postgres_protocol::escape::escape_identifier as quoted;
 use crate::blocked_drops::Fixture;
 use crate::server::servers;
 
+/// A `SECURITY DEFINER` function runs with the rights of its owner, so `who()` returns that owner.
 #[tokio::test]
 async fn a_function_of_a_dropped_role_never_goes_to_a_privileged_owner() {
     for server in servers() {
         server.sql("postgres", "CREATE ROLE next_door; CREATE DATABASE next_door OWNER next_door");
+        // Each row: the owner of the database that holds the function, its privileges, and whether it gets the function.
         for (host, options, host_gets_it) in [
             ("of_team", "", true),
             ("of_superuser", "SUPERUSER", false),

@@ -165,6 +165,7 @@ async fn sessions_of_other_roles_have_a_reason_of_their_own() {
         );
         assert!(message.contains(&format!("sessions of \"{visitor}\"")), "{message}");
         assert_eq!(message.contains("pg_signal_backend"), visitor == "analyst", "{message}");
+        // Run the advice where a team's objects shadow the catalog. It must call none of them.
         let shadowed = format!("beside_{visitor}");
         server
             .sql("postgres", &format!("CREATE ROLE {shadowed}; CREATE DATABASE {shadowed} OWNER {shadowed}"));

@@ -16,6 +16,7 @@ async fn the_second_login_role_is_compared_and_removed() {
         server.sql("postgres", &format!("ALTER ROLE \"{}\" SET jit = off", role.replace('"', "\"\"")));
         assert_eq!(administrator.twin_differences(role, database).await.unwrap(), ["jit"]);
 
+        // The role goes only if the caller has the UID in its marker and asks for the drop.
         for (caller, drops, remains) in [("uid-other", true, true), (uid, false, true), (uid, true, false)] {
             administrator.remove_twin(role, caller, drops).await.unwrap();
             assert_eq!(administrator.inspect(database, role, uid).await.unwrap().twin.is_some(), remains);

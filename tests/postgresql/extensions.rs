@@ -28,7 +28,7 @@ async fn the_team_owns_an_extension_that_its_role_may_add() {
         assert_eq!(kind(inside.create_extension("postgres_fdw").await), PgErrorKind::NotPermitted);
         assert_eq!(kind(team.create_extension("no such").await), PgErrorKind::NotAvailable);
         server.superuser(database).await.create_extension("earthdistance").await.unwrap();
-        assert!(inside.installed_extensions().await.unwrap().contains("cube"), "what it needs comes along");
+        assert!(inside.installed_extensions().await.unwrap().contains("cube"), "earthdistance needs cube");
     }
 }
 

@@ -65,6 +65,7 @@ async fn a_server_that_does_not_check_the_password_itself_gets_none() {
     for server in servers() {
         server
             .sql("postgres", "CREATE ROLE trusted LOGIN; CREATE ROLE in_clear LOGIN PASSWORD 'clear-secret'");
+        // The server's pg_hba.conf has the method `trust` for `trusted`, and `password` for `in_clear`.
         for ssl_mode in [SslMode::Disable, SslMode::VerifyFull] {
             for (user, words) in [("trusted", "without a password"), ("in_clear", "in clear text")] {
                 let endpoint = Endpoint { ssl_mode, ..server.endpoint() };

@@ -36,7 +36,7 @@ async fn missing_tls_connection_limit_and_shutdown_give_different_errors() {
         let session = Session::open(&endpoint, &login).await.unwrap();
         assert_eq!(kind(Session::open(&endpoint, &login).await), PgErrorKind::ConnectionLimit);
         session.close().await;
-        let session = Session::open(&endpoint, &login).await.expect("its place is free at once");
+        let session = Session::open(&endpoint, &login).await.expect("closing frees the connection slot");
 
         // SIGTERM starts a smart shutdown: the server refuses new sessions, and stops when the existing ones end.
         let process = server.sql("postgres", "SELECT pg_read_file('postmaster.pid')");
@@ -76,6 +76,7 @@ async fn abandoned_statement_is_cancelled() {
     for server in servers() {
         let administrator = server.administrator().await;
         administrator.create_role("locked", "secret", &marker("uid-locked")).await.unwrap();
+        // A prepared transaction keeps the role locked, so each change of its password waits.
         let held = "BEGIN; ALTER ROLE locked CONNECTION LIMIT 5; PREPARE TRANSACTION 'held'";
         server.sql("postgres", held);
 
@@ -88,6 +89,7 @@ async fn abandoned_statement_is_cancelled() {
         let seen = eventually_async("the statement waits", async || {
             (server.sql("postgres", waiting) == "1").then_some(())
         });
+        // Abandon the statement: `select!` drops `attempt` once the server shows it waiting.
         tokio::select! {
             () = attempt => panic!("it did not wait"),
             () = seen => {}

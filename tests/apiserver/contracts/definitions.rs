@@ -85,9 +85,9 @@ fn crds_of_another_version_stop_reconciliation() {
             until_check_fails(&controller, check, lacks);
         }
     }
-    wait_until("contracts are none of this", || controller.http("/readyz/secretcontracts").0 == 200);
+    wait_until("the check of contracts still passes", || controller.http("/readyz/secretcontracts").0 == 200);
     // Another thread writes the log, so it can lag behind the checks.
-    wait_until("it is in the log", || controller.log().contains("it lacks status.release"));
+    wait_until("the mismatch is logged", || controller.log().contains("it lacks status.release"));
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
         "spec": {"endpoint": {"host": "db.example.com", "hostaddr": "192.0.2.10"}, "adminCredentialRef": {"name": "admin"}}});
     let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",

@@ -268,7 +268,7 @@ fn operator_statuses_map_to_conditions() {
     }
     for (name, _, _, (status, reason)) in &rows {
         let found = site.until_sync_is(name, status, reason);
-        assert!(!found["status"].to_string().contains("free text"), "what the operator says is not repeated");
+        assert!(!found["status"].to_string().contains("free text"), "the status quotes the operator");
     }
     assert_eq!(controller.stop(), Some(0));
 }

@@ -70,13 +70,13 @@ fn secret_values_appear_in_no_output() {
     assert_eq!(
         found["status"]["violationCount"],
         8 * 2 + 6,
-        "every key breaks minLength, pattern, three formats twice"
+        "all 8 keys violate minLength and pattern, and 6 also their format"
     );
     cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
     until(&object, "Ready", "False", "SecretNotFound");
 
     // Another thread writes the log, so it can lag behind the status.
-    let log = eventually("the log has lines of these passes", || {
+    let log = eventually("the violation is logged", || {
         Some(controller.log()).filter(|log| log.contains("KeysInvalid"))
     });
     let outputs = [

@@ -75,11 +75,11 @@ fn replacing_an_immutable_secret_emits_an_event() {
     // previous round's Secret was immutable. `expected` is the total number of these Events.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
         make(immutable);
-        wait_until("the replaced Secret is told of", || reported() >= expected);
+        wait_until("the Event ImmutableSecretReplaced", || reported() >= expected);
         cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
         until(&object, "SecretExists", "False", "SecretNotFound");
     }
-    assert_eq!(reported(), 2, "the first Secret could change");
+    assert_eq!(reported(), 2, "replacing a mutable Secret must cause no Event");
     assert_eq!(controller.stop(), Some(0));
 }
 
@@ -118,7 +118,7 @@ fn second_reconcile_and_restart_write_nothing() {
     cluster().kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]).success();
     cluster().kubectl(&["create", "secret", "generic", "other", "-n", namespace]).success();
     let after = versions();
-    assert_ne!(before, after, "labels are writes, but not ours");
+    assert_ne!(before, after, "the test's labels must change the resource versions");
     let writes = status_writes(namespace);
     assert_eq!(
         writes.len(),
@@ -127,7 +127,7 @@ fn second_reconcile_and_restart_write_nothing() {
         writes.iter().map(|write| &write.request_uri).collect::<Vec<_>>()
     );
     let settled = controller.passes();
-    assert!(settled - passes <= 10.0, "a label or another Secret is no reason for a pass");
+    assert!(settled - passes <= 10.0, "a label or an unrelated Secret has caused reconciles");
     assert_eq!(versions(), after);
     assert_eq!(controller.stop(), Some(0));
     assert_eq!(status_writes(namespace).len(), 10);

@@ -153,7 +153,7 @@ fn workload_status_change_triggers_no_reconcile() {
     settle(&shadowed(), "False", "ReferenceMissing");
     // Wait until no reconcile of `web` is queued. The controller delays one by at most a second. A stalled controller is
     // quiet too, so it must also react to `mark` after that time.
-    wait_until("no pass is left over", || {
+    wait_until("no reconcile of web is queued", || {
         let earlier = reads(namespace, "web");
         std::thread::sleep(std::time::Duration::from_secs(3));
         settle(&good(), "True", "WorkloadsReferenceSecret");

@@ -51,6 +51,7 @@ fn the_report_has_the_logs_and_requests_of_its_own_test_and_no_password() {
     assert_eq!(report::text(), "");
 }
 
+/// The test runs itself as a child process, once passing and once failing. The `if` is the child.
 #[test]
 fn only_a_failing_test_prints_the_end_of_a_log() {
     if let Ok(outcome) = env::var("COVENANT_TEST_INNER") {

@@ -56,6 +56,7 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
     ] {
         assert!(!may(&editor, &wider) && may(&owner, &wider), "{wider}");
     }
+    // These edits lead to another Secret, which `owner` may not read.
     for other_secret in
         [json!({"secretName": "other"}), json!({"provision": null, "databaseRef": {"name": "legacy"}})]
     {

@@ -144,7 +144,7 @@ fn assert_unchanged(stored: &Value, now: &Value) {
 fn state_stored_by_597d864_loads_and_reconciles() {
     let release = StoredRelease::start(include_str!("597d864.jsonl"));
     for (stored, now) in release.objects() {
-        assert_eq!(store::content(now), store::content(stored), "it is whole");
+        assert_eq!(store::content(now), store::content(stored), "the current CRDs alter a stored object");
     }
     let server = server(majors()[0]);
     release.point_at(&[("main", &server), ("spare", &server)]);
@@ -166,7 +166,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
     let logins: Vec<bool> = tenants.map(|(_, tenant)| release.logs_in(tenant, &server)).collect();
     assert_eq!(logins, [true; 3]);
     let released = "SELECT count(*) FROM pg_database WHERE datname = 'gone'";
-    assert_eq!(server.psql("postgres", released).success().trim(), "0", "nobody asks for it any more");
+    assert_eq!(server.psql("postgres", released).success().trim(), "0", "a Released one was created");
     assert_eq!(controller.stop(), Some(0));
 
     // Use the audit log to check every intermediate write, not only the final state.
@@ -187,7 +187,7 @@ fn state_stored_by_597d864_loads_and_reconciles() {
 fn state_stored_by_3bbf7ba_keeps_passwords_and_data() {
     let release = StoredRelease::start(include_str!("3bbf7ba.jsonl"));
     for (stored, now) in release.objects() {
-        assert_eq!(store::content(now), store::content(stored), "it is whole");
+        assert_eq!(store::content(now), store::content(stored), "the current CRDs alter a stored object");
     }
     // Use the newest PostgreSQL under test for `main`, because the SQL dump from version 15 may not load into an older one.
     // Stop the server `spare`, because it was unreachable when the dump was taken.

@@ -52,7 +52,7 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
     contracts.retain(|(stored, _)| stored["kind"] == "SecretContract");
     assert_eq!(contracts.len(), 4);
     for (stored, now) in &contracts {
-        assert_eq!(store::content(now.clone()), store::content(stored.clone()), "it is whole");
+        assert_eq!(store::content(now.clone()), store::content(stored.clone()), "the CRD has altered it");
     }
 
     // With a limit, the two stuck restarts could hide a restart that is due.

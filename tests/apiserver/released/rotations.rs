@@ -136,7 +136,7 @@ pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
     let release = StoredRelease::start(rows);
     release.cluster().kubectl(&["apply", "-k", &shipped("injection")]).success();
     for (stored, now) in release.objects() {
-        assert_eq!(store::content(now), store::content(stored), "it is whole");
+        assert_eq!(store::content(now), store::content(stored), "the current CRDs alter a stored object");
     }
     // Use the newest PostgreSQL under test, because the SQL dump from version 15 may not load into an older one.
     let main = server(*majors().last().unwrap());

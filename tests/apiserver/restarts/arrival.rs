@@ -65,6 +65,7 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
     wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     app.change_contract(&json!({"rotation": {"ignoreKeys": ["HASH"]}}));
     let proxy = app.start_proxy();
+    // A fault that does nothing only counts the requests that it matches.
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let reads = proxy
         .on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource().last() == Some(&"web"));
@@ -80,6 +81,7 @@ fn a_changed_secret_costs_one_read_of_each_object_and_one_write() {
 
     let writes = || proxy.requests().iter().filter(|write| write.target.contains("secretcontracts")).count();
     let requests = || [proxy.hits(reads), proxy.hits(lists), writes()];
+    // Expected: [reads of the contract, Secret and Deployment, lists of Pods, status writes].
     for (key, expected) in [("password", [3, 1, 1]), ("HASH", [3, 0, 1])] {
         let before = requests();
         app.write(&json!({"stringData": {key: "second"}}));
@@ -132,6 +134,7 @@ fn a_restart_that_an_older_covenant_has_left_blocked_still_happens() {
     app.until_pods_current("Unknown", "NoRecord");
     app.write(&json!({"stringData": {"proxy": ""}}));
     first.kill();
+    // Remove the status fields that the older version did not write.
     let mut workload = app.until_pods_current("False", "RestartBlocked")["status"]["workloads"][0].take();
     workload.as_object_mut().unwrap().retain(|field, _| field != "waitingSince" && field != "block");
     let content = json!({"envFromKeys": null, "addedKeys": null, "faultyKeys": null, "faults": null, "faultTime": null});

@@ -22,5 +22,6 @@ fn a_pod_that_has_waited_for_a_key_of_its_volume_is_not_restarted() {
     assert_eq!(content["addedKeys"], json!([{"key": "license", "time": content["changedTime"]}]));
     app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
+    // The release made generation 2. A restart would make it 3.
     assert_eq!(app.generation(), 2);
 }

@@ -1,4 +1,5 @@
 //! Tests that a fault in one Secret blocks the restarts of all contracts of a workload.
+//! A workload's generation starts at 1, and each edit or restart adds 1.
 
 use std::time::Duration;
 

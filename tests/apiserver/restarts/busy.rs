@@ -1,4 +1,5 @@
 //! Tests restarts while a busy API server answers some reads with 429.
+//! `with_ledger` lists the StatefulSet `ledger` after the Deployment `web`. Each edit or restart adds 1 to a generation.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -76,7 +77,7 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     app.start_pod(LONG_AGO);
     app.until_pods_current("True", "AllPodsCurrent");
 
-    // Each reconcile begins with this read.
+    // Count the reconciles, with a fault that does nothing. Each begins with this read.
     let reads = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
         read.resource() == ["secretcontracts", "web"]
     });

@@ -47,6 +47,7 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     let app = Application::with_fake_rollout("web");
     let command = format!("kubectl argo rollouts restart web --namespace {}", app.namespace);
     let proxy = app.start_proxy();
+    // A fault that does nothing only counts the requests that it matches.
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let _controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");

@@ -156,6 +156,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let app = Application::without_restart_on_change();
     app.kubectl("rollout status deployment/web").success();
     let proxy = app.start_proxy();
+    // A fault that does nothing only counts the requests that it matches.
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");

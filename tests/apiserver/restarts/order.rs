@@ -1,4 +1,5 @@
 //! Tests the order of a contract's restarts, and their waits.
+//! A workload's generation starts at 1, and each edit or restart adds 1.
 
 use covenant::api::names::SECRET_CHANGED_ANNOTATION;
 use harness::advice::shell;
@@ -119,6 +120,7 @@ fn a_plan_from_before_the_other_contract_was_read_restarts_nothing() {
     proxy.on_reads(usize::MAX, zone.fault(), |read| read.resource() == ["secretcontracts", "zone"]);
     proxy.on_writes(usize::MAX, dry_run.fault(), |write| write.resource() == ["statefulsets", "ledger"]);
     let _second = app.start_controller_via(&proxy, &app.flags_with_long_interval());
+    // A dry run shows that the restart is planned. Hold it until `zone` has been read, which outdates the plan.
     dry_run.until_holding();
 
     zone.open();

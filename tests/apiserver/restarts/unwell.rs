@@ -1,4 +1,5 @@
 //! Tests restarts in a cluster that is not well: full and dead nodes, releases that fail, and policies that refuse a patch.
+//! `with_ledger` lists the StatefulSet `ledger` after the Deployment `web`. Each edit or restart adds 1 to a generation.
 
 use std::sync::Arc;
 
@@ -189,7 +190,7 @@ fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
     assert!(waiting["message"].to_string().contains(&renewed), "{waiting}");
     app.start_pod(FUTURE);
     app.until_message_of("mail", 0, "no Pod runs with replaced content");
-    assert_eq!(app.generation(), 3, "the variable, and one restart");
+    assert_eq!(app.generation(), 3, "2 after the setup, plus one restart for both changes");
 }
 
 #[test]
@@ -268,6 +269,7 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
 fn the_pods_of_an_incomplete_rollout_are_not_listed_again_while_no_restart_waits() {
     let app = Application::with_ledger();
     let proxy = app.start_proxy();
+    // A fault that does nothing only counts the requests that it matches.
     let lists = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| read.resource() == ["pods"]);
     let _controller = app.start_controller_via(&proxy, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");

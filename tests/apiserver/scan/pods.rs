@@ -78,7 +78,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     let note = "1 running Pod of Deployment \"store\" started before the last write to Secret \"auth\"";
 
     write("other");
-    assert!(!scan().out.contains("started before"), "another manager's key is not the one that it takes");
+    assert!(!scan().out.contains("started before"), "the Pod does not use the key that was written");
     let written = write("password");
     let run = scan();
     assert!(run.code == 0 && run.out.contains(note) && !run.out.contains("CANARY"), "{}{}", run.out, run.err);

@@ -86,7 +86,7 @@ fn status_and_check_agree_with_the_controller() {
     let ready = covenant(admin, &target, "");
     assert_eq!(ready.code, 0, "{}", ready.out);
     assert!(ready.out.starts_with(&format!("SecretContract {namespace}/web is Ready\n")), "{}", ready.out);
-    wait_until("the Event of the change is told", || {
+    wait_until("status shows the Event ContractSatisfied", || {
         covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ")
     });
     for run in [before, unseen, output, all, preview, ready] {

@@ -1,4 +1,6 @@
 //! Commits after which the Secret in the cluster keeps its keys or its values.
+//! `expect(ready, input)` runs `covenant check --server` on the input, and asserts the Ready status that it predicts.
+//! A *maker* is an object that creates the Secret. `team.secret(keys)` stores the Secret, and `team.reader()` may not read makers.
 
 use harness::cluster;
 use harness::program::covenant;

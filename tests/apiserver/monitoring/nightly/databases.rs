@@ -161,6 +161,7 @@ fn each_fault_gives_one_alert_that_names_its_database_and_lasts() {
     );
 
     let superuser = server.sql("SELECT current_user");
+    // Lets only `users` log in. Switching the admin Secret makes the controller inspect the Instance at once.
     let admit = |users: &str, secret: &str| {
         server
             .postgresql
