@@ -21,7 +21,7 @@ fn database_for_shop(lab: &Lab) -> (String, Value) {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenants_own_database_already_exists() {
+fn a_tenant_binds_its_database_if_another_client_creates_it_first() {
     let lab = Arc::new(Lab::running("already-exists"));
     let rule = lab.just_before("BindDatabase", |lab| {
         let (name, spec) = database_for_shop(lab);
@@ -46,7 +46,7 @@ fn the_tenants_own_database_already_exists() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenants_own_database_already_exists_and_is_being_deleted() {
+fn a_tenant_waits_for_a_terminating_database_of_its_name_and_gets_a_new_one() {
     let lab = Arc::new(Lab::running("exists-deleting"));
     lab.just_before("BindDatabase", |lab| {
         let (name, spec) = database_for_shop(lab);

@@ -71,7 +71,7 @@ macro_rules! survives {
 }
 
 #[test]
-fn killed_after_the_binding_of_a_new_one() {
+fn binding_survives_a_crash_after_the_database_is_created() {
     assert_binding_survives("killed-after-binding", Asks::New, "BindDatabase", Lab::kill_after_write);
 }
 
@@ -96,7 +96,7 @@ survives! {
 
 #[test]
 #[ignore = "slow"]
-fn the_target_is_changed_before_binding_begins() {
+fn a_database_name_edited_just_before_binding_is_used() {
     let lab = lab_for("target-changed", Asks::New);
     lab.just_before("BeginBinding", |lab| {
         lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"database": "other"}}})).unwrap();
@@ -111,7 +111,7 @@ fn the_target_is_changed_before_binding_begins() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_is_labelled_before_the_completion() {
+fn a_label_added_during_binding_is_kept() {
     let lab = lab_for("labelled", Asks::New);
     lab.just_before("CompleteBinding", |lab| {
         lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
@@ -141,7 +141,7 @@ fn force_delete_before_completion(id: &str, again: bool) -> (Arc<Lab>, String) {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_is_gone_before_the_completion() {
+fn a_tenant_force_deleted_during_binding_leaves_its_database_released() {
     let (lab, first) = force_delete_before_completion("tenant-gone", false);
     let database = lab.get(DATABASE, "orders");
     assert_eq!(database["spec"]["tenantRef"]["uid"], first);
@@ -150,7 +150,7 @@ fn the_tenant_is_gone_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_is_recreated_before_the_completion() {
+fn a_tenant_recreated_during_binding_does_not_inherit_the_database() {
     let (lab, first) = force_delete_before_completion("tenant-recreated", true);
     let second = lab.until_reason(TENANT, "shop", "NotAvailable");
     assert_ne!(uid(&second), first);
@@ -160,7 +160,7 @@ fn the_tenant_is_recreated_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn a_foreign_database_has_the_generated_name() {
+fn a_foreign_database_with_the_generated_name_is_a_conflict_and_is_kept() {
     let lab = Arc::new(Lab::new("name-taken"));
     lab.instance("main");
     let tenant = lab.tenant("shop");
@@ -179,7 +179,7 @@ fn a_foreign_database_has_the_generated_name() {
 
 #[test]
 #[ignore = "slow"]
-fn admission_denies_the_creation() {
+fn a_tenant_whose_database_admission_denies_can_be_corrected() {
     let lab = lab_for("creation-denied", Asks::New);
     lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
@@ -197,7 +197,7 @@ fn admission_denies_the_creation() {
 
 #[test]
 #[ignore = "slow"]
-fn the_database_is_deleted_before_the_completion() {
+fn a_new_database_deleted_during_binding_is_replaced() {
     let lab = lab_for("database-deleted", Asks::New);
     lab.proxy.inject_once("CompleteBinding", lab.kill_before_write());
     create_shop(&lab, Asks::New);
@@ -217,7 +217,7 @@ fn the_database_is_deleted_before_the_completion() {
 
 #[test]
 #[ignore = "slow"]
-fn the_status_of_the_database_cannot_be_written() {
+fn a_tenant_is_bound_even_if_the_databases_status_cannot_be_written() {
     let lab = lab_for("record-forbidden", Asks::New);
     lab.proxy.inject_always("RecordBinding", Fault::Answer(403));
     create_shop(&lab, Asks::New);
@@ -269,7 +269,7 @@ fn manual_binding_gets_finalizers_and_claims() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_is_deleted_before_the_finalizer() {
+fn a_tenant_deleted_before_its_finalizer_is_added_gets_no_database() {
     let lab = lab_for("deleted-early", Asks::New);
     let hold = json!({"metadata": {"finalizers": ["example.com/hold"]}});
     // The Tenant will be terminating when the write arrives, so the API server rejects the new finalizer with 422.

@@ -46,7 +46,7 @@ fn a_lost_database_is_not_replaced() {
 
 #[test]
 #[ignore = "slow"]
-fn the_database_is_recreated_before_the_completion() {
+fn a_database_recreated_during_binding_is_bound_under_its_new_uid() {
     let lab = lab_with_available_orders("database-recreated");
     lab.proxy.inject_once("BindDatabase", lab.kill_after_write());
     lab.tenant_for("shop", "orders");
@@ -76,7 +76,7 @@ fn an_unused_database_can_be_deleted() {
 
 #[test]
 #[ignore = "slow"]
-fn cached_state_is_confirmed_by_a_live_read() {
+fn a_deleted_database_waits_for_its_tenant_while_the_tenant_cache_lags() {
     let lab = lab_with_orders_bound_to_shop("live-read");
     lab.proxy.pause_watch("postgresqltenants");
     lab.delete(DATABASE, "orders");

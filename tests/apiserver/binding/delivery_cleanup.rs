@@ -82,7 +82,7 @@ fn a_forbidden_removal_does_not_block_deletion() {
 
 #[test]
 #[ignore = "slow"]
-fn killed_after_the_removal() {
+fn deletion_survives_a_crash_after_the_external_secret_is_removed() {
     let (lab, tenant) = delivered("cleanup-crash");
     lab.proxy.inject_once("RemoveDelivery", lab.kill_after_write());
     lab.delete(TENANT, "shop");
@@ -116,7 +116,7 @@ fn register_unreachable_webhook(lab: &Lab) {
 
 #[test]
 #[ignore = "slow"]
-fn the_operators_webhook_is_unreachable() {
+fn an_unreachable_webhook_for_external_secrets_does_not_block_deletion() {
     let (lab, tenant) = delivered("cleanup-no-webhook");
     register_unreachable_webhook(&lab);
     lab.delete_and_wait(TENANT, "shop");
@@ -127,7 +127,7 @@ fn the_operators_webhook_is_unreachable() {
 
 #[test]
 #[ignore = "slow"]
-fn removal_is_refused_while_the_tenant_cannot_be_deleted() {
+fn a_forbidden_removal_is_tried_only_once_per_reconcile() {
     let (lab, _) = delivered("cleanup-retries");
     let refused = lab.proxy.inject_always("RemoveDelivery", Fault::Answer(403));
     let unanswered = lab.proxy.inject_always("RemoveTenantFinalizer", Fault::Answer(500));

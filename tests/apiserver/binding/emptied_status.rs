@@ -55,7 +55,7 @@ fn database_deleted_while_both_statuses_are_empty() {
 }
 
 #[test]
-fn an_emptied_record_is_put_back() {
+fn a_cleared_database_ref_is_restored_without_binding_again() {
     let (lab, name) = bound_and_stopped("record-restored");
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();

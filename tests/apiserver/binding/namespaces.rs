@@ -34,7 +34,7 @@ fn events_sent(lab: &Lab, namespace: &str) -> usize {
 
 #[test]
 #[ignore = "slow"]
-fn a_namespace_is_deleted_while_the_controller_is_down() {
+fn a_namespace_deleted_while_the_controller_is_down_only_releases_its_database() {
     let lab = Arc::new(Lab::running("controller-down"));
     lab.another_namespace("doomed-offline");
     lab.bound_tenant("doomed-offline/bound");
@@ -83,7 +83,7 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
 }
 
 /// Denies the deletion of Tenants until the policy binding `keep-tenants` is deleted.
-fn keep_tenants(lab: &Lab) {
+fn deny_tenant_deletion(lab: &Lab) {
     let (version, metadata) = ("admissionregistration.k8s.io/v1", json!({"name": "keep-tenants"}));
     let rule = json!({"apiGroups": [GROUP], "apiVersions": ["*"], "operations": ["DELETE"],
         "resources": ["postgresqltenants"]});
@@ -98,14 +98,14 @@ fn keep_tenants(lab: &Lab) {
 
 #[test]
 #[ignore = "slow"]
-fn a_namespace_is_gone_before_its_tenants() {
+fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     let lab = Arc::new(Lab::running("namespace-first"));
     lab.another_namespace("doomed-first");
     lab.bound_tenant("doomed-first/bound");
     wait_until("the binding is told", || events_sent(&lab, "doomed-first") > 0);
     lab.until_at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());
-    keep_tenants(&lab);
+    deny_tenant_deletion(&lab);
     lab.proxy.pause_watch("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");

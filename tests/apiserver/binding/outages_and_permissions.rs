@@ -41,7 +41,7 @@ fn binding_survives_an_admission_outage() {
 
 #[test]
 #[ignore = "slow"]
-fn admission_denies_the_binding_of_an_existing_database() {
+fn a_denied_binding_is_reported_and_retried_slowly() {
     let lab = Arc::new(Lab::running("binding-denied"));
     lab.fake_verified();
     lab.available_database("orders");
@@ -113,7 +113,7 @@ fn forged_available_phase_does_not_allow_binding() {
 
 #[test]
 #[ignore = "slow"]
-fn names_cannot_be_probed() {
+fn a_tenant_gets_the_same_message_for_a_bound_released_or_absent_database() {
     let lab = Arc::new(Lab::running("name-probing"));
     lab.fake_verified();
     for name in ["taken", "spare"] {
@@ -139,7 +139,7 @@ fn names_cannot_be_probed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_conflict_names_the_other_tenant_to_the_administrator() {
+fn a_bound_database_names_its_tenant_in_its_status() {
     let lab = Arc::new(Lab::running("tenant-column"));
     let bound = lab.bound_tenant("shop");
     let name = bound["status"]["databaseRef"]["name"].as_str().unwrap();

@@ -106,7 +106,7 @@ fn the_loser_gets_the_database_only_once_it_is_reopened() {
 
 #[test]
 #[ignore = "slow"]
-fn the_winner_is_deleted_with_the_database() {
+fn the_loser_stays_unbound_if_the_database_is_deleted_with_the_winner() {
     let lab = lab_with_available_orders("winner-deleted");
     let (winner, loser) = race_for_orders(&lab, "shop", "store");
     lab.set_reclaim_policy("orders", "Delete");
@@ -130,7 +130,7 @@ fn same_name_in_another_namespace_is_a_different_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn two_replicas_work_on_one_tenant() {
+fn two_replicas_create_one_database_per_tenant_without_a_conflict() {
     let lab = Arc::new(Lab::running("two-replicas"));
     let second = lab.second_replica();
     lab.bound_tenants("shop", 5);
@@ -146,7 +146,7 @@ fn two_replicas_work_on_one_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn the_database_changes_after_it_was_validated() {
+fn binding_keeps_a_concurrent_label_and_corrects_a_forged_status() {
     let lab = lab_with_available_orders("changed-meanwhile");
     lab.just_before("BindDatabase", |lab| {
         lab.patch(DATABASE, "orders", &json!({"metadata": {"labels": {"a": "b"}}})).unwrap();
@@ -176,7 +176,7 @@ fn a_database_that_is_no_longer_verified_is_not_bound() {
 
 #[test]
 #[ignore = "slow"]
-fn the_instance_is_recreated_with_the_same_name() {
+fn an_instance_recreated_during_binding_is_reported_as_changed() {
     let lab = lab_with_available_orders("instance-recreated");
     lab.just_before("BindDatabase", |lab| {
         lab.force_delete(INSTANCE, "main");
@@ -265,7 +265,7 @@ fn the_database_is_deleted_before_the_tenant_records_it() {
 
 #[test]
 #[ignore = "slow"]
-fn two_databases_name_one_tenant() {
+fn two_databases_that_name_one_tenant_report_a_conflict_and_are_kept() {
     let lab = Arc::new(Lab::new("two-databases"));
     lab.instance("main");
     let shop = lab.tenant_for("shop", "orders");

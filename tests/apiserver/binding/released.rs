@@ -206,7 +206,7 @@ fn released_databases_cause_no_writes() {
 
 #[test]
 #[ignore = "slow"]
-fn a_replace_without_the_binding_reopens_too() {
+fn a_merge_patch_that_removes_tenant_ref_reopens_too() {
     let (lab, first) = lab_with_released_orders("reopen-by-replace");
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Available");
@@ -217,7 +217,7 @@ fn a_replace_without_the_binding_reopens_too() {
 
 #[test]
 #[ignore = "slow"]
-fn the_tenant_is_restored_before_the_database() {
+fn a_database_restored_after_its_tenant_got_a_new_one_is_kept_but_not_ready() {
     let lab = Arc::new(Lab::running("restore-order"));
     let first = lab.bound_tenant("shop");
     let name = first["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();

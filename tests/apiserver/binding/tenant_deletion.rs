@@ -83,7 +83,7 @@ fn deleted_between_validation_and_binding() {
 
 #[test]
 #[ignore = "slow"]
-fn the_binding_lands_after_its_tenant_is_gone() {
+fn a_database_bound_after_its_tenant_is_gone_is_released() {
     let lab = lab_with_available_orders("late-binding");
     lab.just_before("BindDatabase", |lab| lab.force_delete(TENANT, "shop"));
     let shop = lab.tenant_for("shop", "orders");
@@ -163,7 +163,7 @@ fn killed_after_the_database_is_deleted() {
 
 #[test]
 #[ignore = "slow"]
-fn deleted_by_force() {
+fn a_force_deleted_tenant_leaves_its_database_released() {
     let lab = lab_with_available_orders("force-deleted");
     let shop = lab.bound_tenant_for("shop", "orders");
     lab.kill();
@@ -177,7 +177,7 @@ fn deleted_by_force() {
 
 #[test]
 #[ignore = "slow"]
-fn deleted_and_recreated_with_the_same_name() {
+fn a_recreated_tenant_does_not_get_its_former_database() {
     let lab = lab_with_orders_bound_to_shop("recreated");
     let store = lab.bound_tenant("store");
     for name in ["shop", "store"] {
@@ -232,7 +232,7 @@ fn a_server_that_is_down_does_not_block_deletion() {
 
 #[test]
 #[ignore = "slow"]
-fn a_tenant_in_conflict_never_owned_anything() {
+fn deleting_a_tenant_in_conflict_leaves_the_database_unchanged() {
     let lab = lab_with_orders_bound_to_shop("in-conflict");
     lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "Conflict");
@@ -266,7 +266,7 @@ fn every_propagation_policy_has_the_same_result() {
 
 #[test]
 #[ignore = "slow"]
-fn two_databases_name_a_deleted_tenant() {
+fn two_databases_that_name_a_deleted_tenant_are_retained_despite_policy_delete() {
     let lab = Arc::new(Lab::new("ambiguous"));
     lab.instance("main");
     let shop = lab.tenant_for("shop", "orders");

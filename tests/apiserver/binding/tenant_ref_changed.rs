@@ -37,7 +37,7 @@ fn identity(lab: &Lab, tenant: &Value) -> Value {
 }
 
 /// Deletes the Tenant `shop`, and asserts that another Tenant cannot bind its Database.
-fn delete_original_tenant(lab: &Lab) {
+fn assert_deleting_shop_does_not_free_its_database(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
@@ -52,7 +52,7 @@ fn delete_original_tenant(lab: &Lab) {
 
 /// Follows the advice in the Database's status message, and asserts that the waiting Tenant `thief` then gets the Database.
 /// The steps are: restore `spec.tenantRef`, wait for the phase Released, and remove `spec.tenantRef` again.
-fn restore_and_reopen(lab: &Lab) {
+fn assert_thief_is_bound_after_restore_and_reopen(lab: &Lab) {
     let record = lab.get(DATABASE, "orders")["status"]["tenantRef"].clone();
     set_tenant_ref(lab, &record);
     lab.until_reason(DATABASE, "orders", "Released");
@@ -63,7 +63,7 @@ fn restore_and_reopen(lab: &Lab) {
 
 #[test]
 #[ignore = "slow"]
-fn removed_without_the_webhook() {
+fn a_removed_tenant_ref_is_a_conflict_until_it_is_restored() {
     let lab = lab_with_bound_orders("ref-removed");
     let whole = tenant_ref(&lab);
     set_tenant_ref(&lab, &Value::Null);
@@ -80,7 +80,7 @@ fn removed_without_the_webhook() {
 
 /// Intercepts the write that marks the Tenant `shop` as Bound, and delays it for up to four seconds. Meanwhile, removes the
 /// Database's `spec.tenantRef` and lets a second Tenant try to take the Database.
-fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
+fn assert_removal_during_completion_binds_at_most_one_tenant(id: &str, is_emptied: bool) {
     let lab = lab_with_available_orders(id);
     let held_up = lab.just_before("CompleteBinding", move |lab| {
         if is_emptied {
@@ -105,13 +105,13 @@ fn remove_tenant_ref_during_completion(id: &str, is_emptied: bool) {
 #[test]
 #[ignore = "slow"]
 fn removed_while_the_binding_completes() {
-    remove_tenant_ref_during_completion("removed-in-flight", false);
+    assert_removal_during_completion_binds_at_most_one_tenant("removed-in-flight", false);
 }
 
 #[test]
 #[ignore = "slow"]
 fn removed_and_status_emptied_while_the_binding_completes() {
-    remove_tenant_ref_during_completion("emptied-in-flight", true);
+    assert_removal_during_completion_binds_at_most_one_tenant("emptied-in-flight", true);
 }
 
 #[test]
@@ -120,8 +120,8 @@ fn removed_and_the_tenant_is_deleted() {
     let lab = lab_with_bound_orders("removed-deleted");
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
-    delete_original_tenant(&lab);
-    restore_and_reopen(&lab);
+    assert_deleting_shop_does_not_free_its_database(&lab);
+    assert_thief_is_bound_after_restore_and_reopen(&lab);
 }
 
 #[test]
@@ -131,8 +131,8 @@ fn removed_before_it_is_recorded_and_the_tenant_is_deleted() {
     set_tenant_ref(&lab, &Value::Null);
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.proxy.clear();
-    delete_original_tenant(&lab);
-    restore_and_reopen(&lab);
+    assert_deleting_shop_does_not_free_its_database(&lab);
+    assert_thief_is_bound_after_restore_and_reopen(&lab);
 }
 
 #[test]
@@ -144,8 +144,8 @@ fn removed_with_its_record_and_the_tenant_is_deleted() {
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.start();
     lab.until_reason(DATABASE, "orders", "Conflict");
-    delete_original_tenant(&lab);
-    restore_and_reopen(&lab);
+    assert_deleting_shop_does_not_free_its_database(&lab);
+    assert_thief_is_bound_after_restore_and_reopen(&lab);
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn cannot_be_moved_to_another_tenant() {
 
 /// Moves `spec.tenantRef` to the Tenant `thief` by removing it and setting it again. Asserts that both Tenants report
 /// Conflict.
-fn move_to_another_tenant(lab: &Lab) {
+fn assert_moving_to_thief_is_a_conflict(lab: &Lab) {
     let thief = lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
     lab.kill();
@@ -200,7 +200,7 @@ fn move_to_another_tenant(lab: &Lab) {
 
 /// Resolves the conflict in favour of the original Tenant `shop`: removes the wrong `spec.tenantRef`, then restores the
 /// original.
-fn restore_to_shop(lab: &Lab) {
+fn assert_shop_is_bound_again_after_restore(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     let thief = lab.get(TENANT, "thief");
     lab.reopen("orders", &uid(&thief)).unwrap();
@@ -217,7 +217,7 @@ fn restore_to_shop(lab: &Lab) {
 
 /// Resolves the conflict in favour of the new Tenant `thief`: deletes the Tenant `shop`, then makes its Database available
 /// to other Tenants.
-fn delete_shop_and_reopen(lab: &Lab) {
+fn assert_thief_waits_for_a_reopen_after_shop_is_deleted(lab: &Lab) {
     let (shop, thief) = (lab.get(TENANT, "shop"), lab.get(TENANT, "thief"));
     lab.delete_and_wait(TENANT, "shop");
     lab.assert_invariants();
@@ -228,46 +228,46 @@ fn delete_shop_and_reopen(lab: &Lab) {
     assert_eq!(ready(&reported).unwrap().1, "Conflict");
     assert!(reported["status"]["databaseRef"].is_null(), "nor once the other is gone");
     lab.reopen("orders", &uid(&thief)).unwrap();
-    restore_and_reopen(lab);
+    assert_thief_is_bound_after_restore_and_reopen(lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_to_another_tenant_and_restored() {
     let lab = lab_with_bound_orders("moved-restored");
-    move_to_another_tenant(&lab);
-    restore_to_shop(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
+    assert_shop_is_bound_again_after_restore(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_restored() {
     let lab = bound_before_the_record("moved-unrecorded");
-    move_to_another_tenant(&lab);
-    restore_to_shop(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
+    assert_shop_is_bound_again_after_restore(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_and_the_recorded_tenant_is_deleted() {
     let lab = lab_with_bound_orders("moved-old-deleted");
-    move_to_another_tenant(&lab);
-    delete_shop_and_reopen(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
+    assert_thief_waits_for_a_reopen_after_shop_is_deleted(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_before_it_is_recorded_and_the_first_tenant_is_deleted() {
     let lab = bound_before_the_record("moved-early-deleted");
-    move_to_another_tenant(&lab);
-    delete_shop_and_reopen(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
+    assert_thief_waits_for_a_reopen_after_shop_is_deleted(&lab);
 }
 
 #[test]
 #[ignore = "slow"]
 fn moved_to_a_tenant_that_is_then_deleted() {
     let lab = lab_with_bound_orders("moved-new-deleted");
-    move_to_another_tenant(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete_and_wait(TENANT, "thief");
     lab.assert_invariants();
@@ -283,7 +283,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
 #[ignore = "slow"]
 fn moved_and_the_database_is_deleted() {
     let lab = lab_with_bound_orders("moved-db-deleted");
-    move_to_another_tenant(&lab);
+    assert_moving_to_thief_is_a_conflict(&lab);
     lab.delete_and_wait(TENANT, "shop");
     lab.delete_and_wait(DATABASE, "orders");
     lab.until_reason(TENANT, "thief", "NotAvailable");

@@ -23,7 +23,7 @@ fn read_errors() -> [Fault; 5] {
 ///
 /// `act` must trigger a reconcile. It is called once for each kind of read error, and once more after the reads work again.
 #[track_caller]
-fn while_reads_fail(
+fn assert_no_write_while_reads_fail(
     lab: &Lab,
     matches: impl Fn(&Request) -> bool + Copy + Send + 'static,
     act: impl Fn(usize),
@@ -63,7 +63,7 @@ fn a_tenant_that_cannot_be_read_is_not_gone() {
     // a read confirms that the Tenant is gone.
     lab.kill();
     lab.force_delete(TENANT, "shop");
-    while_reads_fail(&lab, shops, |_| lab.restart());
+    assert_no_write_while_reads_fail(&lab, shops, |_| lab.restart());
     lab.until_reason(DATABASE, "orders", "Released");
     lab.assert_invariants();
 }
@@ -78,7 +78,7 @@ fn a_database_that_cannot_be_read_is_not_lost() {
     // that the Database is gone.
     lab.kill();
     lab.force_delete(DATABASE, "orders");
-    while_reads_fail(&lab, its_database, |_| lab.restart());
+    assert_no_write_while_reads_fail(&lab, its_database, |_| lab.restart());
     lab.until_reason(TENANT, "shop", "DatabaseLost");
     lab.assert_invariants();
 }
@@ -90,8 +90,8 @@ fn a_list_that_fails_is_not_empty() {
     lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
     lab.until_quiet();
-    let carried = |read: &Request| read.target.contains("fieldSelector=spec.tenantRef.uid");
-    while_reads_fail(&lab, carried, |number| {
+    let databases_of_tenant = |read: &Request| read.target.contains("fieldSelector=spec.tenantRef.uid");
+    assert_no_write_while_reads_fail(&lab, databases_of_tenant, |number| {
         if number == 0 {
             lab.delete(TENANT, "shop");
         }
@@ -100,8 +100,8 @@ fn a_list_that_fails_is_not_empty() {
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.until_quiet();
-    let refers = |read: &Request| read.target.contains("fieldSelector=spec.instanceRef.name");
-    while_reads_fail(&lab, refers, |number| {
+    let databases_of_instance = |read: &Request| read.target.contains("fieldSelector=spec.instanceRef.name");
+    assert_no_write_while_reads_fail(&lab, databases_of_instance, |number| {
         if number == 0 {
             lab.delete(INSTANCE, "main");
         }
@@ -122,7 +122,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     let claims = |read: &Request| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "store"}});
-    while_reads_fail(&lab, claims, |number| {
+    assert_no_write_while_reads_fail(&lab, claims, |number| {
         if number == 0 {
             lab.create(TENANT, "store", &spec);
         }

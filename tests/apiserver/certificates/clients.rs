@@ -28,13 +28,13 @@ fn client_ca_is_enforced_except_on_the_health_port() {
     setup.start_webhook(&[format!("--client-ca-file={}", file.display())]);
     setup.until_ready();
     let bundle = ours.cert_pem();
-    let comes_in = |client: Option<&Pair>| setup.block_on(connect(setup.port, &bundle, client));
+    let connect_as = |client: Option<&Pair>| setup.block_on(connect(setup.port, &bundle, client));
     let refused = || setup.metric("covenant_tls_handshakes_total{result=\"client-refused\"}");
 
     let (right, wrong) = (client(&clients, 30), client(&others, 30));
-    comes_in(Some(&right)).unwrap();
+    connect_as(Some(&right)).unwrap();
     for (count, client) in [(1.0, None), (2.0, Some(&wrong)), (3.0, Some(&client(&clients, -10)))] {
-        comes_in(client).unwrap_err();
+        connect_as(client).unwrap_err();
         wait_until("it is counted", || refused() > count - 0.5);
         assert!((refused() - count).abs() < 0.1);
     }
@@ -43,8 +43,8 @@ fn client_ca_is_enforced_except_on_the_health_port() {
     // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();
     wait_until("the fault is told", || setup.log("webhook").contains("keeping the client CAs in use"));
-    comes_in(Some(&right)).unwrap();
+    connect_as(Some(&right)).unwrap();
     std::fs::write(&file, others.cert_pem()).unwrap();
-    eventually("the new authority counts", || comes_in(Some(&wrong)).ok());
-    comes_in(Some(&right)).unwrap_err();
+    eventually("the new authority counts", || connect_as(Some(&wrong)).ok());
+    connect_as(Some(&right)).unwrap_err();
 }

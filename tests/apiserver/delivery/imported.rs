@@ -10,7 +10,7 @@ use super::Team;
 const NAMESPACE: &str = "covenant-credentials";
 
 #[test]
-fn an_import_names_a_secret_with_a_login_that_nobody_else_uses() {
+fn an_import_is_refused_unless_its_secret_has_a_complete_unused_login() {
     let team = Team::new("imported");
     let store = team.store();
     let import = |mount: &str, path: &str| {

@@ -215,7 +215,7 @@ fn standby_forwards_requests_or_the_error_says_it_does_not() {
 
 #[test]
 #[ignore = "slow"]
-fn the_entries_that_3bbf7ba_stored_are_read_whole() {
+fn entries_stored_by_an_earlier_build_are_still_read() {
     let released: serde_json::Value = serde_json::from_str(include_str!("3bbf7ba.json")).unwrap();
     let bench = Bench::new(IN_MEMORY);
     let store = bench.store(&[]);
@@ -236,7 +236,7 @@ fn the_entries_that_3bbf7ba_stored_are_read_whole() {
 
 #[test]
 #[ignore = "slow"]
-fn a_self_signed_certificate_works_unless_it_is_a_cas() {
+fn a_self_signed_certificate_works_unless_it_is_marked_as_a_ca() {
     const REMEDY: &str = "basicConstraints=CA:FALSE";
     let bench = Bench::new(IN_MEMORY);
     let read = || bench.read(&bench.store(&[&format!("--openbao-ca-file={}", bench.vault.file("tls.crt"))]));

@@ -76,7 +76,7 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
 /// Vault is not restored with the cluster, so the restored Database finds the successor's working password there.
 #[test]
 #[ignore = "slow"]
-fn a_successors_password_in_the_store_proves_nothing_for_a_hand_back() {
+fn a_restored_tenant_cannot_take_back_a_database_that_another_tenant_now_uses() {
     let platform = Platform::new("bao-successor");
     let _operator = platform.operator();
     assert_successor_is_left_alone(&platform.world);

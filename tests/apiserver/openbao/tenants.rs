@@ -36,7 +36,7 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     lab.until_reason(TENANT, "shop", "Ready");
     let (database, id) = (world.database_of("shop"), platform.database_uid("shop"));
     let secret = uid(&platform.object("secret", DELIVERED));
-    let works_from = |place: &str| {
+    let assert_delivered_from = |place: &str| {
         let url = (place == "openbao").then(|| format!("{}/v1/secret/data/covenant/{id}", vault.address));
         for (kind, name) in [(TENANT, "shop"), (DATABASE, &database)] {
             lab.until(kind, name, place, |object| object["status"]["credentialURL"] == json!(url));
@@ -46,10 +46,10 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
         assert_eq!(uid(&platform.object("secret", DELIVERED)), secret, "the Secret was never missing");
         assert!(world.logs_in(&world.secret("shop")));
     };
-    works_from("openbao");
+    assert_delivered_from("openbao");
     let first = world.secret("shop");
     world.rotate_through_database("shop", "1");
-    works_from("openbao");
+    assert_delivered_from("openbao");
     assert!(!world.logs_in(&first));
     for write in lab.proxy.requests() {
         assert!(!write.target.contains("/secrets"), "{}", write.target);
@@ -66,9 +66,9 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
         lab.until(TENANT, "shop", "extended", |tenant| {
             tenant["status"]["installedExtensions"] == json!(extensions)
         });
-        works_from(from);
+        assert_delivered_from(from);
         world.rotate_through_database("shop", to);
-        works_from(to);
+        assert_delivered_from(to);
     }
     lab.until_quiet();
 

@@ -39,7 +39,7 @@ impl Succession {
 
     /// The Lease is lost before `request`. The former leader must send no change at all.
     #[track_caller]
-    fn lose_lease_before(&self, request: impl FnOnce()) {
+    fn assert_former_leader_refuses(&self, request: impl FnOnce()) {
         self.stop_successor();
         let earlier = self.world.server.log().len();
         let leader = self.start_leader(Fence::closed());
@@ -53,7 +53,7 @@ impl Succession {
     /// The Lease is lost while the message with `text`, which `request` causes, is on its way to the server. From then on, the
     /// answer to the query `kept` must not change.
     #[track_caller]
-    fn lose_lease_at(&self, text: &str, kept: &str, request: impl FnOnce()) {
+    fn assert_former_leader_stops_at(&self, text: &str, kept: &str, request: impl FnOnce()) {
         self.stop_successor();
         let release = self.wire.hold(text);
         let fence = Fence::open();
@@ -114,13 +114,13 @@ fn a_former_leader_stops_a_rotation() {
     world.tenant("shop", &rotating_database());
     let rotate = |request| world.annotate(TENANT, "shop", "rotate", request);
 
-    succession.lose_lease_before(|| rotate("1"));
+    succession.assert_former_leader_refuses(|| rotate("1"));
     assert!(world.logs_in(&world.until_rotated("shop", "1")));
 
     // The first statement opens the next login, and the second closes the previous one.
     for (request, statement) in [("2", "ALTER ROLE \"shop\" PASSWORD"), ("3", "ALTER ROLE \"shop\" NOLOGIN")]
     {
-        succession.lose_lease_at(statement, ACCESS, || rotate(request));
+        succession.assert_former_leader_stops_at(statement, ACCESS, || rotate(request));
         assert!(world.logs_in(&world.until_rotated("shop", request)));
     }
 }
@@ -138,13 +138,13 @@ fn a_former_leader_stops_a_revocation() {
         leaked = world.until_usable("shop");
     };
 
-    succession.lose_lease_before(|| revoke("1"));
+    succession.assert_former_leader_refuses(|| revoke("1"));
     until_replaced("1");
 
     // The first statement closes the login, and the second opens it with a new password.
     for (request, statement) in [("2", "ALTER ROLE \"shop\" NOLOGIN"), ("3", "ALTER ROLE \"shop\" PASSWORD")]
     {
-        succession.lose_lease_at(statement, ACCESS, || revoke(request));
+        succession.assert_former_leader_stops_at(statement, ACCESS, || revoke(request));
         until_replaced(request);
     }
 }
@@ -162,14 +162,14 @@ fn a_former_leader_neither_begins_nor_ends_a_grant() {
     let reader = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     let set_grants = |grants: &Value| world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
 
-    succession.lose_lease_before(|| set_grants(&reader));
+    succession.assert_former_leader_refuses(|| set_grants(&reader));
     let secret = world.until_usable("reports");
 
-    succession.lose_lease_before(|| set_grants(&json!([])));
+    succession.assert_former_leader_refuses(|| set_grants(&json!([])));
     wait_until("the grant has ended", || !world.logs_in(&secret));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
 
-    succession.lose_lease_at("GRANT CONNECT", ACCESS, || set_grants(&reader));
+    succession.assert_former_leader_stops_at("GRANT CONNECT", ACCESS, || set_grants(&reader));
     world.until_usable("reports");
 }
 
@@ -185,11 +185,11 @@ fn a_former_leader_stops_a_drop() {
     };
 
     let database = world.provision_database("shop");
-    succession.lose_lease_before(|| drop(world.drop_tenant("shop")));
+    succession.assert_former_leader_refuses(|| drop(world.drop_tenant("shop")));
     until_dropped(&database);
 
     let database = world.provision_database("shop");
-    succession.lose_lease_at("RENAME TO", OBJECTS, || drop(world.drop_tenant("shop")));
+    succession.assert_former_leader_stops_at("RENAME TO", OBJECTS, || drop(world.drop_tenant("shop")));
     until_dropped(&database);
 }
 
@@ -201,7 +201,7 @@ fn a_former_leader_does_not_drop_an_import_after_a_slow_login() {
     import(world);
     // A start-up message. Only for a drop does the owner log in to the administrator's database.
     let login = "user\0old\0database\0postgres\0";
-    succession.lose_lease_at(login, OBJECTS, || world.lab.delete(DATABASE, "old"));
+    succession.assert_former_leader_stops_at(login, OBJECTS, || world.lab.delete(DATABASE, "old"));
     world.lab.until_gone(DATABASE, "old");
     assert_eq!(world.databases_and_roles("old"), (0, 1));
 }

@@ -20,7 +20,7 @@ use harness::world::{World, database_controller, new_database};
 use harness::{PATIENCE, eventually, wait_until};
 use serde_json::json;
 
-const HELD: &str = "CREATE DATABASE \"shop\"";
+const HELD_STATEMENT: &str = "CREATE DATABASE \"shop\"";
 
 /// A new Tenant without a controller. Its `CREATE DATABASE` will wait at the proxy.
 struct Race {
@@ -34,7 +34,7 @@ impl Race {
         let (world, wire) = World::builder(id).start_wired();
         world.kill();
         log_changes(&world);
-        let release = wire.hold(HELD);
+        let release = wire.hold(HELD_STATEMENT);
         world.lab.create(TENANT, "shop", &new_database());
         Self { world, wire, release }
     }
@@ -70,12 +70,12 @@ impl Race {
     /// The changes that the server has logged after the held statement.
     fn later_changes(&self) -> Vec<String> {
         let log = self.world.server.log();
-        let (_, later) = log.split_once(HELD).expect("the held statement is logged");
+        let (_, later) = log.split_once(HELD_STATEMENT).expect("the held statement is logged");
         changes_in(later)
     }
 
     /// Asserts that the former leader, which must have ended, has left the remaining changes to its successor.
-    fn assert_successor_finishes(&self) {
+    fn assert_leader_stopped_and_successor_finishes(&self) {
         until_disconnected(&self.world);
         assert_eq!(self.later_changes(), [""; 0], "the former leader went on");
 
@@ -120,7 +120,7 @@ fn a_leader_whose_lease_is_taken_sends_no_further_change() {
     race.release_statement();
 
     let status = processes.wait(&leader.name, PATIENCE).expect("it ends");
-    race.assert_successor_finishes();
+    race.assert_leader_stopped_and_successor_finishes();
     assert_eq!(status.code(), Some(1));
     assert!(leader.log().contains("leadership is lost"), "{}", leader.log());
 }
@@ -147,7 +147,7 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     race.release_statement();
 
     processes.wait(&leader.name, PATIENCE).expect("it ends");
-    race.assert_successor_finishes();
+    race.assert_leader_stopped_and_successor_finishes();
 }
 
 /// The binary exits soon after its fence has closed. These controllers keep running, and may still write a status, so they
@@ -170,5 +170,5 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
         lab.all(DATABASE)[0]["status"].to_string().contains("no longer the leader")
     });
     running.kill();
-    race.assert_successor_finishes();
+    race.assert_leader_stopped_and_successor_finishes();
 }

@@ -107,7 +107,7 @@ pub(super) fn cluster_without_controller() -> &'static Cluster {
 #[test]
 #[ignore = "slow"]
 #[expect(clippy::print_stdout, reason = "a night's run shows how far it is with --nocapture")]
-fn a_leader_that_was_stopped_writes_nothing_once_another_one_leads() {
+fn a_paused_leader_sends_only_its_pending_writes_once_another_one_leads() {
     let cluster = cluster_without_controller();
 
     let mut leader = Controller::start_as(cluster, ACCOUNTS[0], "round", &[]);
