@@ -29,16 +29,16 @@ fn a_tenant_binds_its_database_if_another_client_creates_it_first() {
     });
     let shop = lab.bound_tenant("shop");
     lab.assert_invariants();
-    assert_eq!(lab.proxy.hits(rule), 1, "its own creation came too late");
+    assert_eq!(lab.proxy.hits(rule), 1, "the test must create the Database first");
     let steps = lab.write_steps();
     let reports =
         steps.iter().filter(|step| ["BeginBinding", "tenant-status"].contains(&step.as_str())).count();
-    assert_eq!(reports, 1, "and nobody heard of it: {steps:?}");
+    assert_eq!(reports, 1, "the lost race must cause no extra status write: {steps:?}");
     assert_eq!(shop["status"]["databaseRef"]["name"], format!("tenant-{}", uid(&shop)));
-    assert_eq!(lab.all(DATABASE).len(), 1, "and none of another name");
+    assert_eq!(lab.all(DATABASE).len(), 1, "no second Database may be created");
     assert!(
         !lab.events().iter().any(|event| event["reason"] == "Conflict"),
-        "nobody is in conflict with himself"
+        "a Tenant must not conflict with its own Database"
     );
     let database = lab.get(DATABASE, &format!("tenant-{}", uid(&shop)));
     assert_eq!(database["metadata"]["finalizers"], json!([names::DATABASE_FINALIZER]));
@@ -57,7 +57,7 @@ fn a_tenant_waits_for_a_terminating_database_of_its_name_and_gets_a_new_one() {
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
     let waiting = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
-    assert!(waiting["status"]["databaseRef"].is_null(), "it is not bound to what goes");
+    assert!(waiting["status"]["databaseRef"].is_null(), "a terminating Database must not be bound");
     let first = uid(&lab.get(DATABASE, &name));
     lab.assert_invariants();
     lab.remove_finalizers(DATABASE, &name);
@@ -128,13 +128,10 @@ fn a_finalizer_that_admission_removes_causes_no_hot_loop() {
     });
     let rule = lab.proxy.inject_always("AddTenantFinalizer", Fault::Change(change));
     lab.tenant("shop");
-    wait_until("it was tried in six passes", || lab.proxy.hits(rule) > 5 * 16);
+    // A reconcile gives up after 16 steps, so each one sends this write up to 16 times.
+    wait_until("the sixth reconcile has begun", || lab.proxy.hits(rule) > 5 * 16);
     std::thread::sleep(Duration::from_secs(4));
-    assert!(
-        lab.proxy.hits(rule) <= 7 * 16,
-        "each rests longer than the one before: {}",
-        lab.proxy.hits(rule)
-    );
+    assert!(lab.proxy.hits(rule) <= 7 * 16, "the reconciles must back off: {} writes", lab.proxy.hits(rule));
     lab.proxy.clear();
     lab.until_bound("shop");
     lab.assert_invariants();

@@ -186,12 +186,12 @@ fn a_tenant_whose_database_admission_denies_can_be_corrected() {
     });
     create_shop(&lab, Asks::New);
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
-    assert_eq!(tenant["status"]["phase"], "Pending", "the target can be put right");
+    assert_eq!(tenant["status"]["phase"], "Pending", "the spec must stay editable");
     lab.patch(TENANT, "shop", &json!({"spec": {"provision": {"loginRole": "shopkeeper"}}})).unwrap();
     lab.proxy.clear();
     let tenant = lab.until_bound("shop");
     assert_eq!(tenant["status"]["loginRole"], "shopkeeper");
-    assert!(lab.has_sent("BindDatabase-dry"), "tried without a trace first: {:?}", lab.write_steps());
+    assert!(lab.has_sent("BindDatabase-dry"), "a retry must begin with a dry run: {:?}", lab.write_steps());
     lab.assert_invariants();
 }
 

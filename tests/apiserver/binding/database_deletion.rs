@@ -38,7 +38,7 @@ fn a_lost_database_is_not_replaced() {
     lab.available_database("orders");
     lab.assert_invariants();
     let still = lab.get(TENANT, "shop");
-    assert_eq!(ready(&still).unwrap().1, "DatabaseLost", "a name is no identity");
+    assert_eq!(ready(&still).unwrap().1, "DatabaseLost", "a new Database of that name must not count");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
     lab.delete_and_wait(TENANT, "shop");
     lab.assert_invariants();
@@ -56,7 +56,7 @@ fn a_database_recreated_during_binding_is_bound_under_its_new_uid() {
     lab.database("orders");
     lab.start();
     let tenant = lab.until_bound("shop");
-    assert_ne!(tenant["status"]["databaseRef"]["uid"], first, "judged afresh");
+    assert_ne!(tenant["status"]["databaseRef"]["uid"], first, "the Tenant must record the new Database");
     lab.assert_invariants();
 }
 
@@ -87,7 +87,7 @@ fn a_deleted_database_waits_for_its_tenant_while_the_tenant_cache_lags() {
     lab.until_quiet();
     lab.delete(TENANT, "shop");
     std::thread::sleep(std::time::Duration::from_secs(2));
-    assert!(lab.find(DATABASE, "orders").is_some(), "the Tenant still lives, whatever the store shows");
+    assert!(lab.find(DATABASE, "orders").is_some(), "the Database must stay while its Tenant exists");
     lab.proxy.resume_watch("postgresqltenants");
     lab.until_gone(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
@@ -214,7 +214,7 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     );
     lab.delete(TENANT, "waits");
     lab.until_gone(INSTANCE, "main");
-    assert!(lab.find(TENANT, "goes").is_some(), "that one still names it");
+    assert!(lab.find(TENANT, "goes").is_some(), "the terminating Tenant must outlive the Instance");
     lab.assert_invariants();
 }
 

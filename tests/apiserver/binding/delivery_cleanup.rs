@@ -57,7 +57,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     let reads = |read: &Request| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.proxy.on_reads(usize::MAX, Fault::Answer(500), reads);
     lab.delete(TENANT, "shop");
-    wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
+    wait_until("a read has failed", || lab.proxy.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
     assert!(!lab.has_sent("RecordRelease"), "nothing is released before: {:?}", lab.write_steps());
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
@@ -111,7 +111,7 @@ fn register_unreachable_webhook(lab: &Lab) {
     lab.cluster().kubectl_with_input(&["apply", "-f", "-"], &away.to_string()).success();
     let delete =
         ["delete", "externalsecret", "main-shop-postgresql", "--dry-run=server", "-n", &lab.namespace];
-    wait_until("it is asked", || lab.is_refused(&delete));
+    wait_until("the webhook blocks deletions", || lab.is_refused(&delete));
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_forbidden_removal_is_tried_only_once_per_reconcile() {
     lab.delete(TENANT, "shop");
     wait_until("it is tried again", || lab.proxy.hits(unanswered) > 2);
     let (tried, times) = (lab.proxy.hits(refused), lab.proxy.hits(unanswered));
-    assert!(tried <= times + 2, "once a pass, not in circles: {tried} and {times}");
+    assert!(tried <= times + 2, "{tried} removals in {times} reconciles");
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.assert_invariants();

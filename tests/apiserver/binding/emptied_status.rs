@@ -97,7 +97,7 @@ fn a_forged_record_of_release_deletes_nothing() {
     assert_eq!(
         lab.get(DATABASE, &name)["status"]["release"]["policy"],
         "Retain",
-        "no word that nobody knows"
+        "the unknown policy Wipe must be replaced"
     );
 }
 
@@ -272,7 +272,7 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     let has_message = |shop: &Value| {
         message(shop).contains("status.databaseRef of this tenant names no PostgreSQLDatabase")
     };
-    let shop = lab.until(TENANT, "shop", "told", has_message);
+    let shop = lab.until(TENANT, "shop", "reporting the empty databaseRef", has_message);
     assert_eq!(
         (&shop["status"]["phase"], ready(&shop).unwrap().1.as_str()),
         (&json!("Lost"), "DatabaseLost")

@@ -38,7 +38,7 @@ fn a_namespace_deleted_while_the_controller_is_down_only_releases_its_database()
     let lab = Arc::new(Lab::running("controller-down"));
     lab.another_namespace("doomed-offline");
     lab.bound_tenant("doomed-offline/bound");
-    wait_until("the binding is told", || events_sent(&lab, "doomed-offline") > 0);
+    wait_until("the binding's Event is sent", || events_sent(&lab, "doomed-offline") > 0);
     lab.until_at_rest();
     lab.kill();
     lab.tenant("doomed-offline/new");
@@ -48,14 +48,9 @@ fn a_namespace_deleted_while_the_controller_is_down_only_releases_its_database()
     lab.until_namespace_gone("doomed-offline");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.assert_invariants();
-    assert_eq!(
-        lab.all(DATABASE).len(),
-        1,
-        "nothing is begun in a namespace that goes: {:?}",
-        lab.write_steps()
-    );
+    assert_eq!(lab.all(DATABASE).len(), 1, "the new Tenant must get no Database: {:?}", lab.write_steps());
     assert_eq!(lab.write_steps()[steps..], ["RecordRelease", "RemoveTenantFinalizer", "released"]);
-    assert_eq!(events_sent(&lab, "doomed-offline"), events, "and nothing is shouted into it");
+    assert_eq!(events_sent(&lab, "doomed-offline"), events, "a terminating namespace must get no Event");
 }
 
 #[test]
@@ -77,8 +72,8 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     lab.until_namespace_gone("doomed-no-webhook");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
-    let Err(kube::Error::Api(status)) = lab.would_create(TENANT, "late", &spec) else { panic!("it is back") };
-    assert_eq!(status.code, 500, "it is away all the while: {status:?}");
+    let Err(kube::Error::Api(status)) = lab.would_create(TENANT, "late", &spec) else { panic!("admitted") };
+    assert_eq!(status.code, 500, "the webhook must still be down: {status:?}");
     lab.assert_invariants();
 }
 
@@ -102,25 +97,27 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     let lab = Arc::new(Lab::running("namespace-first"));
     lab.another_namespace("doomed-first");
     lab.bound_tenant("doomed-first/bound");
-    wait_until("the binding is told", || events_sent(&lab, "doomed-first") > 0);
+    wait_until("the binding's Event is sent", || events_sent(&lab, "doomed-first") > 0);
     lab.until_at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());
     deny_tenant_deletion(&lab);
+    // Hide the new Tenant from the controller until the namespace is terminating.
     lab.proxy.pause_watch("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");
+    // A delay of zero changes nothing. The rule only counts the controller's reads of the namespace.
     let asked = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
         read.target.ends_with("/namespaces/doomed-first")
     });
     lab.proxy.resume_watch("postgresqltenants");
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
     // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
-    wait_until("it is asked whether the namespace goes", || lab.proxy.hits(asked) > 0);
+    wait_until("the controller reads the namespace", || lab.proxy.hits(asked) > 0);
     let new = lab.get(TENANT, "doomed-first/new");
-    assert!(new["metadata"]["deletionTimestamp"].is_null(), "it does not go yet");
+    assert!(new["metadata"]["deletionTimestamp"].is_null(), "the new Tenant must not be terminating yet");
     assert!(
         new["status"]["phase"].is_null() && new["metadata"]["finalizers"].is_null(),
-        "nothing is begun: {new:#}"
+        "binding must not begin: {new:#}"
     );
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
     lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
@@ -130,7 +127,7 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     assert_eq!(
         lab.write_steps()[steps.len()..],
         ["RecordRelease", "RemoveTenantFinalizer", "released"],
-        "no word of the other one"
+        "only the bound Tenant's release may be written"
     );
-    assert_eq!(events_sent(&lab, "doomed-first"), events, "and none is shouted into the namespace");
+    assert_eq!(events_sent(&lab, "doomed-first"), events, "a terminating namespace must get no Event");
 }

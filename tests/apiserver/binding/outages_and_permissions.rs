@@ -30,7 +30,7 @@ fn binding_survives_an_admission_outage() {
     let rule = lab.proxy.inject_always("BindDatabase", Fault::Answer(500));
     lab.tenant("shop");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionUnavailable");
-    assert_eq!(tenant["status"]["phase"], "Binding", "whether it was done is not known");
+    assert_eq!(tenant["status"]["phase"], "Binding", "after a 500, the Database may exist");
     let before = lab.proxy.hits(rule);
     std::thread::sleep(std::time::Duration::from_secs(3));
     assert!(lab.proxy.hits(rule) - before <= 3, "no busy loop");
@@ -127,7 +127,7 @@ fn a_tenant_gets_the_same_message_for_a_bound_released_or_absent_database() {
         .into_iter()
         .map(|(tenant, database)| {
             lab.tenant_for(tenant, database);
-            let found = lab.until(TENANT, tenant, "told", |tenant| ready(tenant).is_some());
+            let found = lab.until(TENANT, tenant, "reconciled", |tenant| ready(tenant).is_some());
             let text = message(&found);
             assert!(!text.contains(&uid(&owner)) && !text.contains("owner"), "{text}");
             text.replace(database, "x")
@@ -144,7 +144,7 @@ fn a_bound_database_names_its_tenant_in_its_status() {
     let bound = lab.bound_tenant("shop");
     let name = bound["status"]["databaseRef"]["name"].as_str().unwrap();
     let column = format!("{}/shop", lab.namespace);
-    lab.until(DATABASE, name, "told", |database| database["status"]["tenant"] == column.as_str());
+    lab.until(DATABASE, name, "reconciled", |database| database["status"]["tenant"] == column.as_str());
     lab.assert_invariants();
 }
 
@@ -153,7 +153,7 @@ fn a_spec_beyond_its_bounds_is_refused_by_the_crd() {
     let lab = Arc::new(Lab::running("oversized-spec"));
     let many: Vec<String> = (0..1000).map(|number| format!("extension_{number}")).collect();
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}, "extensions": many});
-    let Err(kube::Error::Api(status)) = lab.try_create(TENANT, "shop", &spec) else { panic!("it is taken") };
+    let Err(kube::Error::Api(status)) = lab.try_create(TENANT, "shop", &spec) else { panic!("admitted") };
     assert_eq!(status.code, 422);
     lab.assert_invariants();
 }

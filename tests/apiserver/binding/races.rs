@@ -139,7 +139,7 @@ fn two_replicas_create_one_database_per_tenant_without_a_conflict() {
     let events = lab.events();
     assert!(
         !events.iter().any(|event| event["reason"] == "Conflict"),
-        "nobody is in conflict with himself: {events:?}"
+        "a Tenant must not conflict with its own Database: {events:?}"
     );
     second.stop();
 }

@@ -27,7 +27,7 @@ fn denied_deletion_is_reported_on_the_database() {
     let refusal = Fault::Say(403, "deletion of databases needs a ticket".to_owned());
     lab.proxy.inject_always("DeleteDatabase", refusal);
     lab.delete_and_wait(TENANT, "shop");
-    lab.until(DATABASE, &name, "told", |database| message_contains(database, "needs a ticket"));
+    lab.until(DATABASE, &name, "denied", |database| message_contains(database, "needs a ticket"));
     lab.proxy.clear();
     lab.until_gone(DATABASE, &name);
     lab.assert_invariants();
@@ -41,7 +41,7 @@ fn denied_claim_is_reported_on_the_database() {
     let refusal = Fault::Say(403, "exceeded quota: leases".to_owned());
     lab.proxy.on_writes(usize::MAX, refusal, |write| point(write).starts_with("claim"));
     lab.database("orders");
-    lab.until(DATABASE, "orders", "told", |database| message_contains(database, "exceeded quota"));
+    lab.until(DATABASE, "orders", "denied", |database| message_contains(database, "exceeded quota"));
     lab.proxy.clear();
     lab.until_reason(DATABASE, "orders", "Available");
     lab.assert_invariants();

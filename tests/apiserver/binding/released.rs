@@ -105,7 +105,7 @@ fn a_reopened_database_that_is_invalid_stays_unavailable() {
     let (lab, first) = lab_with_released_orders("reopen-invalid");
     *lab.observer.verified_mut() = vec!["another instance".to_owned()];
     lab.reopen("orders", &first).unwrap();
-    lab.until(DATABASE, "orders", "told", |database| {
+    lab.until(DATABASE, "orders", "reconciled", |database| {
         ready(database).is_some_and(|(status, reason)| status == "False" && reason != "Released")
     });
     lab.assert_invariants();
@@ -160,7 +160,7 @@ fn a_restored_status_is_not_trusted() {
         &json!({"phase": "Bound", "databaseRef": {"name": "orders", "uid": "of-another-life"}}),
     );
     lab.start();
-    let shop = lab.until(TENANT, "shop", "told", |tenant| {
+    let shop = lab.until(TENANT, "shop", "reconciled", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| reason == "DatabaseLost" || reason == "Conflict")
     });
     assert_eq!(shop["status"]["databaseRef"]["uid"], "of-another-life", "never repaired");
@@ -231,7 +231,7 @@ fn a_database_restored_after_its_tenant_got_a_new_one_is_kept_but_not_ready() {
     lab.start();
     lab.until_bound("shop");
     lab.create(DATABASE, &name, &spec);
-    let restored = lab.until(DATABASE, &name, "told", |database| ready(database).is_some());
+    let restored = lab.until(DATABASE, &name, "reconciled", |database| ready(database).is_some());
     lab.assert_invariants();
     assert!(restored["metadata"]["deletionTimestamp"].is_null(), "nothing is dropped");
     let restored = lab.get(DATABASE, &name);

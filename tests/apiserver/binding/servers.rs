@@ -202,7 +202,7 @@ fn assert_identity_changed(world: &FakeServer, before: &[Value]) {
     lab.until_reason(TENANT, "late", "NotAvailable");
     lab.tenant("later");
     let later = lab.until_reason(TENANT, "later", "InstanceIdentityChanged");
-    assert_eq!(later["status"]["phase"], "Pending", "its target is not fixed");
+    assert_eq!(later["status"]["phase"], "Pending", "its spec must stay editable");
     lab.assert_invariants();
 }
 
@@ -252,7 +252,7 @@ fn new_system_identifier_needs_confirmation() {
     assert_eq!(
         ready(&lab.get(INSTANCE, "main")).unwrap().1,
         "InstanceIdentityChanged",
-        "that is another one"
+        "confirming a wrong identifier must change nothing"
     );
     confirm("7002");
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
@@ -321,7 +321,7 @@ fn silent_instance_blocks_only_its_own_databases() {
         });
         assert_eq!(repeats.count(), 1, "{:#}", write.body);
     }
-    assert!(hole.accept().is_err(), "this version connects to no server");
+    assert!(hole.accept().is_err(), "the fake backend must open no connection");
     lab.until_silent();
     lab.assert_invariants_now();
 }

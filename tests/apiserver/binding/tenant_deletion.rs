@@ -91,7 +91,7 @@ fn a_database_bound_after_its_tenant_is_gone_is_released() {
     assert!(lab.find(TENANT, "shop").is_none());
     let release = &database["status"]["release"];
     assert_eq!(release["tenantRef"]["uid"], uid(&shop));
-    assert_eq!(release["completed"], Value::Null, "nobody can say");
+    assert_eq!(release["completed"], Value::Null, "without the Tenant, completion is unknown");
     lab.assert_invariants();
 }
 

@@ -41,10 +41,10 @@ fn assert_deleting_shop_does_not_free_its_database(lab: &Lab) {
     let shop = lab.get(TENANT, "shop");
     lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
-    assert_eq!(database["status"]["tenantRef"], identity(lab, &shop), "it is on record whose it was");
+    assert_eq!(database["status"]["tenantRef"], identity(lab, &shop), "the owner must stay recorded");
     assert!(message(&database).contains("spec.tenantRef names no tenant"), "{}", message(&database));
     lab.tenant_for("thief", "orders");
-    lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
+    lab.until(TENANT, "thief", "reconciled", |tenant| ready(tenant).is_some());
     lab.assert_invariants();
     assert!(tenant_ref(lab).is_null(), "nobody else gets it");
     assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
@@ -70,7 +70,7 @@ fn a_removed_tenant_ref_is_a_conflict_until_it_is_restored() {
     lab.until_reason(TENANT, "shop", "Conflict");
     lab.until_reason(DATABASE, "orders", "Conflict");
     lab.tenant_for("thief", "orders");
-    lab.until(TENANT, "thief", "told", |tenant| ready(tenant).is_some());
+    lab.until(TENANT, "thief", "reconciled", |tenant| ready(tenant).is_some());
     lab.assert_invariants();
     assert!(tenant_ref(&lab).is_null(), "nobody else gets it");
     set_tenant_ref(&lab, &whole);
@@ -95,7 +95,7 @@ fn assert_removal_during_completion_binds_at_most_one_tenant(id: &str, is_emptie
     });
     lab.tenant_for("shop", "orders");
     wait_until("CompleteBinding was held up", || lab.proxy.hits(held_up) > 0);
-    let shop = lab.until(TENANT, "shop", "told", |tenant| {
+    let shop = lab.until(TENANT, "shop", "reconciled", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| !matches!(reason.as_str(), "Binding" | "BindingComplete"))
     });
     lab.assert_invariants();
@@ -172,7 +172,7 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
 fn cannot_be_moved_to_another_tenant() {
     let lab = lab_with_bound_orders("move-refused");
     let other = json!({"spec": {"tenantRef": {"namespace": "a", "name": "b", "uid": "c"}}});
-    let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("it is taken") };
+    let Err(kube::Error::Api(status)) = lab.patch(DATABASE, "orders", &other) else { panic!("admitted") };
     assert_eq!(status.code, 422);
     lab.until_bound("shop");
     lab.assert_invariants();
@@ -226,7 +226,7 @@ fn assert_thief_waits_for_a_reopen_after_shop_is_deleted(lab: &Lab) {
     assert!(message(&database).contains("even if it is gone"), "{}", message(&database));
     let reported = lab.get(TENANT, "thief");
     assert_eq!(ready(&reported).unwrap().1, "Conflict");
-    assert!(reported["status"]["databaseRef"].is_null(), "nor once the other is gone");
+    assert!(reported["status"]["databaseRef"].is_null(), "thief must stay unbound after shop is gone");
     lab.reopen("orders", &uid(&thief)).unwrap();
     assert_thief_is_bound_after_restore_and_reopen(lab);
 }
@@ -271,7 +271,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete_and_wait(TENANT, "thief");
     lab.assert_invariants();
-    assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "what it left is not released");
+    assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "it must not become Released");
     let shop = lab.get(TENANT, "shop");
     lab.reopen("orders", &thief).unwrap();
     set_tenant_ref(&lab, &identity(&lab, &shop));

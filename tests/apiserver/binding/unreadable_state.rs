@@ -39,7 +39,7 @@ fn assert_no_write_while_reads_fail(
         let rule = lab.proxy.on_reads(usize::MAX, fault, fails);
         current.store(number, Ordering::SeqCst);
         act(number);
-        wait_until("it is read in vain", || lab.proxy.hits(rule) > 0);
+        wait_until("a read has failed", || lab.proxy.hits(rule) > 0);
         // Give the controllers time to act wrongly on the failed read.
         std::thread::sleep(Duration::from_millis(700));
         assert_eq!(lab.write_steps(), steps, "nothing follows from a read that failed");
@@ -130,7 +130,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     });
     lab.until_reason(TENANT, "store", "Conflict");
     lab.assert_invariants();
-    assert_eq!(lab.claims(), holders, "nobody has lost one");
+    assert_eq!(lab.claims(), holders, "the Leases must be unchanged");
 }
 
 /// Kills the controllers, clears the status of these objects, and starts the controllers again.
@@ -244,7 +244,7 @@ fn the_invariant_checker_knows_the_controllers_writes() {
         lab.write_steps()
     );
     lab.assert_invariants();
-    assert_eq!(lab.own_versions(), 7, "and no version of ours is taken for somebody else's");
+    assert_eq!(lab.own_versions(), 7, "the checker must attribute all seven writes to the controllers");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
     lab.assert_invariants();

@@ -53,7 +53,7 @@ fn clock_skew_changes_nothing() {
         let before = versions(&lab);
         lab.restart();
         lab.assert_invariants();
-        assert_eq!(versions(&lab), before, "nothing is put right, again or for ever");
+        assert_eq!(versions(&lab), before, "skewed timestamps must cause no write");
         // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
         lab.reopen("orders", &first).unwrap();
         lab.until_bound("waits");
@@ -144,7 +144,7 @@ fn rollback_preserves_state_of_a_newer_version() {
         lab.until_quiet();
         next.stop();
         lab.assert_invariants();
-        assert_eq!(versions(&lab), before, "nothing goes back and forth");
+        assert_eq!(versions(&lab), before, "neither replica may rewrite an object");
     }
     // When this controller updates the objects, it must keep the newer version's finalizer and condition.
     lab.delete(TENANT, "shop0");

@@ -43,12 +43,12 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     assert_eq!(wrote(&format!("secrets/{LEAF}")), 1);
     assert_eq!(wrote("validatingwebhookconfigurations/covenant"), 2, "the bundle, then failurePolicy");
     let log = setup.log("controller");
-    assert!(!log.contains("PRIVATE KEY") && !log.contains("UFJJVkFURSBLRV"), "a key is told");
+    assert!(!log.contains("PRIVATE KEY") && !log.contains("UFJJVkFURSBLRV"), "the log has a private key");
 
     // A restarted controller must reuse the existing CA, certificate and configuration without writing to them.
     setup.kill("controller");
     setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
-    wait_until("the canary has come back again", || {
+    wait_until("the controller has probed the webhook again", || {
         setup.log("controller").contains("certificates: SendCanary done")
     });
     std::thread::sleep(Duration::from_secs(1));
@@ -101,7 +101,7 @@ fn an_installation_with_files_becomes_self_managed() {
     let apply = ["apply", "-k", &shipped("rbac/certificates")];
     assert!(
         setup.cluster.kubectl(&apply).failure().contains("field is immutable"),
-        "else there were nothing to explain"
+        "applying must fail until the old Secret is deleted"
     );
 
     setup.apply_configuration();

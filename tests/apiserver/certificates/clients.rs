@@ -33,6 +33,7 @@ fn client_ca_is_enforced_except_on_the_health_port() {
 
     let (right, wrong) = (client(&clients, 30), client(&others, 30));
     connect_as(Some(&right)).unwrap();
+    // No certificate, a certificate from another CA, and an expired one.
     for (count, client) in [(1.0, None), (2.0, Some(&wrong)), (3.0, Some(&client(&clients, -10)))] {
         connect_as(client).unwrap_err();
         wait_until("it is counted", || refused() > count - 0.5);
@@ -42,9 +43,9 @@ fn client_ca_is_enforced_except_on_the_health_port() {
 
     // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();
-    wait_until("the fault is told", || setup.log("webhook").contains("keeping the client CAs in use"));
+    wait_until("the error is logged", || setup.log("webhook").contains("keeping the client CAs in use"));
     connect_as(Some(&right)).unwrap();
     std::fs::write(&file, others.cert_pem()).unwrap();
-    eventually("the new authority counts", || connect_as(Some(&wrong)).ok());
+    eventually("a client of the new CA is accepted", || connect_as(Some(&wrong)).ok());
     connect_as(Some(&right)).unwrap_err();
 }

@@ -69,7 +69,7 @@ fn controller_recovers_from_a_crash_at_any_write() {
     setup.start_webhook(&[]);
     let seconds = SignedDuration::from_secs;
     let lifetimes = Lifetimes { authority: seconds(3600), leaf: seconds(600), seen_after: seconds(1) };
-    restart_until(&proxy, &place, lifetimes, "it comes to refuse", || setup.is_strict());
+    restart_until(&proxy, &place, lifetimes, "failurePolicy is Fail", || setup.is_strict());
     setup.until_ready();
     let begun = killed.load(Ordering::Relaxed);
     assert!(begun >= 8, "authority, leaf, bundle and failurePolicy, twice each: {begun}");

@@ -46,7 +46,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!(writes(&setup), before + EDITS, "one write for each edit");
     for (patch, name) in &edits() {
-        wait_until(&format!("{name} is told of {patch}"), || {
+        wait_until(&format!("an Event names {name} after {patch}"), || {
             drift_events(&setup).iter().any(|note| note.contains(name))
         });
     }
@@ -99,7 +99,7 @@ fn user_owned_fields_are_left_alone() {
     let found = setup.configuration();
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
-    assert_eq!(writes(&setup), before, "nothing of it is the controller's");
+    assert_eq!(writes(&setup), before, "the controller must not revert these edits");
     // The controller must still revert an edit to a field that it owns, without resetting the user's URL.
     edit(&setup, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     wait_until("the time limit is put back", || setup.configuration()["webhooks"][0]["timeoutSeconds"] == 5);

@@ -86,7 +86,7 @@ fn emergency_recipe_unblocks_writes_and_can_be_undone() {
     setup.cluster.kubectl_with_input(&["apply", "-f", "-"], &overlay_configuration(setup)).success();
     wait_until("the bundle is back", || setup.entries().iter().all(|(bundle, _)| !bundle.is_empty()));
     apply("emergency").success();
-    assert!(!setup.is_strict(), "nobody has answered yet");
+    assert!(!setup.is_strict(), "failurePolicy must stay Ignore until the webhook answers");
     setup.start_webhook(&[]);
     setup.until_strict();
     setup.create_faulty().failure();

@@ -11,7 +11,7 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     let setup = CertificateSetup::new();
     setup.apply_configuration();
     setup.start_controller(&["--leader-elect=false"]);
-    assert!(!setup.is_strict(), "nobody answers");
+    assert!(!setup.is_strict(), "failurePolicy must stay Ignore until the webhook answers");
 
     // Set `caBundle` the way cert-manager's CA injector would.
     let ours = authority();

@@ -15,16 +15,16 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     let (code, text) = setup.health("/readyz").unwrap();
     assert_eq!(code, 503);
     assert!(text.contains("[-]certificate failed: "), "{text}");
-    eventually("the reason is told", || {
+    eventually("readiness reports the missing Secret", || {
         let (_, text) = setup.health("/readyz/certificate")?;
         text.contains("cannot read Secret \"covenant-system/covenant-webhook-tls\": it does not exist")
             .then_some(())
     });
     let ours = authority();
-    assert!(setup.shown(&ours.cert_pem()).is_err(), "there is nothing to show");
+    assert!(setup.shown(&ours.cert_pem()).is_err(), "TLS must fail without a certificate");
     // Create the Secret from the manifests, in which it is empty.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
-    eventually("the new reason is told", || {
+    eventually("readiness reports the empty Secret", || {
         setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
     });
     let pair = good(&ours);
@@ -59,7 +59,7 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
         let line = key.lines().nth(1).unwrap();
         let encoded = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, key);
         for text in [&log, &readiness] {
-            assert!(!text.contains(line) && !text.contains(&encoded), "a key is told");
+            assert!(!text.contains(line) && !text.contains(&encoded), "a private key has leaked");
         }
     }
 }

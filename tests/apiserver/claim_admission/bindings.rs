@@ -24,6 +24,7 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
     let other = existing(&shop, "other", "something-else");
     let other_uid = covenant.created(&other);
     let gone = "00000000-0000-4000-8000-000000000000";
+    // A wrong UID, a Tenant that requests another Database, and a Tenant that does not exist.
     for (tenant, uid) in
         [(&asks, gone), (&other, other_uid.as_str()), (&existing(&shop, "nobody", "x"), uid.as_str())]
     {

@@ -61,7 +61,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
     refused("a name taken before", || covenant.dry_run(&dynamic(&shop, "before", "main")));
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
     covenant.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
-    assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "what is known stays known");
+    assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "the webhook must stay ready");
     covenant.cluster.processes().start_again(KUBE_APISERVER).unwrap();
     covenant.cluster.wait_until_ready().unwrap();
     covenant.wait_until_asked();

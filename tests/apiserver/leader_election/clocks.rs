@@ -36,7 +36,7 @@ fn lease_expiry_uses_the_local_clock() {
         let lease = get(&["lease", &namespace, "covenant-controller"]);
         let taken: Timestamp = lease["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
         let waited = taken.duration_since(begun).as_secs();
-        assert!(waited >= 15, "{namespace}: the other one's time was not out: {waited} s");
+        assert!(waited >= 15, "{namespace}: the 15 s Lease was taken after only {waited} s");
         assert_eq!(lease["spec"]["leaseTransitions"], Value::from(5));
         assert_eq!(controller.stop(), Some(0));
     }

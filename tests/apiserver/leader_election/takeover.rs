@@ -26,7 +26,7 @@ fn standby_replica_takes_over() {
     wait_until("the first leads", || leads(&first));
     let second = Controller::start("second", &arguments);
     wait_until("the second has seen the Lease", || second.log().contains("waiting for the Lease"));
-    assert_eq!(second.ready().http("/readyz"), (200, "ok".to_owned()), "whoever waits is ready");
+    assert_eq!(second.ready().http("/readyz"), (200, "ok".to_owned()), "a standby must be ready");
     assert!(!leads(&second));
 
     // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.

@@ -16,6 +16,7 @@ use super::proxy::VaultProxy;
 fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     let platform = Platform::new("bao-twin");
     let (world, operator) = (&platform.world, platform.operator());
+    // The logins alternate between `shop` and `_shop`. Only the External Secrets Operator can update the Secret.
     let first = world.tenant("shop", &rotating_database());
     drop(operator);
     world.annotate(TENANT, "shop", "rotate", "1");
@@ -46,6 +47,7 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
         vault.seal();
         crashed.upgrade().inspect(|world| world.kill());
     };
+    // The first write stores the next password. Crash before the second makes it current, when the server already has it.
     proxy.fail_after(1, Fault::KillBefore(Arc::new(seal)));
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());

@@ -2,6 +2,9 @@
 //!
 //! The tests hold back `CREATE DATABASE`, because the controller waits two minutes for its answer. `changes` does
 //! the same for the work on a database that exists.
+//!
+//! Otherwise two replicas would change the same roles at once. The *fence* prevents that: the controller checks it before
+//! each change, and it closes when the leadership ends.
 
 mod changes;
 
@@ -43,7 +46,7 @@ impl Race {
     fn start_leader(&self) -> Controller {
         let lab = &self.world.lab;
         let leader = Controller::start_with(lab.cluster(), &lab.proxy.kubeconfig, &lab.namespace, &[]);
-        eventually("the statement is held", || {
+        eventually("the proxy holds CREATE DATABASE", || {
             if self.wire.has_matched() {
                 return Some(());
             }
@@ -77,12 +80,12 @@ impl Race {
     /// Asserts that the former leader, which must have ended, has left the remaining changes to its successor.
     fn assert_leader_stopped_and_successor_finishes(&self) {
         until_disconnected(&self.world);
-        assert_eq!(self.later_changes(), [""; 0], "the former leader went on");
+        assert_eq!(self.later_changes(), [""; 0], "the former leader sent another change");
 
         self.world.start();
         self.world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(self.world.logs_in(&self.world.secret("shop")));
-        assert!(!self.later_changes().is_empty(), "no change was left to make");
+        assert!(!self.later_changes().is_empty(), "the successor had no work, so the test proves nothing");
     }
 }
 
@@ -119,7 +122,7 @@ fn a_leader_whose_lease_is_taken_sends_no_further_change() {
     let _ = processes.wait(&leader.name, lease::DEADLINE);
     race.release_statement();
 
-    let status = processes.wait(&leader.name, PATIENCE).expect("it ends");
+    let status = processes.wait(&leader.name, PATIENCE).expect("the leader exits");
     race.assert_leader_stopped_and_successor_finishes();
     assert_eq!(status.code(), Some(1));
     assert!(leader.log().contains("leadership is lost"), "{}", leader.log());
@@ -132,6 +135,7 @@ fn a_leader_whose_lease_is_taken_sends_no_further_change() {
 fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     let race = Race::new("lease-given-up");
     let lab = &race.world.lab;
+    // Nothing is killed: the callback only sleeps. So the Lease is released, but the leader keeps waiting for the answer.
     let withhold_answer = Fault::KillAfter(Arc::new(|| std::thread::sleep(request::TIME_LIMIT)));
     lab.proxy.on_writes(1, withhold_answer, |write| {
         write.resource() == ["leases", ELECTION_LEASE] && write.body["spec"]["holderIdentity"] == ""
@@ -146,7 +150,7 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     race.take_lease();
     race.release_statement();
 
-    processes.wait(&leader.name, PATIENCE).expect("it ends");
+    processes.wait(&leader.name, PATIENCE).expect("the leader exits");
     race.assert_leader_stopped_and_successor_finishes();
 }
 
@@ -161,7 +165,7 @@ fn a_running_reconcile_stops_at_a_closed_fence() {
     let running = controllers::start_with(&lab.proxy.kubeconfig, |client| {
         database_controller(client, fence.clone(), &[])
     });
-    wait_until("the statement is held", || race.wire.has_matched());
+    wait_until("the proxy holds CREATE DATABASE", || race.wire.has_matched());
     fence.close();
     race.release_statement();
 

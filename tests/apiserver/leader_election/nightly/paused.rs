@@ -121,7 +121,7 @@ fn a_paused_leader_sends_only_its_pending_writes_once_another_one_leads() {
         let taken: Timestamp = lease(cluster)["spec"]["acquireTime"].as_str().unwrap().parse().unwrap();
         cluster.processes().signal(&leader.name, Signal::CONT);
         let status = cluster.processes().wait(&leader.name, PATIENCE).expect("it ends");
-        assert_eq!(status.code(), Some(1), "it says that it was overtaken");
+        assert_eq!(status.code(), Some(1), "a leader that has lost its Lease must exit with 1");
         until_bound(cluster, 40, &next);
         let user = format!("system:serviceaccount:covenant-system:{old}");
         let late = |event: &AuditEvent| {
