@@ -107,7 +107,7 @@ fn instance_and_claims_are_validated_together_and_absent_objects_are_ignored() {
 }
 
 #[test]
-fn terminating_holder_and_existing_error_are_only_warnings() {
+fn a_conflict_is_only_a_warning_if_the_holder_is_released_or_it_is_not_new() {
     let released = with(&database("legacy", "orders", "owner"), "/status", json!({"phase": "Released"}));
     let (code, results) = check(&[tenant("shop", "orders"), released.clone()], None);
     assert_eq!(results[0].1, "Valid");

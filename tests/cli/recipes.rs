@@ -199,7 +199,7 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
 }
 
 #[test]
-fn the_second_step_fails_only_on_a_new_secret_without_a_source() {
+fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
     let repository = Repository::new("second-step", LONG);
     std::fs::copy(recipes().join("covenant.yaml"), repository.0.join(".covenant.yaml")).unwrap();
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];

@@ -70,7 +70,7 @@ pub fn web(pod: Value) -> Value {
 }
 
 #[test]
-fn every_kind_of_user_is_checked() {
+fn references_of_workloads_ingresses_and_image_pulls_are_checked() {
     for kind in ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Rollout"] {
         assert_eq!(
             found(&[], &[mail(), workload(kind, "a", taking("mail", &["login"]))]),
@@ -132,7 +132,7 @@ fn only_a_misspelled_kind_is_reported_as_one() {
 }
 
 #[test]
-fn a_pattern_without_keys_does_not_hide_the_errors_of_makers() {
+fn made_elsewhere_hides_a_missing_key_only_if_it_lists_that_key() {
     let objects = [external("mail", "token", json!({})), web(taking("mail", &["login"]))];
     for (pattern, expected) in
         [("*", "error KeyNotMade"), ("default/*", "error KeyNotMade"), ("mail:login", "")]
@@ -142,7 +142,7 @@ fn a_pattern_without_keys_does_not_hide_the_errors_of_makers() {
 }
 
 #[test]
-fn short_names_and_byproducts_are_similar_only_after_a_small_typing_error() {
+fn short_or_operator_made_names_are_suggested_only_for_a_small_typo() {
     let cluster =
         json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "metadata": {"name": "shop-db"}});
     for (name, expected) in [
@@ -343,7 +343,7 @@ fn a_reference_without_a_name_is_invalid() {
 }
 
 #[test]
-fn releases_alone_are_complete_input_and_a_field_needs_its_dot() {
+fn a_helm_release_needs_no_workload_and_a_template_field_needs_its_dot() {
     let release = json!({"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": {"name": "web"},
         "spec": {"values": {"envFrom": [{"secretRef": {"name": "mail"}}]}}});
     for (template, findings) in [

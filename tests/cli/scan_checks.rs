@@ -192,7 +192,7 @@ fn only_an_empty_value_that_comes_last_overrides_a_secret_by_mistake() {
 }
 
 #[test]
-fn a_config_map_is_mistaken_only_for_an_unused_secret() {
+fn a_config_map_ref_that_names_only_an_unused_secret_is_a_warning() {
     let reference = json!({"configMapRef": {"name": "mail"}});
     let workload = || with_container(json!({"envFrom": [reference]}));
     assert_eq!(found(&[], &[mail(), workload()]), "warning SecretAsConfigMap");
@@ -207,7 +207,7 @@ fn a_config_map_is_mistaken_only_for_an_unused_secret() {
 }
 
 #[test]
-fn files_for_root_are_reported_only_if_the_manifest_fixes_another_user() {
+fn root_only_files_are_a_warning_only_if_run_as_user_names_another_user() {
     for (context, expected) in [
         (json!({"runAsUser": 1000}), "warning FileNotReadable"),
         (json!({"runAsUser": 0}), ""),
@@ -268,7 +268,7 @@ fn a_login_with_a_field_that_is_not_text_is_reported() {
 }
 
 #[test]
-fn an_external_secret_is_checked_whatever_it_fetches() {
+fn template_mistakes_are_reported_even_if_data_from_hides_the_fetched_keys() {
     let template = |text: &str| json!({"template": {"data": {"TOKEN": text}}});
     let entry = json!({"secretKey": "a", "remoteRef": {"key": "a"}});
     for (mut spec, expected) in [

@@ -8,7 +8,7 @@ use crate::support::{Document, documents, files_below, installed, list, manifest
 
 const READ: [&str; 3] = ["get", "list", "watch"];
 /// The only role that is bound to a group: to all service accounts.
-const EVERYONES: &str = "covenant-lease-viewer";
+const LEASE_VIEWER: &str = "covenant-lease-viewer";
 
 /// Returns a message for each least-privilege violation in these roles and bindings.
 fn errors(documents: &[Document]) -> Vec<String> {
@@ -105,7 +105,7 @@ fn rule_errors(holder: &str, rule: &Value) -> Vec<String> {
             errors.push(format!("grants {verbs:?} on secrets {names:?}"));
         }
     }
-    if holder == EVERYONES && (resources != ["leases"] || names != ["covenant-controller"]) {
+    if holder == LEASE_VIEWER && (resources != ["leases"] || names != ["covenant-controller"]) {
         errors.push(format!("grants {resources:?} {names:?} to every service account"));
     }
     let configures = resources.iter().any(|resource| resource.contains("webhookconfigurations"));
@@ -130,7 +130,7 @@ fn binding_errors(binding: &Document, roles: &[&Document]) -> Vec<String> {
     }
     let everyone =
         json!([{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "system:serviceaccounts"}]);
-    if role == EVERYONES && binding.value["subjects"] == everyone {
+    if role == LEASE_VIEWER && binding.value["subjects"] == everyone {
         return errors;
     }
     // The webhook and the controller may each be bound only to their own roles. Other roles must not be bound at all.
@@ -250,7 +250,7 @@ fn wider_role_is_detected() {
     let controller = index_of("ClusterRole", "covenant-controller");
     let webhook = index_of("ClusterRole", "covenant-webhook");
     let worse = [
-        (index_of("ClusterRole", EVERYONES), "/rules/0/resourceNames", json!([])),
+        (index_of("ClusterRole", LEASE_VIEWER), "/rules/0/resourceNames", json!([])),
         (controller, "/rules/0/verbs", json!(["*"])),
         (controller, "/rules/0/apiGroups", json!(["*"])),
         (controller, "/rules/0/resources", json!(["secretcontracts", "secretcontracts/*"])),

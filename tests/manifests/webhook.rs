@@ -121,7 +121,7 @@ fn shipped_configuration_matches_only_our_kinds() {
 }
 
 #[test]
-fn there_is_no_mutating_webhook_and_no_second_configuration() {
+fn the_default_installation_has_no_mutating_webhook() {
     for folder in ["webhook", "controller", "rbac", "policies", "namespace"] {
         for document in documents(folder) {
             assert_ne!(document.kind(), "MutatingWebhookConfiguration", "{}", document.file);

@@ -163,7 +163,7 @@ fn a_merge_overrides_the_rows_with_the_same_key() {
 }
 
 #[test]
-fn the_parameters_of_a_cluster_are_unknown_unless_a_folder_gives_them_away() {
+fn cluster_parameters_are_inferred_only_from_a_matching_folder_name() {
     let outline = |path: &str, namespace: &str| {
         deployed(
             &set("", "{clusters: {values: {top: apps}}}", path, namespace),

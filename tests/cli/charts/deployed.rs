@@ -61,7 +61,7 @@ fn values_that_pass_through_an_application_keep_their_line() {
 }
 
 #[test]
-fn applications_that_deploy_each_other_end() {
+fn applications_that_deploy_each_other_do_not_hang_the_scan() {
     let repository = Repository::with_chart("circle");
     repository
         .deploy("{}")

@@ -178,7 +178,7 @@ fn a_template_cannot_choose_the_file_of_a_finding() {
 }
 
 #[test]
-fn charts_that_depend_on_each_other_end() {
+fn a_cycle_of_chart_dependencies_is_a_note() {
     let repository = Repository::with_chart("dependency-circle");
     let depends_on =
         |name| format!("dependencies: [{{name: {name}, version: 1.0.0, repository: 'file://../{name}'}}]\n");

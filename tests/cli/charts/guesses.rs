@@ -7,7 +7,7 @@ const LOOKUP: &str = r#"lookup "v1" "Secret" "platform" "mail""#;
 const HAS_API: &str = r#".Capabilities.APIVersions.Has "example.com/v1""#;
 
 #[test]
-fn a_failure_is_an_error_only_if_no_guess_reaches_it() {
+fn a_failed_render_is_only_a_note_if_it_depends_on_an_unknown_input() {
     let repository = Repository::with_chart("guess-failure");
     let helpers = format!("{{{{ define \"has\" }}}}{{{{ if {HAS_API} }}}}yes{{{{ end }}}}{{{{ end }}}}");
     repository

@@ -36,7 +36,7 @@ fn a_finding_names_the_application() {
 }
 
 #[test]
-fn a_renamed_release_is_compared_with_its_former_self() {
+fn renaming_a_release_reports_its_old_secret_as_removed() {
     let repository = repository("set-renamed");
     repository.file("prod.yaml", "auth: {name: web-mail}\n");
     deploy(&repository, "releaseName: other");

@@ -51,7 +51,7 @@ fn the_release_is_not_named_after_the_chart() {
 }
 
 #[test]
-fn the_defaults_do_not_lend_a_secret_to_other_values() {
+fn a_values_file_that_turns_off_a_needed_secret_gets_a_warning() {
     let repository = Repository::new("variants");
     let maker = secret("{{ .Release.Name }}", "token: s3cr3t-one");
     repository.chart("web", "").file("web/templates/pod.yaml", &pod("{{ .Release.Name }}", "token")).file(

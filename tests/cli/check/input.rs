@@ -158,7 +158,7 @@ fn a_kind_or_version_that_does_not_exist_is_not_skipped() {
 }
 
 #[test]
-fn facts_of_unserved_api_versions_are_skipped() {
+fn secrets_and_workloads_without_a_served_api_version_are_skipped() {
     let web = "kind: Secret\nmetadata: {name: web}\nstringData: {a: text}\n";
     let deployment = "apiVersion: apps/v1beta2\nkind: Deployment\nmetadata: {name: web}\nspec: {}\n";
     let contract = contract(

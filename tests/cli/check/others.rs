@@ -76,7 +76,7 @@ fn templates_of_a_chart_are_left_to_helm() {
 }
 
 #[test]
-fn duplicate_fact_is_reported_if_a_contract_refers_to_it() {
+fn a_duplicate_secret_or_workload_is_reported_only_if_a_contract_names_it() {
     let other = DEPLOYMENT.replace("web}\nspec", "other}\nspec");
     let run = check_input(&["-"], &[GOOD, SECRET, SECRET, &other, &other].join("---\n"));
     assert_eq!((run.code, run.out.matches("given twice").count()), (0, 1), "{}", run.out);

@@ -120,7 +120,7 @@ fn a_starting_controller_is_not_ready_at_its_first_answer() {
 }
 
 #[test]
-fn tool_waits_longer_than_the_controller() {
+fn scan_waits_for_an_answer_beyond_the_controllers_request_timeout() {
     let server = Server::start(|target| {
         if target.contains(PODS) {
             std::thread::sleep(TIME_LIMIT + Duration::from_millis(500));

@@ -15,7 +15,7 @@ fn maker(name: &str, key: &str) -> String {
 }
 
 #[test]
-fn an_unlisted_maker_beats_a_presumed_one() {
+fn an_unlisted_external_secret_is_a_warning_even_if_an_operator_may_make_the_secret() {
     let repository = Repository::new("unlisted-or-presumed");
     let restore = "apiVersion: example.com/v1\nkind: Restore\nmetadata: {name: mail, namespace: shop}\n";
     repository.kustomization("app", "", &[("web.yaml", &web()), ("restore.yaml", restore)]);
@@ -43,7 +43,7 @@ fn an_unlisted_plain_secret_counts_only_if_it_comes_with_its_user() {
 }
 
 #[test]
-fn replacements_say_nothing_about_the_deployers_of_another_folder() {
+fn skipped_replacements_lower_an_error_only_if_flux_takes_variables_from_their_folder() {
     let repository = Repository::new("other-replacements");
     repository.kustomization("app", "", &[("web.yaml", &web()), ("mail.yaml", &maker("mail", "login"))]);
     repository.kustomization(
@@ -157,7 +157,7 @@ fn a_plain_folder_may_deploy_each_overlay_to_its_own_cluster() {
 }
 
 #[test]
-fn a_broken_root_says_nothing_about_other_namespaces() {
+fn a_maker_in_a_broken_root_silences_a_warning_only_in_its_namespace() {
     let repository = Repository::new("broken-elsewhere");
     repository
         .kustomization("app", "", &[("web.yaml", &web())])

@@ -90,7 +90,7 @@ fn an_orphaning_external_secret_replaces_the_data() {
 }
 
 #[test]
-fn tls_acme_is_a_boolean() {
+fn an_ingress_makes_its_tls_secret_only_if_tls_acme_is_true() {
     for (value, code) in [("true", 0), ("false", 1)] {
         let ingress = format!(
             "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{name: web, annotations: {{kubernetes.io/tls-acme: '{value}'}}}}\n\

@@ -102,7 +102,7 @@ fn an_unused_maker_in_another_root_is_suggested() {
 }
 
 #[test]
-fn a_contract_in_another_root_injects() {
+fn a_workload_must_opt_into_injection_even_if_its_contract_is_in_another_root() {
     let repository = Repository::new("injection");
     let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\nspec:\n  \
                     secretRef: {name: mail}\n  requiredKeys: [{name: token}]\n  injection: {mode: EnvVars}\n  \
@@ -247,7 +247,7 @@ fn all_charts_get_one_note() {
 }
 
 #[test]
-fn contracts_need_one_environment() {
+fn generating_contracts_for_two_overlays_at_once_is_refused() {
     let repository = Repository::with_overlays("contracts", &["dev", "prod"]);
     let refused = repository.run(&["scan", ".", "--contracts"]);
     assert!(refused.code == 2 && refused.out.is_empty(), "{}", refused.out);

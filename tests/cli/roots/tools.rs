@@ -29,7 +29,7 @@ fn only_flux_accepts_an_empty_kustomization() {
 }
 
 #[test]
-fn a_pull_request_shows_a_finding_at_the_changed_end() {
+fn github_and_sarif_place_a_new_finding_in_the_changed_file() {
     let web = deployment("web", "mail", "token");
     for (file, content, line) in [
         ("app/mail.yaml", SECRET.replace("token", "login"), 5),

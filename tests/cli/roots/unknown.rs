@@ -72,7 +72,7 @@ fn flux_gives_no_namespace_to_an_object_that_states_none() {
 }
 
 #[test]
-fn a_step_that_can_change_a_deployer_is_unknown_in_what_it_deploys() {
+fn a_skipped_step_that_may_edit_a_flux_kustomization_lowers_errors_in_its_path() {
     let repository = Repository::new("inherited");
     let web = deployment("web", "mail", "token");
     repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", "login"))]);
@@ -131,7 +131,7 @@ fn a_skipped_file_in_a_plain_folder_lowers_no_error_about_its_secrets() {
 }
 
 #[test]
-fn check_does_not_miss_a_key_that_a_placeholder_may_stand_for() {
+fn check_does_not_call_a_key_missing_if_a_placeholder_may_expand_to_it() {
     let repository = Repository::new("unknown-check");
     let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\n\
                     spec: {secretRef: {name: mail}, requiredKeys: [{name: prod-token}]}\n";
@@ -153,7 +153,7 @@ fn a_finding_that_a_missing_namespace_hid_at_the_base_is_not_called_new() {
 }
 
 #[test]
-fn a_replaced_namespace_brings_no_maker_into_an_environment() {
+fn a_replacement_of_the_path_silences_maker_left_out_but_one_of_the_namespace_does_not() {
     let repository = Repository::new("replaced-left-out");
     repository.kustomization("web", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
     repository.kustomization("mail", "", &[("mail.yaml", &external("mail", "token"))]);
