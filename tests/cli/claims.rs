@@ -112,7 +112,7 @@ fn a_conflict_is_only_a_warning_if_the_holder_is_released_or_it_is_not_new() {
     let (code, results) = check(&[tenant("shop", "orders"), released.clone()], None);
     assert_eq!(results[0].1, "Valid");
     assert!(results[0].2[0].starts_with("warning spec.provision.database: Duplicate value"), "{results:?}");
-    assert_eq!(code, 1, "the Released one still takes what a living claim has");
+    assert_eq!(code, 1, "the Released Database itself is refused, because the Tenant claims its name");
     let old = [tenant("shop", "orders"), database("legacy", "orders", "owner")];
     let (code, results) = check(&old, Some(&old));
     assert_eq!(code, 0, "{results:?}");

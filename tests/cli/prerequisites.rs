@@ -116,6 +116,7 @@ fn demo_names_the_program_that_the_folder_of_envtest_lacks() {
     );
 }
 
+/// Runs this test binary again, on a machine without the programs that the tests need.
 #[test]
 fn tests_name_all_that_is_missing_once_and_fail() {
     let machine = Machine::new();
@@ -164,6 +165,7 @@ fn the_remedy_for_a_damaged_download_fetches_it_again_with_a_known_etcd() {
     let run = machine.demo(&[]);
     assert!(run.code == 2 && run.err.contains("bin/etcd does not run"), "{}", run.err);
 
+    // The last line of the error is the command that removes the damaged download.
     machine.shell(run.err.lines().last().unwrap(), "");
     machine.demo(&[]);
     let calls = fs::read_to_string(machine.path("calls")).unwrap();

@@ -204,6 +204,7 @@ fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
     std::fs::copy(recipes().join("covenant.yaml"), repository.0.join(".covenant.yaml")).unwrap();
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
     assert!(repository.shell("git init -q && mkdir examples", &[]).status.success());
+    // The recipe lists `kafka/*` as made elsewhere, and excludes `examples/`.
     for (folder, namespace, code) in
         [("deploy", "shop", 1), ("deploy", "kafka", 0), ("examples", "demo", 0), ("deploy", "till", 1)]
     {

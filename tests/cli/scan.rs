@@ -146,6 +146,7 @@ fn short_or_operator_made_names_are_suggested_only_for_a_small_typo() {
     let cluster =
         json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "metadata": {"name": "shop-db"}});
     for (name, expected) in [
+        // CloudNativePG makes `shop-db-app` for this Cluster.
         ("shop-db-ap", "warning SimilarSecret"),
         ("shop-db-s3", "note MakerUnknown"),
         ("mial", "warning SimilarSecret"),

@@ -100,6 +100,7 @@ fn a_password_is_not_printed_for_a_maker_or_for_resembling_a_placeholder() {
             external("mail", "a", json!({"name": password})),
             web(taking(password, &["b"])),
         ];
+        // Scan all three objects, then without the Secret, then the Deployment alone.
         while !objects.is_empty() {
             assert_not_printed("q9xv", &objects);
             objects.remove(0);
@@ -222,12 +223,14 @@ fn root_only_files_are_a_warning_only_if_run_as_user_names_another_user() {
 fn whether_a_value_is_wrong_depends_on_how_it_is_taken() {
     const WARNING: &str = "warning ImplausibleValue";
     let mut binary = secret("mail", json!({}));
+    // These bytes are not UTF-8, which matters only in a variable.
     binary["data"] = json!({"TOKEN": "//79"});
     let key = ["BEGIN", "END"].map(|word| format!("-----{word} OPENSSH PRIVATE KEY-----")).join("\nCANARY\n");
     for (secret, as_variable, as_file) in [
         (binary, WARNING, ""),
         (secret("mail", json!({"TOKEN": null, "LOGIN": "ENC[AES256_GCM,data:x]"})), "", ""),
         (secret("mail", json!({"TOKEN": null})), WARNING, ""),
+        // An OpenSSH key file needs its final line break.
         (secret("mail", json!({"TOKEN": key})), "", WARNING),
         (secret("mail", json!({"TOKEN": format!("{key}\n")})), "", ""),
     ] {
@@ -272,9 +275,13 @@ fn template_mistakes_are_reported_even_if_data_from_hides_the_fetched_keys() {
     let template = |text: &str| json!({"template": {"data": {"TOKEN": text}}});
     let entry = json!({"secretKey": "a", "remoteRef": {"key": "a"}});
     for (mut spec, expected) in [
+        // Go templates do not allow a hyphen in a field name.
         (json!({"target": template("{{ .api-key }}")}), "error TemplateFieldMissing"),
+        // Valid hyphens: in a string, as a trim marker, and in plain text.
         (json!({"target": template("{{ index . \"api-key\" }}{{ .a -}} .b-c")}), ""),
+        // The template is directly under `spec`, instead of under `spec.target`.
         (template("{{ .a }}"), "warning MakerFieldIgnored"),
+        // An entry that is repeated exactly is harmless.
         (json!({"data": [entry, entry]}), ""),
     ] {
         spec["dataFrom"] = json!([{"extract": {"key": "mail"}}]);

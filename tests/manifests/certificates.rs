@@ -89,8 +89,7 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
     assert_eq!(secrets, [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET], "both are there from the start");
 }
 
-/// Runs `make-certificate.sh` twice, to issue and then renew a certificate, and verifies the result with openssl. If openssl
-/// is not installed, only checks that the script exits with code 2.
+/// Runs `make-certificate.sh` twice, to issue and then renew a certificate, and verifies the result with openssl.
 #[test]
 fn script_issues_and_renews_the_service_certificate_with_the_same_ca() {
     let script = repository().join("webhook-certs/make-certificate.sh");

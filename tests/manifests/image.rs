@@ -13,7 +13,7 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
     let dockerfile = fs::read_to_string(repository().join("Dockerfile")).unwrap();
     let (_, last) = dockerfile.rsplit_once("\nFROM ").unwrap();
     let lines: Vec<&str> = last.lines().collect();
-    assert_eq!(lines[0], "scratch", "the final stage stands on nothing");
+    assert_eq!(lines[0], "scratch", "the final stage must have no base image");
     let copied: Vec<&str> = lines
         .iter()
         .filter_map(|line| line.strip_prefix("COPY --from=builder "))

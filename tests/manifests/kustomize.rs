@@ -75,7 +75,7 @@ fn every_folder_is_installed_or_listed_as_separate() {
     for folder in folders().into_iter().filter(|folder| !folder.is_empty()) {
         assert!(
             installed.contains(&folder) || APPLIED_SEPARATELY.contains(&folder.as_str()),
-            "manifests/{folder} is installed by nobody"
+            "add manifests/{folder} to kustomization.yaml or to APPLIED_SEPARATELY"
         );
     }
 }

@@ -64,7 +64,7 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             assert_eq!(about, ["", "v1", "secrets", "", "v1", "namespaces"]);
             let condition =
                 "request.userInfo.username.matches('^system:serviceaccount:[^:]+:covenant-controller$')";
-            assert_eq!(text(spec, "/matchConditions/0/expression"), condition, "nobody else's Secrets");
+            assert_eq!(text(spec, "/matchConditions/0/expression"), condition, "only for the controller");
         } else if policy.name() == "covenant-contract-author" {
             assert_eq!(about, ["secrets.codepop.tech", "v1alpha1", "secretcontracts"]);
         } else if policy.name().starts_with("covenant-tenant-") {
@@ -81,14 +81,17 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             );
             assert!(
                 !text(validation, "/message").is_empty(),
-                "{}: the text if an expression fails",
+                "{}: needs a message in case messageExpression fails",
                 policy.name()
             );
             assert!(
                 text(validation, "/expression").matches("authorizer.").count() <= 1,
-                "the cost limit of one expression"
+                "several authorizer calls can exceed the cost limit of an expression"
             );
-            assert!(!text(validation, "/messageExpression").contains("authorizer"), "a message cannot ask");
+            assert!(
+                !text(validation, "/messageExpression").contains("authorizer"),
+                "a messageExpression cannot use the authorizer"
+            );
         }
     }
 }
@@ -125,6 +128,9 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
         }
     }
     for variable in list(&policy, "/spec/variables") {
-        assert!(!text(variable, "/expression").contains("authorizer"), "a message uses it");
+        assert!(
+            !text(variable, "/expression").contains("authorizer"),
+            "messages use the variables, and cannot use the authorizer"
+        );
     }
 }

@@ -126,6 +126,7 @@ fn a_later_source_of_variables_overrides_an_earlier_one() {
         fixture.outline(&fixture.read()).remove(0)
     };
     assert_eq!(name("one two"), "app: two-default-inline");
+    // The ConfigMap `elsewhere` is not in the repository, so whatever it could override stays unresolved.
     assert_eq!(name("elsewhere one"), "app: one-${B:=default}-inline");
     assert_eq!(name("one elsewhere"), "app: ${A}-${B:=default}-inline");
 }

@@ -73,6 +73,7 @@ fn a_chart_reads_only_the_content_of_the_repository() {
     for (target, name) in links {
         symlink(target, repository.path(&format!("web/{name}"))).unwrap();
     }
+    // The Secret's name joins the content of every file that the chart can read.
     let name = "all{{ range $path, $_ := .Files.Glob \"**\" }}{{ $.Files.Get $path }}{{ end }}";
     repository.deploy("{}").file("web/templates/pod.yaml", &pod(name, "token"));
     assert_eq!(repository.scan(&[]).secrets(), ["shop/all-shared NoMaker"]);
@@ -131,6 +132,7 @@ fn helm_does_not_see_the_settings_of_the_user() {
          contexts: [{{name: own, context: {{cluster: own, namespace: canary}}}}]\n",
         server.url()
     );
+    // The Secret's name shows Helm's namespace, and how many Secrets `lookup` found.
     let name = r#"in-{{ .Release.Namespace }}-{{ len (lookup "v1" "Secret" "" "") }}"#;
     repository
         .file("../outside/.kube/config", &kubeconfig)
@@ -147,6 +149,7 @@ fn helm_does_not_see_the_settings_of_the_user() {
     server.assert_no_request();
 }
 
+/// Helm's errors can quote a password. `scan` fails the test if the output contains `CANARY`.
 #[test]
 fn what_helm_says_about_an_error_is_not_passed_on() {
     let repository = Repository::with_chart("errors");
@@ -167,6 +170,7 @@ fn what_helm_says_about_an_error_is_not_passed_on() {
     }
 }
 
+/// The template forges Helm's `# Source:` line with a password. `scan` fails the test if it prints `CANARY`.
 #[test]
 fn a_template_cannot_choose_the_file_of_a_finding() {
     let repository = Repository::with_chart("source");

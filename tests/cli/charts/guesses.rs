@@ -110,6 +110,7 @@ fn an_expression_of_an_application_set_breaks_no_render() {
     }
 }
 
+/// The archive is version 1.0.0 and the base declares 0.9.0, so the scan cannot know if the finding is new.
 #[test]
 fn a_download_serves_only_the_revision_that_declares_its_version() {
     let repository = Repository::new("download-version");

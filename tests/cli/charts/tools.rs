@@ -47,6 +47,7 @@ fn a_packaged_chart_breaks_no_release_of_flux() {
     assert_eq!(report.assert(0, &[]).json["gaps"][0]["message"], "a packaged chart is not followed");
 }
 
+/// Helm 4 drops a last line without a line break if its length is a multiple of 4,096.
 #[test]
 fn values_of_4096_bytes_reach_helm() {
     let repository = Repository::with_chart("buffer-size");
@@ -56,6 +57,7 @@ fn values_of_4096_bytes_reach_helm() {
     assert_eq!(repository.scan(&[]).secrets(), ["shop/db NoMaker"]);
 }
 
+/// As a float, `day` would render with an exponent. Of the two values of `end`, the last wins.
 #[test]
 fn a_parameter_can_be_an_integer() {
     let repository = Repository::with_chart("integer");

@@ -39,6 +39,7 @@ spec:
     assert!(run.code == 1 && run.out.contains("fewer than 16 bytes"), "{}", run.out);
 }
 
+/// The two Secret names agree only if the release's name contains `web`, which would hide the mistake.
 #[test]
 fn the_release_is_not_named_after_the_chart() {
     let repository = Repository::new("release-name");
@@ -89,6 +90,7 @@ fn a_word_that_occurs_twice_is_located_by_its_variable() {
     repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
 
     let pod = pod("mail", "{{ .Values.auth.key }}");
+    // If the variable's name is computed too, the finding falls back to line 1.
     repository.file("web/templates/pod.yaml", &pod.replace("LOGIN", "{{ upper \"login\" }}"));
     repository.scan(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:1"]);
 }

@@ -131,7 +131,7 @@ fn billion_laughs_is_refused() {
         let report = run.json();
         let message = report["results"][0]["findings"][0]["message"].as_str().unwrap();
         assert!(message.contains("aliases expand") || message.contains("nests deeper"), "{message}");
-        assert_eq!(report["summary"]["objects"], 1, "the next document is judged");
+        assert_eq!(report["summary"]["objects"], 1, "the next document is still checked");
     }
 }
 

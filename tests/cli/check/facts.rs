@@ -82,14 +82,17 @@ fn external_secret_is_evaluated_from_the_input() {
     let owned = secret("{apiVersion: external-secrets.io/v1, kind: ExternalSecret, name: web, uid: u}");
     let manifest = external("v1", "", "spec: {target: {name: web}}");
     for (documents, expected, code) in [
+        // A manifest has no status yet. `dumped` and `late` have one, as if exported from a cluster.
         (vec![&manifest, &owned], ("Unknown", "Pending"), 0),
         (vec![&manifest], ("Unknown", "Pending"), 0),
         (vec![&owned], ("Unknown", "NotInInput"), 0),
+        // Covenant does not read this API version.
         (vec![&external("v1alpha1", "", &fresh), &owned], ("Unknown", "NotInInput"), 0),
         (vec![&dumped, &owned], ("True", "ExternalSecretReady"), 0),
         (vec![&late, &owned], ("Unknown", "ExternalSecretStale"), 0),
         (vec![&dumped], ("Unknown", "NotInInput"), 0),
         (vec![&dumped, &secret("")], ("False", "NotOwned"), 1),
+        // Without the ExternalSecret's UID, the Secret's owner cannot be checked.
         (vec![&external("v1", ", generation: 1", &fresh), &owned], ("Unknown", "NotInInput"), 0),
     ] {
         let input = std::iter::once(&contract).chain(documents).map(String::as_str).collect::<Vec<_>>();
@@ -190,12 +193,13 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
         conditions(&missing, &[sealed]),
         (unknown(), "False KeysInvalid".to_owned(), json!(["absent"]))
     );
-    assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "the Secret itself tells more");
+    assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "a plain Secret is preferred");
     // SOPS encrypts only the values, so the keys can still be checked. The ciphertext must not be decoded as base64 or
     // validated as a value.
     let sops = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata: {token: 'ENC[x]', made: 'ENC[y]'}\nsops: {mac: x}\n";
     assert_eq!(conditions(&there, &[sops]), (unknown(), unknown(), json!([])));
     assert_eq!(conditions(&missing, &[sops]).2, json!(["absent"]));
+    // A Secret that is sealed as one blob does not reveal its keys.
     let whole = sealed.replace("encryptedData: {token: AgB, url: AgC}", "data: AgD");
     assert_eq!(conditions(&missing, &[&whole]), (unknown(), unknown(), json!([])));
 }
@@ -297,7 +301,7 @@ spec:
             findings.as_array().unwrap().iter().map(|finding| finding["field"].clone()).collect::<Vec<_>>(),
         )
     };
-    assert_eq!(found(&[]), (0, vec![]), "without the flag any place will do");
+    assert_eq!(found(&[]), (0, vec![]), "without the flag, any path is allowed");
     assert_eq!(
         found(&["--credential-path", "secret/teams", "--credential-path", "secret/shop"]),
         (0, vec![])

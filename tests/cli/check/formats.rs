@@ -238,7 +238,7 @@ fn names_are_escaped_in_every_format() {
         let run = folder.check(&["-o", format, "."]);
         assert_eq!((run.code, run.err.as_str()), (1, ""), "{format}");
         let prints = |letter: char| letter == '\n' || covenant::go::quote::is_print(letter);
-        assert!(run.out.chars().all(prints), "{format} steers the terminal, or turns a line round");
+        assert!(run.out.chars().all(prints), "{format} prints an unescaped control character");
         match format {
             "json" => {
                 let schema: Value = serde_json::from_str(&check_input(&["--print-schema"], "").out).unwrap();

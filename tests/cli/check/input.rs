@@ -192,7 +192,7 @@ fn boolean_for_a_string_gets_a_hint_in_text_and_api_server_wording_in_json() {
     let text = contract("web", "{secretRef: {name: y}, requiredKeys: [{name: no}, {name: 7}]}");
     let run = check_input(&["-"], &text);
     let hint = "a plain y, yes, on, n, no or off is a boolean; quote it\n";
-    assert_eq!((run.code, run.out.matches(hint).count()), (1, 1), "told once for both: {}", run.out);
+    assert_eq!((run.code, run.out.matches(hint).count()), (1, 1), "one hint for both: {}", run.out);
     let report = check_input(&["-o", "json"], &text).json();
     assert_eq!(
         report["results"][0]["findings"][0]["message"],

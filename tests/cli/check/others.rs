@@ -72,7 +72,7 @@ fn templates_of_a_chart_are_left_to_helm() {
     assert!(output.contains("pass --helm to render it"), "{}", run.out);
     assert!(output.contains("1 object: 1 admitted") && !output.contains("service.yaml"), "{}", run.out);
     folder.file("deploy/contract.yaml", template);
-    assert_eq!(folder.check(&["deploy"]).code, 2, "no chart, so nobody else fills it in");
+    assert_eq!(folder.check(&["deploy"]).code, 2, "a template outside a chart is unreadable");
 }
 
 #[test]
@@ -93,8 +93,8 @@ fn files_of_other_tools_are_skipped() {
     let run = folder.check(&["."]);
     assert_eq!((run.code, run.err.as_str()), (0, ""), "{}", run.out);
     assert!(run.out.ends_with("1 Unknown; 5 other objects skipped\n"), "{}", run.out);
-    assert_eq!(folder.check(&["patch.yaml"]).code, 0, "also where it is named");
-    assert_eq!(folder.check(&["words.yaml"]).code, 2, "whoever names it means a manifest");
+    assert_eq!(folder.check(&["patch.yaml"]).code, 0, "a JSON patch is skipped even as an argument");
+    assert_eq!(folder.check(&["words.yaml"]).code, 2, "plain text as an argument is unreadable");
 }
 
 #[test]

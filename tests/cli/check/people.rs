@@ -33,7 +33,7 @@ fn every_workload_is_reported_and_each_container_once() {
     assert_eq!(
         report["results"][0]["workloadFindings"].as_array().unwrap().len(),
         2,
-        "programs have each key"
+        "the JSON has one finding for each key"
     );
 }
 
@@ -44,7 +44,7 @@ fn mistyped_workload_is_reported_even_if_ready_ignores_it() {
         "{secretRef: {name: web}, requiredKeys: [{name: token}], workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: wbe}]}",
     );
     let alone = [&web, SECRET].join("---\n");
-    assert!(!check_input(&["-"], &alone).out.contains("wbe"), "nobody has given a workload");
+    assert!(!check_input(&["-"], &alone).out.contains("wbe"), "silent if the input has no workload");
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[&alone, workload].join("---\n"));
     let message = unwrapped(&run.out);

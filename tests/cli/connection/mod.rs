@@ -152,6 +152,7 @@ fn a_busy_server_is_not_blamed_on_the_context() {
 
 #[test]
 fn retries_are_limited() {
+    // A short Retry-After gives 10 retries, a missing or huge one none. An expired list (410) restarts 3 times.
     for (code, retry_after, attempts) in
         [(429, Some(0), 11), (503, Some(0), 11), (503, None, 1), (429, Some(u64::MAX), 1), (410, None, 4)]
     {

@@ -58,6 +58,7 @@ fn skipped_replacements_lower_an_error_only_if_flux_takes_variables_from_their_f
     assert_eq!(deploy(FROM_SETTINGS).scan(&[]), expected(0, &format!("warning {finding}")));
 }
 
+/// At the base, `${NAME}` could have been `mail`, so the finding may be old. `old-${ZONE}` could not.
 #[test]
 fn a_placeholder_that_is_gone_hid_only_the_names_that_fit_it() {
     for (old, severity) in [("'old-${ZONE}'", "warning"), ("'${NAME}'", "note")] {
@@ -72,6 +73,7 @@ fn a_placeholder_that_is_gone_hid_only_the_names_that_fit_it() {
     }
 }
 
+/// If the two folders counted as environments of one application, `web` would get the warning `MakerLeftOut`.
 #[test]
 fn one_shared_service_account_does_not_prove_another_environment() {
     let repository = Repository::new("shared-account");
@@ -137,6 +139,7 @@ fn makers_in_two_roots_conflict_only_in_one_cluster() {
     }
 }
 
+/// Folders with equally named workloads count as overlays for different clusters, so their makers do not conflict.
 #[test]
 fn a_plain_folder_may_deploy_each_overlay_to_its_own_cluster() {
     let repository = Repository::new("rivals-of-plain-folder");

@@ -38,6 +38,7 @@ fn a_secret_with_an_invalid_name_is_never_made() {
     }
 }
 
+/// Reflector copies an annotated Secret to other namespaces, here from `platform` to the Deployment's.
 #[test]
 fn only_the_annotations_that_reach_a_secret_copy_it() {
     let copied = "annotations: {reflector.v1.k8s.emberstack.com/reflection-auto-enabled: 'true'}";
@@ -52,6 +53,7 @@ fn only_the_annotations_that_reach_a_secret_copy_it() {
         (sealed(copied), 0),
         (with_target("{template: {type: Opaque}}"), 1),
         (with_target(&format!("{{template: {{metadata: {{{copied}}}}}}}")), 0),
+        // Only an ExternalSecret without a template passes its own annotations on to the Secret.
         (with_target("{}"), 0),
     ] {
         let maker = maker.replace("{name: mail}", &format!("{{name: mail, namespace: platform, {copied}}}"));
@@ -133,6 +135,7 @@ fn the_issuer_of_a_certificate_may_be_in_another_root() {
         );
         repository.kustomization(folder, "", &[("issuer.yaml", &issuer)]).scan(&[])
     };
+    // An ACME issuer writes no `ca.crt`.
     assert_eq!(add_issuer("prod", "acme"), expected(1, "error KeyNotMade web/web.yaml:10 [web]"));
     assert_eq!(add_issuer("dev", "selfSigned"), expected(0, ""), "either issuer may be the one");
 }

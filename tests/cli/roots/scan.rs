@@ -279,6 +279,7 @@ fn secret_for_flux_itself_may_be_applied_by_a_script() {
     assert!(repository.scan(&[]).1.contains("MakerLeftOut"));
 }
 
+/// A typo can turn part of a password into a YAML key. `scan` and `run` fail the test if they print `CANARY`.
 #[test]
 fn a_piece_of_a_value_is_not_printed_as_a_key() {
     let repository = Repository::new("malformed-key");
@@ -328,6 +329,7 @@ fn a_label_transformer_lowers_no_error_and_patches_see_its_labels() {
     assert_eq!(repository.file("top/kustomization.yaml", patch).scan(&[]), expected(0, ""));
 }
 
+/// An unlisted ExternalSecret was probably forgotten. An unlisted plain Secret counts as an example.
 #[test]
 fn a_maker_in_an_unlisted_file_is_left_out_unless_it_is_an_example() {
     let repository = Repository::with_overlays("unlisted", &[]);

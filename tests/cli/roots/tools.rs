@@ -68,6 +68,7 @@ fn a_base_that_has_moved_on_gets_a_note() {
 fn a_helmfile_and_an_empty_submodule_are_named() {
     let repository = Repository::new("unread-sources");
     repository.kustomization("app", "", &[("mail.yaml", SECRET)]).commit();
+    // Mode 160000 records a submodule in Git's index.
     let entry = format!("160000,{},shared", repository.git(&["rev-parse", "HEAD"]).trim());
     repository.git(&["update-index", "--add", "--cacheinfo", &entry]);
     std::fs::create_dir(repository.0.0.join("shared")).unwrap();

@@ -88,6 +88,7 @@ fn no_value_and_no_weak_match_appears_in_any_format() {
     }
 }
 
+/// A weak match looks like a reference, but its field, here `source`, does not say that it names a Secret.
 #[test]
 fn a_weak_match_counts_if_a_secret_and_no_config_map_has_the_name() {
     let user = || custom("App", "a", json!({"source": {"name": "mail", "key": "login"}}));
