@@ -51,9 +51,13 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     world.rotate_through_database("shop", "1");
     assert_delivered_from("openbao");
     assert!(!world.logs_in(&first));
+    let rotated = world.secret("shop");
     for write in lab.proxy.requests() {
         assert!(!write.target.contains("/secrets"), "{}", write.target);
-        assert!(!write.body.to_string().contains(first["password"].as_str().unwrap()), "{}", write.target);
+        for login in [&first, &rotated] {
+            let password = login["password"].as_str().unwrap();
+            assert!(!write.body.to_string().contains(password), "a password was sent to {}", write.target);
+        }
     }
 
     for (from, to, extensions) in
