@@ -7,7 +7,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, guest_of, majors, new_database, on_each};
 use serde_json::json;
 
-const FRIEND: &str = "other roles could connect: \"friend\".";
+const FRIEND_NOTE: &str = "other roles could connect: \"friend\".";
 const LET_FRIEND_IN: &str = "CREATE ROLE friend LOGIN; GRANT CONNECT ON DATABASE shop TO friend";
 const UNKNOWN: &str = "could not check for access that was given by hand";
 
@@ -92,11 +92,11 @@ fn a_login_of_the_former_team_is_named_at_each_step_to_the_next_team() {
 
         world.release("shop");
 
-        world.until_message(DATABASE, &database, FRIEND);
-        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database} --dry-run")), FRIEND);
-        assert_says(&lab.run_command(&format!("covenant revoke pgdb/{database}")), FRIEND);
-        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), FRIEND);
-        assert_says(&message(&lab.until_reason(DATABASE, &database, "Available")), FRIEND);
+        world.until_message(DATABASE, &database, FRIEND_NOTE);
+        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database} --dry-run")), FRIEND_NOTE);
+        assert_says(&lab.run_command(&format!("covenant revoke pgdb/{database}")), FRIEND_NOTE);
+        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), FRIEND_NOTE);
+        assert_says(&message(&lab.until_reason(DATABASE, &database, "Available")), FRIEND_NOTE);
 
         world.sql("postgres", "REVOKE CONNECT ON DATABASE shop FROM friend");
         assert_no_note(&check(world, &database));
@@ -117,7 +117,7 @@ fn reopen_names_a_late_login_although_a_waiting_tenant_binds_at_once() {
         let output =
             lab.run_command(&format!("covenant reopen pgdb/{database} --for {}/next", lab.namespace));
 
-        assert_says(&output, FRIEND);
+        assert_says(&output, FRIEND_NOTE);
     });
 }
 
@@ -153,7 +153,7 @@ fn a_revocation_names_members_of_both_logins_but_no_twin_guest_or_connect_role()
 
 #[test]
 #[ignore = "slow"]
-fn an_outage_keeps_the_note_of_a_released_database_and_is_not_taken_for_nobody_else() {
+fn during_an_outage_a_released_database_keeps_its_note_or_says_that_access_is_unchecked() {
     on_each("released-in-outage", |world| {
         let [shop, blog] = ["shop", "blog"].map(|tenant| {
             world.tenant(tenant, &new_database());
@@ -161,7 +161,7 @@ fn an_outage_keeps_the_note_of_a_released_database_and_is_not_taken_for_nobody_e
         });
         world.sql("postgres", LET_FRIEND_IN);
         world.release("shop");
-        let before = world.until_message(DATABASE, &shop, FRIEND);
+        let before = world.until_message(DATABASE, &shop, FRIEND_NOTE);
 
         world.server.stop().unwrap();
         world.restart_controllers();

@@ -67,7 +67,7 @@ fn the_rows_survive_a_task_that_goes_wrong() {
 
 #[test]
 #[ignore = "slow"]
-fn what_earlier_attempts_left_behind_does_not_mislead() {
+fn the_manuals_tasks_work_despite_leftovers_of_earlier_attempts() {
     let world = &world_with_policy("change-leftovers", "Retain");
     // An earlier Tenant of the same name has left a Released Database.
     let earlier = json!({"instanceRef": {"name": "main"}, "database": "earlier", "loginRole": "earlier"});

@@ -118,7 +118,7 @@ fn an_unfinished_request_is_reported_and_stays_pending() {
 
 #[test]
 #[ignore = "slow"]
-fn an_import_is_refused_even_if_the_team_cannot_read_its_database() {
+fn revoke_refuses_an_imported_database_even_if_the_team_can_read_only_its_tenant() {
     let world = World::new("commands-import");
     world.sql("postgres", "CREATE ROLE legacy LOGIN PASSWORD 'made-up'");
     world.sql("postgres", "CREATE DATABASE legacy OWNER legacy");

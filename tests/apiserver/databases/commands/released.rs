@@ -99,7 +99,7 @@ fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
 
 #[test]
 #[ignore = "slow"]
-fn handing_on_times_out_while_the_server_is_down() {
+fn hand_back_and_reopen_time_out_while_the_server_is_down_and_complete_later() {
     let world = World::new("commands-down");
     let admin = User::new(&world, "covenant-resource-admin");
     let [_, leaked] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
@@ -122,7 +122,7 @@ fn handing_on_times_out_while_the_server_is_down() {
 
 #[test]
 #[ignore = "slow"]
-fn handing_on_stops_at_a_conflict() {
+fn hand_back_and_reopen_fail_at_a_conflict_and_ask_for_an_administrator() {
     let world = World::new("commands-conflict");
     let admin = User::new(&world, "covenant-resource-admin");
     let [shop, blog] = ["shop", "blog"].map(|tenant| {

@@ -8,7 +8,7 @@ use serde_json::json;
 
 #[test]
 #[ignore = "slow"]
-fn the_closing_is_announced_while_the_drop_hangs() {
+fn an_event_reports_the_ended_sessions_while_drop_database_still_hangs() {
     let (world, wire) = World::builder("hanging-drop").start_wired();
     let database = world.provision_database("shop");
 

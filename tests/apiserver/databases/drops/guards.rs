@@ -15,7 +15,7 @@ const CLOSE_LOGIN: &str = "NOLOGIN PASSWORD NULL";
 
 #[test]
 #[ignore = "slow"]
-fn an_import_that_is_abandoned_during_the_login_for_its_drop_stays() {
+fn abandon_keeps_an_imported_database_while_the_controller_logs_in_to_drop_it() {
     let (world, wire) = World::builder("abandon-import").start_wired();
     import(&world);
     // This is the start of a connection. Only a drop logs in as the owner to the administrator's database.
@@ -44,7 +44,7 @@ fn a_drop_that_is_abandoned_during_one_step_takes_no_further_step() {
 
 #[test]
 #[ignore = "slow"]
-fn a_drop_that_is_abandoned_while_a_new_leader_resumes_it_takes_no_step() {
+fn abandon_stops_a_drop_that_a_restarted_controller_is_resuming() {
     let (world, wire) = World::builder("abandon-resumed").start_wired();
     let secret = world.tenant("shop", &new_database());
     wire.fail(CLOSE_LOGIN, Fault::KillBefore(controller_killer(&Arc::downgrade(&world))));

@@ -21,7 +21,7 @@ fn lists_databases(read: &Request) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn a_missing_answer_holds_up_the_drop_but_no_revocation_or_namespace() {
+fn a_failed_search_for_duplicates_delays_the_drop_but_no_revocation_or_namespace_deletion() {
     let world = &world_with_alias("duplicate-unknown");
     let lab = &world.lab;
     let (database, login) = create_original(world, "shop", "Delete");

@@ -6,7 +6,7 @@ use super::{create_original, import, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
-fn servers_are_compared_although_idle_sessions_use_up_the_limit() {
+fn a_duplicate_import_is_detected_although_idle_sessions_use_up_the_connection_limit() {
     let world = &world_with_alias("duplicate-limit");
     world.sql("postgres", "ALTER ROLE administrator CONNECTION LIMIT 2");
     let (database, login) = create_original(world, "shop", "Retain");

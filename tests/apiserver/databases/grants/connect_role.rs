@@ -76,19 +76,19 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 
 #[test]
 #[ignore = "slow"]
-fn what_keeps_a_connect_role_out_is_only_a_note() {
+fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     const ODD: &str = "a\"; b";
     let world = &World::builder("connect-role").major(majors()[0]).inspected_often().start();
-    let name = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
+    let set_role = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
     let (owner, reader) = owner_and_reader(world);
-    assert!(name("public").is_err() && name("PUBLIC").is_err());
+    assert!(set_role("public").is_err() && set_role("PUBLIC").is_err());
     for role in ["administrator", "orders-readers", "orders"] {
-        name(role).unwrap();
+        set_role(role).unwrap();
         world.until_message(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets nothing"));
     }
     world.tenant("open", &new_database());
     assert!(!may_connect(world, "orders", "open"));
-    name(ODD).unwrap();
+    set_role(ODD).unwrap();
     world.until_message(INSTANCE, "main", "does not exist");
     world.tenant("busy", &new_database());
 

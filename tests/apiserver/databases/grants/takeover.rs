@@ -166,7 +166,7 @@ fn rotate_twice(world: &World, unblock: impl Fn()) {
 /// operator's role is no superuser.
 #[test]
 #[ignore = "slow"]
-fn as_movetokube_leaves_it_and_without_a_superuser() {
+fn a_movetokube_database_is_taken_over_and_rotated_without_a_superuser() {
     with_delete_by_default("takeover-movetokube", |world| {
         let server = &world.server;
         let as_operator = |sql: &str| {
@@ -204,7 +204,7 @@ fn as_movetokube_leaves_it_and_without_a_superuser() {
 /// A prepared database and its schema each belong to a role without LOGIN. The login is a member, with a `search_path`.
 #[test]
 #[ignore = "slow"]
-fn as_zalando_leaves_it() {
+fn a_zalando_database_is_taken_over_and_rotated() {
     with_delete_by_default("takeover-zalando", |world| {
         world.sql(
             "postgres",
@@ -239,7 +239,7 @@ fn as_zalando_leaves_it() {
 /// The chart's user has CREATEDB, and owns the database and the schema `public`.
 #[test]
 #[ignore = "slow"]
-fn as_bitnami_leaves_it_and_after_an_import() {
+fn an_imported_bitnami_database_is_taken_over_rotated_and_shared() {
     with_delete_by_default("takeover-bitnami", |world| {
         world.sql(
             "postgres",

@@ -7,7 +7,7 @@ use harness::world::{World, instance_spec, new_database, server};
 use serde_json::{Value, json};
 
 /// Creates an Instance with one mistake, checks its condition, and checks that it recovers when fixed.
-fn mistake(world: &World, name: &str, wrong: &Value, reason: &str, hint: &str) {
+fn assert_reported_until_fixed(world: &World, name: &str, wrong: &Value, reason: &str, hint: &str) {
     let right = instance_spec("main", world.server.port);
     let mut spec = right.clone();
     for (pointer, value) in wrong.as_object().unwrap() {
@@ -52,7 +52,7 @@ fn a_wrong_instance_names_the_cause() {
             "ca.crt",
         ),
     ] {
-        mistake(&world, name, &wrong, reason, hint);
+        assert_reported_until_fixed(&world, name, &wrong, reason, hint);
     }
 }
 

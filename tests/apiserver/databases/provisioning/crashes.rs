@@ -44,7 +44,7 @@ enum Leaders {
 }
 
 /// Runs a database's lifecycle: create, log in, rotate, drop. Restarts the controller whenever a fault kills it.
-fn run_lifecycle(world: &World, case: &str, leaders: Leaders) {
+fn assert_lifecycle(world: &World, case: &str, leaders: Leaders) {
     let neighbours = "SELECT oid, datname FROM pg_database WHERE datname NOT LIKE 'shop%' ORDER BY 1";
     let before = world.sql("postgres", neighbours);
     world.lab.create(TENANT, "shop", &new_database());
@@ -87,7 +87,11 @@ fn lifecycle_survives_a_crash_at_any_statement() {
                 ("reply lost", Fault::LoseReply),
             ] {
                 wire.fail(statement, fault);
-                run_lifecycle(&world, &format!("{statement}, {word}, on PostgreSQL {major}"), Leaders::One);
+                assert_lifecycle(
+                    &world,
+                    &format!("{statement}, {word}, on PostgreSQL {major}"),
+                    Leaders::One,
+                );
                 assert!(wire.has_matched(), "{statement} was never sent");
             }
         }
@@ -105,16 +109,16 @@ fn lifecycle_survives_a_crash_at_any_secret_write() {
             ("killed after", fault::Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
             ("reply lost", fault::Fault::LoseReply),
         ] {
-            let is_it = move |write: &Request| write.method == method && names(write, path);
+            let is_it = move |write: &Request| write.method == method && writes_secret(write, path);
             let rule = world.lab.proxy.on_writes(1, fault, is_it);
-            run_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
+            assert_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
             assert_eq!(world.lab.proxy.hits(rule), 1, "{method} {path} was never sent");
         }
     }
 }
 
 /// Whether the request writes a Secret whose path or name contains `part`.
-fn names(write: &Request, part: &str) -> bool {
+fn writes_secret(write: &Request, part: &str) -> bool {
     let name = write.body["metadata"]["name"].as_str().unwrap_or_default();
     write.target.contains("/secrets")
         && !write.target.contains("dryRun")
@@ -128,7 +132,7 @@ fn a_second_leader_does_no_harm() {
         let (world, _wire) = World::builder(&format!("two-leaders-{major}")).major(major).start_wired();
         let _second = world.second_replica();
         for round in 0..3 {
-            run_lifecycle(
+            assert_lifecycle(
                 &world,
                 &format!("two leaders, round {round}, on PostgreSQL {major}"),
                 Leaders::Two,

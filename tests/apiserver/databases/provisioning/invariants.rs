@@ -14,7 +14,7 @@ fn until_any_event_says(world: &World, part: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn the_attempt_is_recorded_before_any_write() {
+fn a_foreign_database_of_the_same_name_is_left_alone_and_blocks_provisioning() {
     on_each("attempt-first", |world| {
         world.sql("postgres", "CREATE ROLE taken LOGIN; CREATE DATABASE taken OWNER taken;");
         world.sql("postgres", "CREATE DATABASE foreign_one;");

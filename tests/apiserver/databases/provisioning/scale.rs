@@ -84,7 +84,7 @@ mod nightly {
 
     #[test]
     #[ignore = "slow"]
-    fn many_tenants_beside_a_dead_and_a_slow_server() {
+    fn many_tenants_become_ready_over_three_connections_beside_a_dead_and_a_slow_server() {
         let major = *majors().last().unwrap();
         let world = World::builder("many").major(major).start();
         let dead = server(major);

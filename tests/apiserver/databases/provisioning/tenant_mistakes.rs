@@ -49,7 +49,7 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
 
 #[test]
 #[ignore = "slow"]
-fn a_refusal_in_the_shared_database_holds_nothing_up() {
+fn a_guest_without_access_is_not_ready_but_can_be_rotated_revoked_and_dropped() {
     let world = World::new("shared");
     let lab = &world.lab;
     let mut spec = rotating_database();

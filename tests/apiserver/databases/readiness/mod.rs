@@ -60,10 +60,10 @@ fn logins_are_verified_when_the_server_has_restarted() {
 #[ignore = "slow"]
 fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     let world = world_with_shop("unstored");
-    let is_second = |write: &Request| {
+    let stores_current_password = |write: &Request| {
         write.target.contains("/covenant-credentials/") && write.body["data"]["next-password"].is_null()
     };
-    world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), is_second);
+    world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), stores_current_password);
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     world.until_message(TENANT, "shop", "refuses the login in the delivered Secret");
     world.lab.proxy.clear();

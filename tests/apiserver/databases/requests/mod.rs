@@ -121,7 +121,7 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hand_back_replays_no_request_and_blocks_no_value() {
+fn a_hand_back_repeats_no_revocation_and_its_annotation_value_can_be_used_again() {
     let world = World::new("no-replay");
     world.tenant("shop", &new_database());
     let (database, secret) = (world.database_of("shop"), world.revoke("shop", "1"));

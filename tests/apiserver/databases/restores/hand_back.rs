@@ -168,13 +168,13 @@ fn tenants_are_restored_before_their_databases(statuses: Statuses) {
 
 #[test]
 #[ignore = "slow"]
-fn tenants_are_restored_before_their_databases_without_status() {
+fn tenants_restored_before_their_databases_get_their_data_back_without_status() {
     tenants_are_restored_before_their_databases(Statuses::Lost);
 }
 
 #[test]
 #[ignore = "slow"]
-fn tenants_are_restored_before_their_databases_with_status() {
+fn tenants_restored_before_their_databases_get_their_data_back_with_status() {
     tenants_are_restored_before_their_databases(Statuses::Restored);
 }
 

@@ -24,7 +24,7 @@ fn released(world: &World, tenant: &str) -> (String, Value) {
     (database, secret)
 }
 
-fn names_were_reused(statuses: Statuses) {
+fn assert_database_with_reused_names_is_untouched(statuses: Statuses) {
     let world = World::new("reused");
     let lab = &world.lab;
     tenant_with_row(&world, "shop", &new_database(), "Delete");
@@ -53,13 +53,13 @@ fn names_were_reused(statuses: Statuses) {
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_without_status_leaves_another_teams_database_alone() {
-    names_were_reused(Statuses::Lost);
+    assert_database_with_reused_names_is_untouched(Statuses::Lost);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_hand_back_with_status_leaves_another_teams_database_alone() {
-    names_were_reused(Statuses::Restored);
+    assert_database_with_reused_names_is_untouched(Statuses::Restored);
 }
 
 #[test]

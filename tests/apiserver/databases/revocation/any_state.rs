@@ -16,7 +16,7 @@ fn add_foreign_finalizer(world: &World, tenant: &str) {
 /// Creates a Tenant, lets `prepare` change its state, and checks that `revoke` on its Database ends the password. `prepare`
 /// gets the Database's name and the Secret data.
 #[track_caller]
-fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, &Value) -> Guard) {
+fn assert_revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, &Value) -> Guard) {
     let leaked = world.tenant(tenant, &new_database());
     let database = world.database_of(tenant);
     let _guard = prepare(&database, &leaked);
@@ -29,9 +29,13 @@ fn revokes_after<Guard>(world: &World, tenant: &str, prepare: impl FnOnce(&str, 
 #[ignore = "slow"]
 fn revoke_runs_whatever_happened_on_the_server() {
     let world = World::new("revoke-server");
-    revokes_after(&world, "given", |_, _| world.sql("postgres", "ALTER DATABASE given OWNER TO postgres"));
-    revokes_after(&world, "dropped", |_, _| world.sql("postgres", "DROP DATABASE dropped WITH (FORCE)"));
-    revokes_after(&world, "rights", |_, _| {
+    assert_revokes_after(&world, "given", |_, _| {
+        world.sql("postgres", "ALTER DATABASE given OWNER TO postgres")
+    });
+    assert_revokes_after(&world, "dropped", |_, _| {
+        world.sql("postgres", "DROP DATABASE dropped WITH (FORCE)")
+    });
+    assert_revokes_after(&world, "rights", |_, _| {
         world.sql("postgres", &format!("ALTER ROLE {} NOCREATEDB", world.server.administrator));
         world.restart_controllers();
         world.lab.until_reason(INSTANCE, "main", "RightsMissing");
@@ -43,23 +47,23 @@ fn revoke_runs_whatever_happened_on_the_server() {
 fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
     let world = World::new("revoke-objects");
     let lab = &world.lab;
-    revokes_after(&world, "held", |database, _| {
+    assert_revokes_after(&world, "held", |database, _| {
         add_foreign_finalizer(&world, "held");
         lab.delete(TENANT, "held");
         lab.until_reason(DATABASE, database, "Releasing");
     });
-    revokes_after(&world, "deleting", |database, _| {
+    assert_revokes_after(&world, "deleting", |database, _| {
         lab.delete(DATABASE, database);
         lab.until_reason(DATABASE, database, "DeletionBlocked");
     });
-    revokes_after(&world, "refused", |_, _| {
+    assert_revokes_after(&world, "refused", |_, _| {
         let is_deletion =
             |write: &Request| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
         let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(403), is_deletion);
         world.drop_tenant("refused");
         wait_until("the deletion is refused", || lab.proxy.hits(rule) > 0);
     });
-    revokes_after(&world, "returned", |database, _| {
+    assert_revokes_after(&world, "returned", |database, _| {
         lab.delete(TENANT, "returned");
         lab.until_reason(DATABASE, database, "Released");
         lab.until_gone(TENANT, "returned");

@@ -38,7 +38,7 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_revocation_that_waits_does_not_point_to_a_healthy_database() {
+fn a_pending_revocation_does_not_refer_the_team_to_a_database_status_without_a_cause() {
     let (world, wire) = World::builder("waiting-revocation").start_wired();
     world.tenant("shop", &new_database());
     world.lab.until_quiet();

@@ -32,7 +32,7 @@ const STATEMENTS: [(&str, usize); 8] = [
 const STORE_WRITES: usize = 4;
 
 /// Runs one rotation, restarting the controllers whenever a fault kills them.
-fn rotate(world: &World, case: &str) {
+fn assert_rotates_once(world: &World, case: &str) {
     let before = world.secret("shop");
     world.annotate(TENANT, "shop", "rotate", case);
     let is_done = || {
@@ -73,7 +73,7 @@ fn rotation_survives_a_crash_at_any_statement() {
             world.tenant("shop", &rotating_database());
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
                 wire.fail_after(skipped, statement, fault.clone());
-                rotate(&world, &format!("{statement} {skipped}, {word}"));
+                assert_rotates_once(&world, &format!("{statement} {skipped}, {word}"));
                 assert!(wire.has_matched(), "{statement} was never sent");
             }
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
@@ -105,7 +105,7 @@ fn rotation_survives_a_crash_at_any_write() {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
             };
             let rule = world.lab.proxy.on_writes(1, fault, is_it);
-            rotate(&world, &format!("{path} {skipped}, {word}"));
+            assert_rotates_once(&world, &format!("{path} {skipped}, {word}"));
             assert_eq!(world.lab.proxy.hits(rule), 1, "{path} {skipped} was never sent");
         }
     }
@@ -119,7 +119,7 @@ fn two_leaders_rotate_once() {
         world.tenant("shop", &rotating_database());
         let _second = world.second_replica();
         for round in 0..6 {
-            rotate(&world, &round.to_string());
+            assert_rotates_once(&world, &round.to_string());
         }
     }
 }

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 const PGBOUNCER: &str = "/usr/sbin/pgbouncer";
 
 /// Returns whether the role `shop` has LOGIN and whether it has a password, as psql prints them, for example `t|f`.
-fn owner(world: &World) -> String {
+fn owner_login_and_password(world: &World) -> String {
     world.sql("postgres", "SELECT rolcanlogin, rolpassword IS NOT NULL FROM pg_authid WHERE rolname = 'shop'")
 }
 
@@ -25,7 +25,7 @@ fn owner(world: &World) -> String {
 /// report.
 fn rotate(world: &World, request: &str) -> Value {
     let secret = world.switch_login("shop", request);
-    wait_until("the owner has LOGIN", || owner(world).starts_with('t'));
+    wait_until("the owner has LOGIN", || owner_login_and_password(world).starts_with('t'));
     secret
 }
 
@@ -35,7 +35,7 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     let world = World::new("owner-login");
     let first = world.tenant("shop", &rotating_database());
     let twin = rotate(&world, "1");
-    assert!(owner(&world) == "t|f" && !world.logs_in(&first));
+    assert!(owner_login_and_password(&world) == "t|f" && !world.logs_in(&first));
     assert_eq!(world.sql_as(&twin, "SELECT usename FROM pg_user WHERE usename = current_user"), "shop");
 
     // Earlier Covenant versions left the owner role with NOLOGIN. The controller must restore LOGIN even while a rotation is
@@ -46,13 +46,13 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     world.annotate(TENANT, "shop", "rotate", "2");
     world.start();
     world.until_rotation("shop", "RotationBlocked", "chart");
-    assert_eq!(owner(&world), "t|f");
+    assert_eq!(owner_login_and_password(&world), "t|f");
 
     world.kill();
     world.sql("postgres", "ALTER ROLE _shop NOLOGIN; ALTER ROLE shop NOLOGIN");
     world.start();
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    assert_eq!(owner(&world), "f|f");
+    assert_eq!(owner_login_and_password(&world), "f|f");
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn pgbouncer_refuses_a_retired_password() {
         assert!(is_refused, "{request}: {}", refused.stderr);
         before = secret;
     }
-    assert_eq!(owner(&world), "t|f");
+    assert_eq!(owner_login_and_password(&world), "t|f");
     // PgBouncer represents a missing password as "md5". Check that neither this string nor an empty password logs in.
     for password in ["", "md5"] {
         assert!(admits(&json!({"username": "shop", "password": password})).is_none(), "{password:?}");

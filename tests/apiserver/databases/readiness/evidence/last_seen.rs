@@ -7,7 +7,7 @@ use serde_json::json;
 
 /// Waits until the Tenant names `cause`, and asserts that it keeps its `reason` and has dropped the `old` advice.
 #[track_caller]
-fn until_replaced(world: &World, tenant: &str, reason: &str, old: &str, cause: &str) -> String {
+fn until_new_advice(world: &World, tenant: &str, reason: &str, old: &str, cause: &str) -> String {
     let found = world.lab.until(TENANT, tenant, cause, |found| message(found).contains(cause));
     let advice = message(&found);
     assert_eq!(ready(&found), Some(("False".to_owned(), reason.to_owned())), "{advice}");
@@ -33,7 +33,7 @@ fn restore_without_the_credential(world: &World) {
         world.until_message(TENANT, "shop", old);
         world.kubectl_on_credential("shop", "delete", &[]);
         world.sql("postgres", restore);
-        let advice = until_replaced(world, "shop", "DatabaseLost", old, "covenant rotate");
+        let advice = until_new_advice(world, "shop", "DatabaseLost", old, "covenant rotate");
         world.lab.follow(&advice, "covenant rotate");
         assert_eq!(world.sql_as(&world.until_usable("shop"), "TABLE items"), "tea");
     }
@@ -43,7 +43,7 @@ fn restore_without_the_credential(world: &World) {
 fn add_an_extension(world: &World) {
     world.fail("shop");
     world.patch_spec(TENANT, "shop", &json!({"extensions": ["pg_trgm"]}));
-    until_replaced(world, "shop", "ExtensionPending", "still to be installed", World::ERROR);
+    until_new_advice(world, "shop", "ExtensionPending", "still to be installed", World::ERROR);
     world.recover("shop");
     world.until_usable("shop");
 }
@@ -57,7 +57,7 @@ fn give_a_grant(world: &World) {
     world.lab.until_reason(INSTANCE, "main", "CredentialRefused");
     let grants = json!([{"tenantRef": {"name": "reports"}, "access": "ReadOnly"}]);
     world.patch_spec(TENANT, "shop", &json!({"grants": grants}));
-    until_replaced(
+    until_new_advice(
         world,
         "reports",
         "DatabaseNotAccessible",
@@ -87,7 +87,7 @@ fn revoke_a_superuser(world: &World) {
 
 #[test]
 #[ignore = "slow"]
-fn advice_is_about_the_last_check() {
+fn outdated_advice_is_replaced_by_the_cause_that_blocks_the_latest_check() {
     let world = &World::builder("last-seen").inspected_often().start();
     world.restrict_public_schema();
     world.sql_as(&world.tenant("shop", &new_database()), "CREATE TABLE items AS SELECT 'tea'");

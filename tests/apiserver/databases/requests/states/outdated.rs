@@ -51,7 +51,7 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
 
 #[test]
 #[ignore = "slow"]
-fn a_twin_that_the_stored_credential_does_not_know_is_seen() {
+fn a_twin_that_is_missing_from_a_restored_credential_is_closed_or_reported() {
     let world = World::new("old-overlap");
     let mut spec = rotating_database();
     spec["rotation"]["minOverlap"] = "1h".into();

@@ -11,7 +11,7 @@ const SECRET: &str = "main-shop-postgresql";
 
 /// Requests a rotation while the Secret cannot be written, and checks that it waits until `unblock` has run.
 #[track_caller]
-fn rotate_waits_until(world: &World, request: &str, working: &Value, unblock: impl FnOnce()) {
+fn assert_rotate_waits_until(world: &World, request: &str, working: &Value, unblock: impl FnOnce()) {
     let database = world.database_of("shop");
     world.annotate(DATABASE, &database, "rotate", request);
     world.lab.until(DATABASE, &database, "the rotation waits for the Secret", |database| {
@@ -38,14 +38,14 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
 
     let working = world.tenant("shop", &new_database());
     lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write: &Request| write.target.contains(SECRET));
-    rotate_waits_until(&world, "policy", &working, || lab.proxy.clear());
+    assert_rotate_waits_until(&world, "policy", &working, || lab.proxy.clear());
 
     let working = world.secret("shop");
     on_secret("patch", &["-p", r#"{"metadata":{"finalizers":["example.com/keep"]}}"#]);
     on_secret("delete", &["--wait=false"]);
     let remove_finalizer =
         || on_secret("patch", &["--type=merge", "-p", r#"{"metadata":{"finalizers":null}}"#]);
-    rotate_waits_until(&world, "finalizer", &working, remove_finalizer);
+    assert_rotate_waits_until(&world, "finalizer", &working, remove_finalizer);
 
     let working = world.secret("shop");
     world.kill();
@@ -53,7 +53,7 @@ fn rotate_waits_while_the_secret_cannot_be_written() {
     world.kubectl_in_namespace(&["create", "secret", "generic", SECRET]);
     world.start();
     lab.until_reason(TENANT, "shop", "SecretNameTaken");
-    rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));
+    assert_rotate_waits_until(&world, "taken", &working, || on_secret("delete", &[]));
 }
 
 /// Locks the role `shop` in an open transaction of the server's administrator.

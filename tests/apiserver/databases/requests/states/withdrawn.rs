@@ -94,7 +94,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
 
 #[test]
 #[ignore = "slow"]
-fn the_reclaim_policy_counts_as_it_is_when_the_release_is_recorded() {
+fn a_policy_set_to_delete_before_the_controller_sees_the_tenants_deletion_drops_the_data() {
     let world = World::new("late-policy");
     let database = world.provision_database("shop");
     world.kill();

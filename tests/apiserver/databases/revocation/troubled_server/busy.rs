@@ -16,7 +16,7 @@ use super::{hold_before_connecting, inspect, processes, uninspected_world};
 
 /// Waits until two statements satisfy `condition`, and runs `scenario`, which must not wait for their timeout.
 #[track_caller]
-fn while_held(world: &World, condition: &str, scenario: impl FnOnce()) {
+fn assert_finishes_while_held(world: &World, condition: &str, scenario: impl FnOnce()) {
     let held = eventually("two statements are held", || {
         Some(processes(world, condition)).filter(|held| held.len() == 2)
     });
@@ -38,7 +38,7 @@ fn beside_hanging_drops(world: &World, scenario: impl FnOnce()) {
     let paused = Paused::new(&processes(world, "backend_type = 'checkpointer'"));
     let mut databases = vec![world.drop_tenant("a"), world.drop_tenant("b")];
 
-    while_held(world, "wait_event IN ('CheckpointStart', 'CheckpointDone')", || {
+    assert_finishes_while_held(world, "wait_event IN ('CheckpointStart', 'CheckpointDone')", || {
         // Any earlier, it could get the connection that another drop gives up while it waits for a login.
         databases.push(world.drop_tenant("c"));
         scenario();
@@ -118,7 +118,7 @@ fn without_the_standby_a_new_password_waits_neither_for_new_tenants_nor_for_endi
         world.lab.create(TENANT, team, &new_database());
     }
 
-    while_held(&world, "wait_event = 'SyncRep' AND query LIKE 'CREATE DATABASE%'", || {
+    assert_finishes_while_held(&world, "wait_event = 'SyncRep' AND query LIKE 'CREATE DATABASE%'", || {
         let annotations = json!({"database.ayatori.ddupan.top/revoke": "1"});
         let edit = json!({"metadata": {"annotations": annotations}, "spec": {"grants": []}});
         world.lab.patch(TENANT, "shop", &edit).unwrap();
@@ -152,7 +152,7 @@ fn the_checks_after_a_restart_hold_up_no_revocation() {
     let gate = hold_before_connecting(&world, &world.database_of("shop"));
     world.start();
 
-    while_held(&world, "wait_event = 'PgSleep'", || {
+    assert_finishes_while_held(&world, "wait_event = 'PgSleep'", || {
         gate.open();
         world.lab.until_silent();
         world.revoke("shop", "1");

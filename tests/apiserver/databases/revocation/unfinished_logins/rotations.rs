@@ -39,7 +39,7 @@ fn a_retired_owner_loses_its_login_and_the_twin_keeps_its_own() {
 
 #[test]
 #[ignore = "slow"]
-fn a_retired_twin_signals_nobody_and_does_not_delay_a_revocation() {
+fn retiring_the_twin_waits_for_blocked_logins_but_a_revocation_ends_them() {
     on_each("retired-twin", |world| {
         set_authentication_timeout(world, NEVER);
         world.tenant("shop", &rotating_database());

@@ -44,7 +44,7 @@ fn revoke_names_a_login_that_could_not_be_ended_and_a_second_revoke_ends_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_role_that_may_signal_everybody_signals_nobody() {
+fn revoking_a_role_with_pg_signal_backend_spares_a_neighbours_login_and_warns() {
     on_each("signaller", |world| {
         world.tenant("shop", &new_database());
         let database = world.release("shop");

@@ -51,7 +51,7 @@ fn the_role_stays_closed_across_a_crash() {
 
 #[test]
 #[ignore = "slow"]
-fn closing_a_role_that_was_opened_meanwhile_takes_a_new_list() {
+fn a_revocation_also_waits_for_later_logins_if_the_role_was_opened_by_hand() {
     on_each("opened-meanwhile", |world| {
         set_authentication_timeout(world, NEVER);
         let mut secret = world.tenant("shop", &new_database());
@@ -73,7 +73,7 @@ fn closing_a_role_that_was_opened_meanwhile_takes_a_new_list() {
 
 #[test]
 #[ignore = "slow"]
-fn another_start_of_the_server_takes_a_new_list() {
+fn a_revocation_also_waits_for_a_login_that_began_after_a_server_restart() {
     let (world, wire) = World::builder("other-server").start_wired();
     world.sql("postgres", "ALTER SYSTEM SET log_statement = 'all'");
     set_authentication_timeout(&world, NEVER);
@@ -118,7 +118,7 @@ fn a_password_that_a_session_sets_just_before_its_end_is_useless() {
 
 #[test]
 #[ignore = "slow"]
-fn a_process_without_a_database_is_forgotten_at_the_bound() {
+fn a_revocation_stops_waiting_for_a_stalled_login_after_authentication_timeout() {
     on_each("bound", |world| {
         world.tenant("shop", &new_database());
         // This exchange keeps its own timeout, and so stands for a process that the server never ends.
