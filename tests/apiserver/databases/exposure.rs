@@ -200,7 +200,7 @@ fn reading_who_can_connect_costs_a_new_tenant_one_statement_and_no_login() {
 
         let log = world.server.log();
         let count = |part: &str| log.matches(part).count();
-        assert_eq!(count("WITH RECURSIVE reached"), 1);
+        assert_eq!(count("WITH RECURSIVE reached"), 1, "queries for the roles that can connect");
         assert_eq!(count("connection authorized: user=shop "), 1);
         let inspections = count("FROM pg_available_extensions");
         assert_eq!(

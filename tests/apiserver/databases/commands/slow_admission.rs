@@ -98,7 +98,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
     team.run("revoke pgt/before -n other --yes", 0, "");
     assert!(
         !rotating.iter().any(|database| has_timed_out(&lab.get(DATABASE, database))),
-        "the revocation has waited"
+        "the revocation finished only after another namespace's rotation had timed out"
     );
 
     for number in 0..30 {

@@ -13,7 +13,7 @@ fn an_event_reports_the_ended_sessions_while_drop_database_still_hangs() {
     let database = world.provision_database("shop");
 
     let _held = hold(&wire, "DROP DATABASE", || drop(world.drop_tenant("shop")));
-    // The controller repairs this as soon as its call has returned.
+    // The controller restores this field once the drop returns. So while it is null, the statement still hangs.
     world.lab.patch_status(DATABASE, &database, &json!({"observedGeneration": null}));
 
     until_event(&world, &database, "ended its sessions");

@@ -1,4 +1,4 @@
-//! Sparing beside other faults: missing answers, owed revocations and grants, and crashes.
+//! A database is *spared*, not dropped, if a second Database object uses it. That must hold despite failed reads and crashes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -43,7 +43,7 @@ fn a_failed_search_for_duplicates_delays_the_drop_but_no_revocation_or_namespace
     assert!(!world.logs_in(&leaked));
     assert_eq!(world.databases_and_roles("alone"), (1, 1));
     lab.until_namespace_gone(&lab.namespace);
-    assert_eq!(lab.proxy.hits(unselected), 0);
+    assert_eq!(lab.proxy.hits(unselected), 0, "Databases were listed without a field selector");
 
     without_instance(world, "alias", || {
         lab.proxy.clear();

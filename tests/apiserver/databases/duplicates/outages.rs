@@ -49,6 +49,7 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     assert_eq!(ready(&lab.get(INSTANCE, "main")).unwrap().1, "ServerUnreachable");
 
     // The credential that the controller has read before would still work, and reveal this duplicate.
+    // `duplicate` withdraws it, and waits until the import is Available, which shows that it was not used.
     lab.proxy.clear();
     duplicate(world, "third", &login);
 }

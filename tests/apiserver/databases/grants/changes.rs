@@ -28,6 +28,7 @@ fn widening_only_adds_and_narrowing_fails_closed() {
             ),
         ] {
             let _session = world.open_session(&reader, "orders", READ);
+            // The obstacle blocks a new admission. Widening to ReadWrite must succeed anyway, and keep the session.
             let before = revocations();
             world.sql("orders", obstacle);
             set_grants(world, &[WRITER]);
@@ -36,6 +37,7 @@ fn widening_only_adds_and_narrowing_fails_closed() {
             assert_eq!((revocations(), &*world.session_count()), (before, "1"));
 
             set_grants(world, &[READER]);
+            // Narrowing ends the access first, so the guest stays locked out until the repair.
             until_state(world, "reports", "Waiting", reason);
             assert_locked_out(world, &reader);
             world.sql("orders", repair);

@@ -82,6 +82,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     let set_role = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
     let (owner, reader) = owner_and_reader(world);
     assert!(set_role("public").is_err() && set_role("PUBLIC").is_err());
+    // The admin role, a group of guests and a Tenant's role cannot be the connect role.
     for role in ["administrator", "orders-readers", "orders"] {
         set_role(role).unwrap();
         world.until_message(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets nothing"));
@@ -92,6 +93,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     world.until_message(INSTANCE, "main", "does not exist");
     world.tenant("busy", &new_database());
 
+    // One obstacle each: everyone may create objects in `open`, the owner of `busy` cannot log in, and `orders` is locked.
     world.sql("open", "GRANT CREATE ON SCHEMA public TO PUBLIC; ALTER ROLE busy CONNECTION LIMIT 0");
     world.sql("postgres", "ALTER DATABASE busy SET default_transaction_read_only = on");
     let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
@@ -109,6 +111,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
         until_connects(world, ODD, database);
     }
 
+    // A former guest that is a member of the connect role can still connect, and the status must say so.
     set_grants(world, &[]);
     let message = until_state(world, "reports", "Ending", "AccessRemains");
     assert!(message.contains(r#"as a member of "a""; b""#), "{message}");

@@ -34,6 +34,7 @@ fn a_grant_follows_its_guest() {
     on_each("grant-guest", |world| {
         let lab = &world.lab;
         owner_and_reader(world);
+        // The access survives revocations and rotations on both sides.
         for tenant in ["orders", "reports"] {
             world.annotate(TENANT, tenant, "revoke", "1");
             world.until_revoked(tenant, "1");
@@ -43,6 +44,7 @@ fn a_grant_follows_its_guest() {
         world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
         assert!(twin["username"] == "_reports" && may_run(world, &twin, "TABLE later"));
 
+        // Widening keeps the guest's session, and narrowing ends it.
         for (access, writes, sessions) in [("ReadWrite", true, "1"), ("ReadOnly", false, "0")] {
             let _session = world.open_session(&twin, "orders", READ);
             set_grants(world, &[("reports", access)]);
@@ -56,6 +58,7 @@ fn a_grant_follows_its_guest() {
         world.patch_spec(TENANT, "reports", &json!({"delivery": {"database": "orders"}}));
         until_admitted(world, "reports");
 
+        // The access ends with the guest's Tenant, and returns with a hand-back.
         let database = world.database_of("reports");
         delete_with_secret(world, "reports");
         until_ended(world, "reports", &twin);
@@ -63,6 +66,7 @@ fn a_grant_follows_its_guest() {
         hand_back(world, "reports", &database);
         let former = until_admitted(world, "reports");
 
+        // After a re-opening, it waits until the former team's password is revoked.
         reopen(world, "reports");
         lab.until_reason(DATABASE, &database, "Available");
         lab.create(

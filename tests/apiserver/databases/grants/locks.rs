@@ -34,7 +34,7 @@ fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
             let left = format!(
                 "SELECT count(*) FROM pg_stat_activity WHERE usename = '{holder}' AND backend_xid IS NOT NULL"
             );
-            assert_eq!(world.sql("postgres", &left), "1");
+            assert_eq!(world.sql("postgres", &left), "1", "the guest's other transaction must survive");
         }
     }
 }

@@ -31,6 +31,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
         );
         world.sql_as(&owner, &objects);
         world.sql("orders", "CREATE TABLE strangers ()");
+        // The grant must wait for these two transactions, and name each in turn.
         let _migration = world.open_session(&owner, "orders", "BEGIN; CREATE TABLE uncommitted ()");
         let _vacuum =
             world.open_session(&owner, "orders", "BEGIN; LOCK items IN SHARE UPDATE EXCLUSIVE MODE");
@@ -73,6 +74,7 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
 
         world.sql_as(&owner, "DROP SCHEMA public CASCADE; CREATE SCHEMA public; CREATE TABLE items ()");
         assert!(may_run(world, &reader, READ));
+        // The guests' access must survive a restored dump, DROP OWNED, and a database that is created again.
         for options in ["", "--no-privileges"] {
             let script =
                 format!("dump=$(pg_dump --clean {options}) && psql -X -1 -v ON_ERROR_STOP=1 <<<\"$dump\"");

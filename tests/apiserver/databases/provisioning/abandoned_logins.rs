@@ -45,7 +45,7 @@ fn a_login_that_times_out_is_ended_on_the_server() {
     let pid = hang_login(&world, 50);
 
     until_ended(&world, &pid);
-    assert_eq!(world.session_count(), "1");
+    assert_eq!(world.session_count(), "1", "the application's session must stay");
     world.assert_ready_unchanged(&ready);
 }
 

@@ -41,6 +41,7 @@ fn admin_sessions(world: &World) -> Vec<String> {
 #[ignore = "slow"]
 fn the_administrator_stays_connected_while_logins_are_tested() {
     let (world, wire) = quiet_world("third", "");
+    // One admin session is busy. The other must not be closed and reopened to make room for each Tenant's test login.
     let _held = hold_neighbour(&world, &wire, "CREATE DATABASE");
     world.tenant("first", &new_database());
     let sessions = admin_sessions(&world);

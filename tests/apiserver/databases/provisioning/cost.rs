@@ -1,4 +1,5 @@
 //! Tests that a new Tenant costs the API server and PostgreSQL only what its guards need.
+//! The *echo* is the watch event for the controller's own write of a Secret. It must ignore that, but nobody else's edit.
 
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ const SECRET: &str = "main-shop-postgresql";
 fn the_echo_of_a_delivery_causes_no_read() {
     let world = World::new("echo");
     let lab = &world.lab;
+    // This fault does nothing. Its rule only counts the reads.
     let reads_of_secret = |name: &'static str| {
         lab.proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), move |read| {
             read.resource() == ["secrets", name]
@@ -97,6 +99,7 @@ fn the_lookup_of_a_database_scans_neither_roles_nor_memberships() {
         world.tenant("shop", &new_database());
 
         let log = world.server.log();
+        // `auto_explain` has logged the plans of the lookup, and of the query for the roles that can connect.
         for statement in ["AS wanted (place", "WITH RECURSIVE reached"] {
             let plans: Vec<&str> = log.split("LOG:").filter(|entry| entry.contains(statement)).collect();
             assert!(!plans.is_empty());

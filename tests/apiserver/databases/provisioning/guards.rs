@@ -26,6 +26,7 @@ fn a_role_that_is_replaced_during_a_take_over_is_not_marked() {
     );
     resume(&world, "shop", held);
 
+    // Covenant marks its roles with a comment. The new role of the same name must have none.
     assert_eq!(world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')"), "");
 }
 

@@ -88,8 +88,8 @@ fn drop_spares_a_new_database_of_the_same_name() {
         world.start();
         world.lab.delete(TENANT, "shop");
         world.lab.until_gone(DATABASE, &database);
-        assert_eq!(world.sql("shop", "SELECT count(*) FROM precious"), "0", "the successor is whole");
-        assert_eq!(world.databases_and_roles("shop"), (1, 0), "only the role went");
+        assert_eq!(world.sql("shop", "SELECT count(*) FROM precious"), "0", "the new database must stay");
+        assert_eq!(world.databases_and_roles("shop"), (1, 0), "only the role must be dropped");
         // For comparison: a database that was not replaced is dropped together with its role.
         world.tenant("cart", &new_database());
         let database = world.drop_tenant("cart");
@@ -266,7 +266,7 @@ fn extensions_are_installed_as_the_teams_role() {
             "shop",
             &json!({"extensions": ["pg_trgm", "hstore", "pg_stat_statements", "no_such"]}),
         );
-        world.lab.until(TENANT, "shop", "told about both", |tenant| {
+        world.lab.until(TENANT, "shop", "the message names both extensions", |tenant| {
             let text = message(tenant);
             text.contains("no_such") && text.contains("CREATE EXTENSION \"pg_stat_statements\"")
         });

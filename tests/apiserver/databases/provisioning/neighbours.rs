@@ -41,6 +41,7 @@ fn an_import_that_is_open_to_all_roles_has_a_note() {
     import(&world);
     let message = world.until_message(DATABASE, "old", "Every role of the server may connect");
     world.follow_sql("postgres", &message, "REVOKE");
+    // This edit only triggers a check.
     world.lab.set_reclaim_policy("old", "Retain");
     world.lab.until(DATABASE, "old", "without the note", |database| {
         !database["status"].to_string().contains("REVOKE")

@@ -35,7 +35,7 @@ fn a_slow_api_server_causes_no_further_checks() {
     let (proxy, reads_of) = (&world.lab.proxy, |path| move |read: &Request| read.target.contains(path));
     // This is longer than the pause before the second check of a database that is not verified.
     proxy.on_reads(usize::MAX, Fault::Delay(Duration::from_secs(1)), reads_of("/postgresqldatabases/"));
-    // Each check begins by reading the stored credential.
+    // Each check begins by reading the stored credential. The zero delay only counts those reads.
     let checks =
         proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
     // Stop after the first check has been reported.
@@ -61,6 +61,7 @@ fn no_output_contains_a_password() {
         // password.
         let database = world.database_of("shop");
         world.server.psql("postgres", "ALTER ROLE shop PASSWORD 'canary of the team'").success();
+        // This edit only triggers a check.
         world.annotate(DATABASE, &database, "former-uid", "x");
         world.lab.until_reason(DATABASE, &database, "CredentialRefused");
         let objects = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));

@@ -76,6 +76,7 @@ fn no_password_is_replaced_while_delivery_is_refused() {
     let world = world_with_shop("unguarded");
     let (first, database) = (world.secret("shop"), world.database_of("shop"));
     world.kill();
+    // The controller delivers Secrets only after a dry run of a new namespace has shown that its admission policy is in place.
     let is_guard = |write: &Request| write.target.starts_with("/api/v1/namespaces?");
     world.lab.proxy.on_writes(usize::MAX, Fault::Answer(403), is_guard);
     world.annotate(DATABASE, &database, "rotate", "1");

@@ -69,7 +69,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     world.kill();
     world.annotate(TENANT, "shop", "revoke", "leak");
     // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
-    // reads the Database: by then it has already read the Tenant.
+    // reads the Database: by then it has already read the Tenant. The zero delay only counts that read.
     let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.proxy.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
     let output = std::thread::scope(|scope| {

@@ -42,6 +42,7 @@ fn a_restore_needs_no_list_for_each_database() {
         world.start();
         let is_list =
             |read: &Request| matches!(read.resource()[..], ["postgresqldatabases" | "postgresqltenants"]);
+        // The zero delay only counts the lists.
         let lists = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), is_list);
         restore(&world, &backup);
         for database in lab.all(DATABASE) {

@@ -26,12 +26,14 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
     for (request, accident, remedy) in [
+        // The twin has another Database's marker. In round 2, it has also left the owner role.
         ("1", "COMMENT ON ROLE _shop IS 'covenant:earlier'", "former-uid=earlier"),
         (
             "2",
             "COMMENT ON ROLE _shop IS 'covenant:apart'; REVOKE shop FROM _shop GRANTED BY administrator",
             "former-uid=apart",
         ),
+        // The twin has no marker. In round 4, the owner has none either.
         ("3", "COMMENT ON ROLE _shop IS NULL", "COMMENT ON ROLE"),
         ("4", "COMMENT ON ROLE _shop IS NULL; COMMENT ON ROLE shop IS NULL", "COMMENT ON ROLE"),
     ] {
@@ -44,7 +46,7 @@ fn a_revocation_is_not_reported_while_a_twin_that_is_not_ours_can_log_in() {
         world.until_message(TENANT, "shop", "the revocation is not done");
         assert_ne!(lab.get(TENANT, "shop")["status"]["login"]["revoked"], request);
         assert_eq!([world.open_logins(), world.session_count()], ["_shop", "1"], "{accident}");
-        assert_eq!(world.role_has_login("shop"), request == "4", "only what is ours is closed, and at once");
+        assert_eq!(world.role_has_login("shop"), request == "4", "only an unmarked owner may keep LOGIN");
 
         if remedy.starts_with("COMMENT") {
             world.follow_sql("postgres", &advice, remedy);

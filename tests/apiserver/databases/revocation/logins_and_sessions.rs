@@ -44,6 +44,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
         for (kind, name, annotation, answer, sessions) in [
             (TENANT, "shop", "revoke", "/status/login/revoked", "0"),
             (DATABASE, &database, "revoke", "/status/revocation", "0"),
+            // `rotate` ends both passwords too, but keeps the two sessions.
             (DATABASE, &database, "rotate", "/status/rotation", "2"),
         ] {
             let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));

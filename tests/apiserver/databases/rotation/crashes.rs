@@ -135,6 +135,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     let _second = world.second_replica();
     world.until_rotated("shop", "1");
     let owner = world.switch_login("shop", "2");
+    // This fault only lets `has_matched` show that the first leader has rolled back.
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.

@@ -131,6 +131,7 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         for (name, _) in &leaked {
             world.annotate(TENANT, name, "revoke", "1");
         }
+        // A revocation sends NOLOGIN only after its write. So none may have got that far by the time all three are held.
         wait_until("all writes are held", || held(&webhook).len() == leaked.len());
         assert!(!world.server.log().contains("NOLOGIN"), "one revocation has waited for another");
         drop(webhook);

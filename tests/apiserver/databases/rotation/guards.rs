@@ -108,6 +108,7 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
     let stored_password =
         || world.lab.cluster().get("secret", CREDENTIALS, &credential)["data"]["password"].clone();
     let before = stored_password();
+    // The controller sends this statement while it tests the new login.
     let held = hold(&wire, "DISCARD ALL", || world.annotate(TENANT, "shop", "rotate", "1"));
 
     world.patch_spec(TENANT, "shop", &json!({"rotation": null}));
@@ -140,6 +141,7 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
     let old = world.tenant("shop", &new_database());
     let _session = world.open_session(&old, "shop", "SELECT 1");
     let gate = Gate::default();
+    // Pause the rotation at its dry run of the Secret. The failed reads that follow must not count as "no Tenant".
     lab.proxy.on_writes(1, gate.fault(), |write| {
         write.resource()[0] == "secrets" && write.target.contains("dryRun")
     });

@@ -122,6 +122,7 @@ fn waiting_ends_when_the_object_is_deleted() {
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
     lab.until_quiet();
     let is_poll = |read: &Request| read.target.contains("/postgresqltenants/shop");
+    // The zero delay only counts the command's polls.
     let rule = lab.proxy.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
     let arguments = ["status", "pgt/shop", "-n", &lab.namespace, "--wait", "2m"];
     let mut status = Command::new(binary("covenant"));

@@ -69,7 +69,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
         wait_until("the statement is held", || wire.has_matched());
         resume
     });
-    // The end of an overlap could take the reserve, so a revocation holds that, just before its transaction.
+    // The end of an overlap could take the third, reserved connection, so a revocation holds that, just before its transaction.
     let reserve = wire.hold("NOT pg_is_in_recovery()");
     world.annotate(TENANT, "leaked", "revoke", "1");
     wait_until("the statement is held", || wire.has_matched());
@@ -88,7 +88,7 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     }
     world.until_rotation("extended", "OverlapRunning", "");
     lab.until_quiet();
-    assert!(world.password_works(&old));
+    assert!(world.password_works(&old), "the withdrawn overlap limit of 0s was applied");
     assert!(world.secret("cancelled") == unrotated && world.logs_in(&unrotated));
 }
 

@@ -12,7 +12,7 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
     let (world, wire, leaked) = wired_shop("crash-in-wait");
     let _session = world.open_session(&leaked, "shop", "SELECT 1");
     require_standby(&world.server, "gone");
-    // Unlike a process that crashes, the test's controller would still send one.
+    // Unlike a process that crashes, the test's controller would still send a cancel request.
     wire.lose_cancel_requests();
     world.annotate(DATABASE, &world.database_of("shop"), "revoke", "1");
     let orphan = until_waiting(&world);
@@ -20,7 +20,7 @@ fn a_revocation_finishes_after_a_crash_during_the_wait() {
     world.kill();
 
     assert_eq!(waiting(&world), orphan);
-    assert!(world.logs_in(&leaked), "the commit is visible");
+    assert!(world.logs_in(&leaked), "the waiting commit must not have taken effect yet");
     wire.relay_cancel_requests();
     world.start();
     world.until_answered(TENANT, "shop", "revocation", "1");

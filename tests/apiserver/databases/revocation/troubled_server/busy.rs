@@ -1,4 +1,4 @@
-//! The work of other databases holds both ordinary connections.
+//! The work of other databases holds both ordinary connections to the server. A third is reserved for ending access.
 
 use std::time::{Duration, Instant};
 
@@ -44,7 +44,7 @@ fn beside_hanging_drops(world: &World, scenario: impl FnOnce()) {
         scenario();
     });
 
-    assert!(world.logs_in(&third), "a drop has started on the reserve");
+    assert!(world.logs_in(&third), "the third drop must not use the reserved connection");
     drop(paused);
     for database in databases {
         world.lab.until_gone(DATABASE, &database);
@@ -100,7 +100,7 @@ fn hanging_drops_hold_up_no_inspection_and_no_end_of_a_grant_or_overlap() {
         world.lab.until(TENANT, "shop", "without a grant", |shop| shop["status"]["grants"][0].is_null());
         assert!(!world.logs_in(&guest));
 
-        // This passes while the check for the edit is queued.
+        // The overlap expires in five seconds, while the check for this edit still waits for a connection.
         let limit = format!("{}s", rotated.elapsed().as_secs() + 5);
         world.set_overlap("shop", &limit);
         wait_until("the old login is closed", || !world.logs_in(&old));

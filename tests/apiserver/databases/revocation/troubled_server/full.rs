@@ -64,7 +64,7 @@ fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
     gate.open();
 
     world.until_message(DATABASE, &database, "keeps its last session");
-    assert_eq!(world.open_logins(), "shop");
+    assert_eq!(world.open_logins(), "shop", "the drop must not have closed the login yet");
     drop(sessions);
     lab.until_gone(DATABASE, &database);
     assert_eq!(world.databases_and_roles("shop"), (0, 0));
@@ -104,7 +104,7 @@ fn all_sessions_are_signalled_before_any_is_waited_for() {
 
         world.annotate(TENANT, "shop", "revoke", "1");
 
-        wait_until("the others have ended", || {
+        wait_until("the 50 sessions that are not paused have ended", || {
             sessions.iter().filter(|session| session.is_closed()).count() == 50
         });
         assert!(world.lab.get(TENANT, "shop")["status"]["login"]["revoked"].is_null());
@@ -162,6 +162,7 @@ fn the_last_session_outlives_a_login_that_times_out() {
     inspect(&world);
     world.lab.until_quiet();
     let _sessions = fill(&world, &world.server, &leaked);
+    // This listener never answers, so the inspection's login times out. The server stays full: only the kept session can revoke.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     wire.redirect(silent.local_addr().unwrap().port());
     let instance = inspect(&world);
@@ -180,6 +181,7 @@ fn an_unreachable_server_keeps_the_last_session_only_if_it_was_full() {
     let secret = world.tenant("shop", &new_database());
     inspect(&world);
     world.lab.until_quiet();
+    // A port that is bound but not listening refuses connections.
     let closed = TcpSocket::new_v4().unwrap();
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let inspect_at = |port| {

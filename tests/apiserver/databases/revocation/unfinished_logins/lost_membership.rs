@@ -22,7 +22,7 @@ fn a_revocation_only_borrows_the_membership() {
     world.revoke("shop", "1");
 
     assert_eq!(world.session_count(), "1", "only the session with the lock is left");
-    assert!(!login.works());
+    assert!(!login.works(), "the login behind the lock has survived");
     assert!(!is_member(&world));
 }
 

@@ -17,7 +17,7 @@ use super::{
 fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() {
     on_each("stalled-neighbour", |world| {
         set_authentication_timeout(world, NEVER);
-        // As many as the server has permits.
+        // As many as the controller has connections to the server.
         let others = ["first", "second", "third"];
         for name in others {
             world.tenant(name, &new_database());
@@ -37,6 +37,7 @@ fn a_stalled_login_delays_only_the_new_passwords_of_any_number_of_revocations() 
         assert!(!world.logs_in(&leaked));
         assert_eq!(world.session_count(), "0");
         assert!(world.secret("shop") == leaked);
+        // `works()` lets the stalled login finish, which ends the wait.
         assert!(stalled.works());
         for name in others.into_iter().chain(["shop"]) {
             world.until_usable(name);

@@ -1,4 +1,4 @@
-//! Logins that Covenant cannot signal, or must not.
+//! Logins that Covenant cannot end with `pg_terminate_backend` (the *signal*), or must not.
 
 use harness::world::fixtures::until_event;
 use harness::world::{World, new_database, on_each};

@@ -1,4 +1,5 @@
-//! When the list of logins is kept, taken anew and given up.
+//! A revocation lists the logins that are under way, and keeps the role closed until they end: one may have the old password.
+//! A `HeldLogin` pauses in its password exchange. `works()` lets it finish, and returns whether it got a session.
 
 use harness::lab::{TENANT, message};
 use harness::wait_until;
