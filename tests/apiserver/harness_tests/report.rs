@@ -118,10 +118,10 @@ fn a_failed_wait_prints_the_last_status_and_no_secret_value() {
     assert!(!secret.contains("hunter2") && !secret.contains(&STANDARD.encode("hunter2")), "{secret}");
     for (message, expected) in [
         (secret, "example.com/keep"),
-        (timeout_message(|| lab.find(TENANT, "shop")), "Pending"),
+        (timeout_message(|| lab.find(TENANT, "shop")), "PostgreSQLTenant shop: \"shop\" exists, status"),
         (timeout_message(|| lab.find(TENANT, "other")), "PostgreSQLTenant other: gone"),
         (timeout_message(|| cluster.find("secret", &lab.namespace, "other")), "secrets/other: gone"),
-        // A wait that reads no object prints all of Covenant's.
+        // Every wait also prints Covenant's objects.
         (timeout_message(|| ()), "Pending"),
     ] {
         assert!(message.contains(expected), "{expected:?} in {message}");

@@ -1,6 +1,5 @@
 //! Tests the admission policy `covenant-use`. A Tenant may reference an Instance or Database only if its namespace was
-//! granted the verb `use` on it. The policy applies to every Tenant in the cluster, so the test starts a separate control
-//! cluster.
+//! granted the verb `use` on it.
 
 use harness::installation::shipped;
 use harness::{Finished as _, cluster, wait_until};

@@ -30,14 +30,13 @@ impl Statuses {
         result
     }
 
-    /// One line for each object. A wait that has read none, such as one for a login, gets all of Covenant's objects.
-    pub(crate) fn into_text(mut self) -> String {
-        if self.0.is_empty() {
-            for cluster in report::own_clusters() {
-                self.record(|| cluster.note_covenant_objects());
-            }
+    /// One line for each object that was read. All of Covenant's objects follow, because the cause is often in another's status.
+    pub(crate) fn into_text(self) -> String {
+        let mut all = Self::default();
+        for cluster in report::own_clusters() {
+            all.record(|| cluster.note_covenant_objects());
         }
-        self.0.into_values().collect()
+        self.0.into_values().chain(all.0.into_values()).collect()
     }
 }
 

@@ -1,5 +1,4 @@
-//! Tests that a `rotate` or `revoke` request is either carried out or visibly fails, even if its annotation is removed or
-//! its Tenant is deleted.
+//! Tests that a `rotate` or `revoke` request is either carried out or visibly fails, even if its annotation is removed.
 
 mod states;
 

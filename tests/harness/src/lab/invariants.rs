@@ -14,9 +14,9 @@
 //! | own objects | The controllers write only Covenant's objects, Events, and the Leases that reserve names. |
 //!
 //! The first invariant applies to all writers. So do the next two, unless the test forges or clears `databaseRef`. The
-//! others apply only to the controllers' writes. Tests run these checks through [`Lab::check`].
+//! others apply only to the controllers' writes. Tests run these checks through [`Lab::assert_invariants`].
 //!
-//! [`Lab::check`]: super::lab::Lab::check
+//! [`Lab::assert_invariants`]: super::lab::Lab::assert_invariants
 
 use std::collections::{HashMap, HashSet};
 
