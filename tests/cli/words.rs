@@ -6,6 +6,20 @@ use std::process::Output;
 use harness::environment::Command;
 use serde_json::Value;
 
+const COMMANDS: [&str; 11] = [
+    "check",
+    "completions",
+    "crds",
+    "explain",
+    "hand-back",
+    "man",
+    "reopen",
+    "revoke",
+    "rotate",
+    "scan",
+    "status",
+];
+
 fn covenant(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_covenant")).args(arguments).output().unwrap()
 }
@@ -99,7 +113,7 @@ fn a_field_is_explained_with_its_type_and_bounds() {
 fn every_shell_gets_completions_for_every_command() {
     for shell in ["bash", "zsh", "fish", "powershell", "elvish"] {
         let script = text(&["completions", shell]);
-        for word in ["check", "crds", "explain", "completions", "external-secret-api-version"] {
+        for word in COMMANDS.into_iter().chain(["external-secret-api-version"]) {
             assert!(script.contains(word), "{shell}: {word}");
         }
     }
@@ -123,14 +137,8 @@ fn every_command_has_a_man_page() {
     let folder = folder("man");
     let pages = folder.join("man1");
     assert_eq!(text(&["man", pages.to_str().unwrap()]), "");
-    for page in [
-        "covenant",
-        "covenant-check",
-        "covenant-crds",
-        "covenant-explain",
-        "covenant-completions",
-        "covenant-man",
-    ] {
+    let subpages = COMMANDS.map(|command| format!("covenant-{command}"));
+    for page in subpages.iter().map(String::as_str).chain(["covenant"]) {
         let page = std::fs::read_to_string(pages.join(format!("{page}.1"))).unwrap();
         assert!(page.contains(".SH NAME") && page.contains(".SH SYNOPSIS"), "{page}");
     }

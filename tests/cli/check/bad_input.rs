@@ -224,11 +224,8 @@ fn read_errors_include_the_os_message() {
     symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
-    assert!(
-        run.err.starts_with("covenant: ./mem.yaml: cannot be read: ") && !run.err.contains("os error"),
-        "{}",
-        run.err
-    );
+    let cause = run.err.strip_prefix("covenant: ./mem.yaml: cannot be read: ").expect(&run.err);
+    assert!(!cause.trim().is_empty() && !cause.contains("os error"), "{cause}");
     let inside = folder.check(&["good.yaml/more.yaml"]);
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
     // Next, a file with mode 000. Root can still read it, so the expected result depends on who runs the test.
