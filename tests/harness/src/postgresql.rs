@@ -8,6 +8,8 @@ use std::sync::{Mutex, PoisonError};
 use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::Finished as _;
+
 /// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
 ///
 /// The default is the oldest and the newest supported version.
@@ -57,9 +59,22 @@ fn template(major: u32) -> &'static PostgreSql {
     let mut templates = TEMPLATES.lock().unwrap_or_else(PoisonError::into_inner);
     templates.entry(major).or_insert_with(|| {
         let server = PostgreSql::start(major, Options::default()).unwrap_or_else(|error| panic!("{error}"));
+        // Older versions lack the setting.
+        if crate::cluster::is_tuned() && major >= 16 {
+            hash_passwords_once(&server);
+        }
         server.stop().expect("the template stops");
         Box::leak(Box::new(server))
     })
+}
+
+/// Saves 4,095 rounds of hashing in each login of the superuser and the admin role. All other roles keep the default.
+fn hash_passwords_once(server: &PostgreSql) {
+    let statements = format!(
+        "SET scram_iterations = 1; ALTER ROLE postgres PASSWORD '{}'; ALTER ROLE {} PASSWORD '{}'",
+        server.superuser_password, server.administrator, server.administrator_password
+    );
+    server.psql("postgres", &statements).success();
 }
 
 /// A guard that keeps a server paused with SIGSTOP until it is dropped. TCP connections still succeed, but get no response.
