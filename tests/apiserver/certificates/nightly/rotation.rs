@@ -125,7 +125,8 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
             let found = setup.value(LEAF, "tls.crt");
             Some(&found) != certificate.as_ref() && !found.is_empty()
         });
-        eventually(&format!("the webhook serves the new one after {what}"), || setup.shown(&bundle).ok());
+        let stored = || harness::certificates::tls::der(&setup.value(LEAF, "tls.crt"));
+        wait_until(&format!("the webhook serves the new one after {what}"), || setup.shown(&bundle) == Ok(stored()));
     }
     assert_eq!(setup.value(AUTHORITY, "ca.crt"), bundle, "the authority is the same");
     assert!(setup.is_strict());
