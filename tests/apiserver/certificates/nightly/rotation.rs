@@ -126,7 +126,9 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
             Some(&found) != certificate.as_ref() && !found.is_empty()
         });
         let stored = || harness::certificates::tls::der(&setup.value(LEAF, "tls.crt"));
-        wait_until(&format!("the webhook serves the new one after {what}"), || setup.shown(&bundle) == Ok(stored()));
+        wait_until(&format!("the webhook serves the new one after {what}"), || {
+            setup.shown(&bundle) == Ok(stored())
+        });
     }
     assert_eq!(setup.value(AUTHORITY, "ca.crt"), bundle, "the authority is the same");
     assert!(setup.is_strict());

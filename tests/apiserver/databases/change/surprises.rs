@@ -1,5 +1,5 @@
 //! The cases in which a task does not go straight: a step that was left out, a drop that has started, leftovers
-//! of earlier attempts, and an import.
+//! of earlier attempts, and an import. [`Orders`] follows the tasks of `docs/postgresql-change.md`, and asserts each one's outcome.
 
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::new_database;
@@ -79,7 +79,8 @@ fn the_manuals_tasks_work_despite_leftovers_of_earlier_attempts() {
     // The team has deleted the Tenant before it read how to move it.
     let ([find, ..], database) = (steps::<5>(UNDO), orders.start_from("Retain"));
     orders.delete();
-    orders.people.choose_database(&find).unwrap();
+    orders.people.choose_database(&find).expect("a Database for the later steps");
+    // The two namespaces change roles, because `shop` stands for the one that has the Tenant.
     std::mem::swap(&mut orders.people.shop, &mut orders.people.sales);
     orders.set_source("databaseRef", json!({"name": database}));
     world.lab.create(TENANT, &orders.name(), &orders.spec);

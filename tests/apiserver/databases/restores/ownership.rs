@@ -1,5 +1,6 @@
 //! After a restore, the names on the server may be another team's, and the markers may have a former UID. Covenant must
 //! change only what is proven to be the Database's own, and following its advice must be safe.
+//! A hand-back binds a restored Database to its restored Tenant, whose UID is new.
 
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
@@ -40,6 +41,7 @@ fn assert_database_with_reused_names_is_untouched(statuses: Statuses) {
     hand_back(&world, &["shop"]);
     world.until_message(DATABASE, &database, "the OIDs differ from the recorded ones");
     assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
+    // Neither a rotation nor a drop may reach the other team's database.
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "the new password is not verified yet");
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
