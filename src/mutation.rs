@@ -45,6 +45,15 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
     );
 }
 
+/// Runs `test` with the 8 MiB stack of the main thread, on which the tool reads its files. A test's thread has 2 MiB, which
+/// unoptimised code uses up before it reaches the limit on YAML's depth.
+pub fn with_main_stack(test: impl FnOnce() + Send) {
+    let name = thread::current().name().unwrap_or("mutation_tests").to_owned();
+    thread::scope(|scope| {
+        thread::Builder::new().name(name).stack_size(8 * 1024 * 1024).spawn_scoped(scope, test).unwrap();
+    });
+}
+
 fn chosen_cases() -> Option<RangeInclusive<u64>> {
     let text = env::var(VARIABLE).ok()?;
     let (first, last) = text.split_once('-').unwrap_or((&text, &text));

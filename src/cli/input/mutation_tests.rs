@@ -2,7 +2,7 @@
 
 use super::yaml::{self, Dialect};
 use super::{object, source};
-use crate::mutation::{check, samples};
+use crate::mutation::{check, samples, with_main_stack};
 
 #[test]
 fn mutated_yaml_is_read_or_refused_with_a_line() {
@@ -10,11 +10,12 @@ fn mutated_yaml_is_read_or_refused_with_a_line() {
     files.extend(samples("tests/corpus/secret-contract/plausible-tls"));
     let first = yaml::documents(str::from_utf8(&files[0]).unwrap()).next().unwrap().root.unwrap().value;
     files.push(format!("{first:#}\n{first}").into_bytes());
-    check(1_000, &files, |bytes| {
+    let is_read = |bytes: &[u8]| {
         let Ok(text) = source::text(Ok(bytes.to_vec())) else { return false };
         assert_next_document_is_read(&text);
         [Dialect::Kubectl, Dialect::Kustomize].map(|dialect| read(&text, dialect)) == [true, true]
-    });
+    };
+    with_main_stack(|| check(1_000, &files, is_read));
 }
 
 fn read(text: &str, dialect: Dialect) -> bool {
