@@ -154,7 +154,8 @@ impl<'a> Builder<'a> {
         for entry in kustomization.list("resources").iter().chain(kustomization.list("bases")) {
             self.add_resource(build, folder, entry)?;
         }
-        if !kustomization.file.is_empty() {
+        // An empty or unreadable component adds no object, and has no line at which to report the duplicates of its parent.
+        if !kustomization.file.is_empty() && !fields.entries().is_empty() {
             build.visit_all(1, fields)?;
             build.check_duplicates(fields);
         }

@@ -9,7 +9,7 @@ use crate::cli::input::object::Place;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::{FileKind, Files, Location};
-use crate::mutation::{check, samples};
+use crate::mutation::{check, samples, with_main_stack};
 
 /// Files in memory, so that no mutated path reaches the disk.
 struct FakeFiles(BTreeMap<String, String>);
@@ -52,23 +52,33 @@ impl Files for FakeFiles {
 
 #[test]
 fn a_mutated_overlay_is_built_or_its_problem_names_a_file() {
+    with_main_stack(|| check(300, &samples("tests/cli/builds/overlays"), builds));
+}
+
+#[test]
+fn a_duplicate_beside_an_unreadable_component_names_a_file() {
+    let overlay = "== top/kustomization.yaml\nresources: [objects.yaml]\ncomponents: [../component]\n\
+        == top/objects.yaml\n@ConfigMap twice\n@ConfigMap twice\n\
+        == component/kustomization.yaml\nkind: [Component\n";
+    assert!(!builds(overlay.as_bytes()));
+}
+
+/// Whether the folder `top` builds. Asserts that each object and each problem has a file and a line.
+fn builds(bytes: &[u8]) -> bool {
     let location = Location::of(Path::new("/")).unwrap();
-    check(300, &samples("tests/cli/builds/overlays"), |bytes| {
-        let files = FakeFiles::new(&String::from_utf8_lossy(bytes));
-        let mut builder = Builder::new(Loader::new(Paths::new(&files, &location)));
-        let Some(top) = builder.kustomization("top") else { return false };
-        let mut build = (*builder.build(&top)).clone();
-        if let Err(stop) = finish(&mut build, &mut BTreeMap::new()) {
-            build.stop(stop);
-        }
-        let exists =
-            |place: &Place| place.line > 0 && files.0.contains_key(place.file.trim_start_matches('/'));
-        for problem in &build.problems {
-            assert!(exists(&problem.place), "{problem:?}");
-        }
-        for resource in &build.resources {
-            assert!(exists(&resource.to_object().place), "{}", resource.describe());
-        }
-        build.problems.is_empty()
-    });
+    let files = FakeFiles::new(&String::from_utf8_lossy(bytes));
+    let mut builder = Builder::new(Loader::new(Paths::new(&files, &location)));
+    let Some(top) = builder.kustomization("top") else { return false };
+    let mut build = (*builder.build(&top)).clone();
+    if let Err(stop) = finish(&mut build, &mut BTreeMap::new()) {
+        build.stop(stop);
+    }
+    let exists = |place: &Place| place.line > 0 && files.0.contains_key(place.file.trim_start_matches('/'));
+    for problem in &build.problems {
+        assert!(exists(&problem.place), "{problem:?}");
+    }
+    for resource in &build.resources {
+        assert!(exists(&resource.to_object().place), "{}", resource.describe());
+    }
+    build.problems.is_empty()
 }
