@@ -44,7 +44,7 @@ struct Shared {
 pub struct Server {
     address: String,
     ca_pem: String,
-    server: String,
+    upstream: String,
     upstream_ca: String,
     runtime: Option<tokio::runtime::Runtime>,
 }
@@ -89,7 +89,7 @@ impl Server {
         Self {
             address,
             ca_pem: authority.cert_pem(),
-            server: cluster.server().to_owned(),
+            upstream: cluster.server().to_owned(),
             upstream_ca: cluster.authority_pem().to_owned(),
             runtime: Some(runtime),
         }
@@ -98,7 +98,7 @@ impl Server {
     /// Rewrites a kubeconfig to point at this proxy.
     pub fn rewritten(&self, kubeconfig: &str) -> String {
         kubeconfig
-            .replace(&self.server, &self.address)
+            .replace(&self.upstream, &self.address)
             .replace(&STANDARD.encode(&self.upstream_ca), &STANDARD.encode(&self.ca_pem))
     }
 }
