@@ -12,20 +12,33 @@ use crate::api::stored_phrases::DROP_PENDING;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, conditions, text_at};
 use crate::cli::server::Server;
+use crate::rules::facts::ReadFailure;
 
-/// Adds missing warnings and removes outdated ones. A report stays as it is if the user may not read the Database.
+const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become Delete, \
+    this deletion drops the data. If you need the data, ask the platform team to check the policy before the controller goes on";
+
+/// Adds missing warnings and removes outdated ones. A warning stays if the user may not read the Database.
 pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {
     for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
         let report = &mut tenant.report;
         if report.problems.iter().any(warns_of_drop) {
-            if bound_database(server, &tenant.object).as_ref().is_some_and(is_abandoned_in_time) {
+            if let Ok(Some(database)) = bound_database(server, &tenant.object)
+                && is_abandoned_in_time(&database)
+            {
                 report.problems.retain_mut(withdraw);
             }
         } else if (report.is_outdated || report.reason.is_none())
             && let Some(warning) = advice::pending_drop(&tenant.object)
-            && bound_database(server, &tenant.object).as_ref().is_some_and(advice::database_may_drop)
         {
-            report.problems.insert(0, warning);
+            match bound_database(server, &tenant.object) {
+                Ok(Some(database)) if advice::database_may_drop(&database) => {
+                    report.problems.insert(0, warning)
+                }
+                Ok(_) => {}
+                Err(_) => report
+                    .problems
+                    .insert(0, Problem { faults: vec![UNCONFIRMED_POLICY.to_owned()], ..warning }),
+            }
         }
     }
 }
@@ -49,13 +62,13 @@ fn withdraw(problem: &mut Problem) -> bool {
 }
 
 /// Reads the Database that is bound to the Tenant.
-fn bound_database(server: &Server, tenant: &Value) -> Option<Value> {
+fn bound_database(server: &Server, tenant: &Value) -> Result<Option<Value>, ReadFailure> {
     let name = text_at(tenant, "/status/databaseRef/name");
     if name.is_empty() {
-        return None;
+        return Ok(None);
     }
-    let Ok(Some(database)) = server.get(Kind::PostgreSQLDatabase, None, name) else { return None };
-    are_bound(tenant, &database).then_some(database)
+    let database = server.get(Kind::PostgreSQLDatabase, None, name)?;
+    Ok(database.filter(|database| are_bound(tenant, database)))
 }
 
 /// Whether the Database has the annotation `abandon`, and its drop has not begun.

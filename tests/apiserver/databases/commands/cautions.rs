@@ -111,6 +111,8 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     assert_eq!(lab.get(TENANT, "blog")["status"]["reclaimPolicy"], "Retain");
     let report = admin.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
     assert!(report.contains(DROP), "{report}");
+    let report = team.output(&format!("status pgt/blog -n {} -o json", lab.namespace)).out;
+    assert!(report.contains("the reclaim policy may be outdated") && !report.contains(DROP), "{report}");
 }
 
 #[test]
