@@ -45,9 +45,7 @@ impl Deletion<'_> {
 
     /// The policy in `status.release`. It no longer applies once a hand-back or a re-opening has changed `spec.tenantRef`.
     fn frozen_policy(&self) -> Option<&str> {
-        let release = self.status.release.as_ref()?;
-        let released = release.tenant_ref.as_ref()?;
-        if self.tenant_uid == Some(released.uid.as_str()) { release.policy.as_deref() } else { None }
+        self.status.release_of(self.tenant_uid?)?.policy.as_deref()
     }
 }
 

@@ -296,6 +296,13 @@ closed_words! {
 }
 
 impl PostgreSQLDatabaseStatus {
+    /// The release, if it names the Tenant with this UID.
+    pub(crate) fn release_of(&self, uid: &str) -> Option<&Release> {
+        let release = self.release.as_ref()?;
+        let released = release.tenant_ref.as_ref()?;
+        (released.uid == uid).then_some(release)
+    }
+
     /// Whether Covenant saw the first Tenant being deleted before provisioning began.
     pub(crate) fn was_released_unprovisioned(&self) -> bool {
         self.attempt.is_none() && self.was_released_unverified()

@@ -31,8 +31,7 @@ impl Database {
 
     /// `status.release`, if it names the Tenant with this UID.
     pub(crate) fn release_of(&self, uid: &str) -> Option<&Release> {
-        let release = self.status.release.as_ref()?;
-        release.tenant_ref.as_ref().filter(|tenant| tenant.uid == uid).map(|_| release)
+        self.status.release_of(uid)
     }
 
     /// Whether the status has this phase for the current generation.
