@@ -266,7 +266,7 @@ fn new_system_identifier_needs_confirmation() {
 
 #[test]
 #[ignore = "slow"]
-fn silent_instance_blocks_only_its_own_databases() {
+fn an_instance_that_was_never_observed_holds_up_only_its_own_databases() {
     const COUNT: usize = 30;
     let world = FakeServer::new("silent-server");
     let lab = &world.lab;
