@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::support::{files_below, installed, kustomization, manifests, strings};
+use crate::support::{files_below, installed, kustomization, manifests, strings, text};
 
 /// Folders that are applied separately, so the top-level kustomization does not list them.
 const APPLIED_SEPARATELY: &[&str] = &[
@@ -104,12 +104,11 @@ fn no_object_is_installed_twice() {
     for folder in OVERLAYS.into_iter().chain([""]) {
         let mut seen = BTreeSet::new();
         for document in installed(folder) {
-            let key = (document.kind().to_owned(), document.name().to_owned());
-            assert!(
-                key.0 == "Role" || key.0 == "RoleBinding" || seen.insert(key.clone()),
-                "{key:?} of {} comes twice",
-                document.file
-            );
+            // Only these two kinds may have the same name in several namespaces.
+            let is_role = matches!(document.kind(), "Role" | "RoleBinding");
+            let namespace = if is_role { text(&document.value, "/metadata/namespace") } else { "" };
+            let key = format!("{} {namespace}/{}", document.kind(), document.name());
+            assert!(seen.insert(key.clone()), "{key:?} of {} comes twice", document.file);
         }
     }
 }

@@ -118,6 +118,8 @@ fn second_reconcile_and_restart_write_nothing() {
     cluster().kubectl(&["label", "secretcontracts", "--all", "-n", namespace, "team-"]).success();
     cluster().kubectl(&["create", "secret", "generic", "other", "-n", namespace]).success();
     let after = versions();
+    // A write that waits for the rate limit would come within this time.
+    std::thread::sleep(std::time::Duration::from_secs(2));
     assert_ne!(before, after, "the test's labels must change the resource versions");
     let writes = status_writes(namespace);
     assert_eq!(
@@ -197,12 +199,20 @@ fn status_writes_are_rate_limited_and_converge() {
     for round in 0..20 {
         let value = if round % 2 == 0 { "bad" } else { "good enough" };
         apply(&secret(namespace, "web", &json!({"PASSWORD": value})));
+        // The first changes each cause a write, right after the one before. The others come in a burst.
+        if round < 3 {
+            let ready = if value == "bad" { "False" } else { "True" };
+            wait_until("the status follows the Secret", || {
+                harness::lab::ready(&get(&object)).is_some_and(|(status, _)| status == ready)
+            });
+        }
     }
     until(&object, "Ready", "True", "ContractSatisfied");
     let writes: Vec<Timestamp> = status_writes(namespace)
         .iter()
         .map(|write| write.request_received_timestamp.parse().unwrap())
         .collect();
+    assert!(writes.len() >= 3, "{writes:?}");
     for pair in writes.windows(2) {
         let apart = pair[1].duration_since(pair[0]);
         // The controller waits one second between status writes. Allow 50 ms of tolerance.
