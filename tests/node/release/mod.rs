@@ -63,7 +63,9 @@ impl Release {
 
     fn start(settings: &str) -> Self {
         let helm = format!("kubernetes-helm={}", env::var("COVENANT_TEST_HELM").as_deref().unwrap_or("4"));
-        let kubernetes = ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd"];
+        // A rehearsal has no network, so these must be the packages that `tests/node/cluster` has fetched.
+        let kubernetes =
+            ["kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd>=3.4,<3.8"];
         let release = Self {
             processes: Processes::new().unwrap(),
             host: format!("127.0.0.1:{}", free_port().unwrap()),
