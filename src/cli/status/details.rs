@@ -8,7 +8,7 @@ use super::events::age;
 use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
 use crate::api::{Kind, names};
-use crate::cli::json::text_at;
+use crate::cli::json::{annotation, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::rules::facts::Lookup;
 
@@ -33,6 +33,9 @@ pub(super) struct Details {
     /// Whether the spec says `Delete`, but the release has frozen `Retain`.
     #[serde(skip)]
     is_delete_suspended: bool,
+    /// Whether the policy alone does not tell what the Tenant's deletion does. A note or a warning then tells it.
+    #[serde(skip)]
+    is_policy_inconclusive: bool,
     /// Whether rotations may be scheduled.
     #[serde(skip)]
     has_schedule: bool,
@@ -56,6 +59,7 @@ impl Details {
             logins,
             reclaim_policy: policy,
             is_delete_suspended,
+            is_policy_inconclusive: annotation(database, names::ABANDON_ANNOTATION).is_some(),
             is_import: text_at(database, "/spec/source") == Source::Import.as_str(),
             ..Self::default()
         }
@@ -88,6 +92,7 @@ impl Details {
                 database: field(tenant, "/status/database"),
                 tenant: tenant.get("metadata").map(qualified_name),
                 reclaim_policy: field(tenant, "/status/reclaimPolicy"),
+                is_policy_inconclusive: is_deleting(tenant),
                 is_import: tenant.pointer("/status/imported") == Some(&Value::Bool(true)),
                 ..Self::default()
             },
@@ -139,7 +144,7 @@ impl Details {
         lines.push(("User", known(if self.user.is_some() { &self.user } else { &self.logins })));
         lines.extend(self.secret.clone().map(|secret| ("Secret", secret)));
         let mut policy = known(&self.reclaim_policy);
-        if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() {
+        if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() && !self.is_policy_inconclusive {
             let effect = if policy == ReclaimPolicy::Delete.as_str() { "drops" } else { "keeps" };
             policy = format!("{policy} (deleting the Tenant {effect} the data)");
         } else if self.is_delete_suspended {

@@ -1,46 +1,84 @@
-//! Corrects the warning that a deleted Tenant's data will be dropped, by reading its Database.
+//! Corrects the warning that a deleted Tenant's data will be dropped, by reading the other side of the binding.
 //!
-//! While the controller is down, the Tenant's status shows neither a new policy of its Database nor the annotation `abandon`.
+//! While the controller is down, a Tenant's status shows neither a new policy of its Database nor the annotation `abandon`, and
+//! a Database's status does not show that its Tenant is being deleted.
+
+use std::cell::LazyCell;
 
 use serde_json::Value;
 
 use super::advice::{self, Problem};
 use super::details::are_bound;
 use super::subject::Subject;
-use crate::api::conditions::DatabaseCondition;
+use crate::api::Kind;
+use crate::api::conditions::{ConditionStatus, DatabaseCondition};
 use crate::api::stored_phrases::DROP_PENDING;
-use crate::api::{Kind, names};
-use crate::cli::json::{annotation, conditions, text_at};
+use crate::cli::json::{conditions, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
 
 const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become Delete, \
     this deletion drops the data. If you need the data, ask the platform team to check the policy before the controller goes on";
 
-/// Adds missing warnings and removes outdated ones. A warning stays if the user may not read the Database.
+/// Adds missing warnings and removes outdated ones.
 pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {
-    for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
-        let report = &mut tenant.report;
-        if report.problems.iter().any(warns_of_drop) {
-            if let Ok(Some(database)) = bound_database(server, &tenant.object)
-                && is_abandoned_in_time(&database)
+    let deleted_tenants = LazyCell::new(|| {
+        let mut tenants = server.list(Kind::PostgreSQLTenant, None).unwrap_or_default();
+        tenants.retain(is_deleting);
+        tenants
+    });
+    for subject in subjects {
+        match subject.kind {
+            Kind::PostgreSQLTenant => correct_tenant(server, subject),
+            Kind::PostgreSQLDatabase
+                if !has_warning(subject) && advice::database_may_drop(&subject.object) =>
             {
-                report.problems.retain_mut(withdraw);
+                warn_of_deleted_tenant(subject, &deleted_tenants);
             }
-        } else if (report.is_outdated || report.reason.is_none())
-            && let Some(warning) = advice::pending_drop(&tenant.object)
-        {
-            match bound_database(server, &tenant.object) {
-                Ok(Some(database)) if advice::database_may_drop(&database) => {
-                    report.problems.insert(0, warning)
-                }
-                Ok(_) => {}
-                Err(_) => report
-                    .problems
-                    .insert(0, Problem { faults: vec![UNCONFIRMED_POLICY.to_owned()], ..warning }),
-            }
+            _ => {}
         }
     }
+}
+
+/// A warning stays if the user may not read the Database.
+fn correct_tenant(server: &Server, tenant: &mut Subject) {
+    if has_warning(tenant) {
+        if let Ok(Some(database)) = bound_database(server, &tenant.object)
+            && !advice::database_may_drop(&database)
+            && !has_drop_started(&database)
+        {
+            tenant.report.problems.retain_mut(withdraw);
+        }
+        return;
+    }
+    let report = &mut tenant.report;
+    if report.reason.is_some() && !report.is_outdated {
+        return;
+    }
+    let Some(mut warning) = advice::pending_drop(&tenant.object) else { return };
+    match bound_database(server, &tenant.object) {
+        Ok(Some(database)) if advice::database_may_drop(&database) => {}
+        Ok(_) => return,
+        Err(_) => warning.faults = vec![UNCONFIRMED_POLICY.to_owned()],
+    }
+    report.problems.insert(0, warning);
+}
+
+fn warn_of_deleted_tenant(database: &mut Subject, deleted_tenants: &[Value]) {
+    let uid = text_at(&database.object, "/spec/tenantRef/uid");
+    let tenant = deleted_tenants.iter().find(|tenant| text_at(tenant, "/metadata/uid") == uid);
+    let Some(mut warning) = tenant.and_then(advice::pending_drop) else { return };
+    warning
+        .faults
+        .push("Its Tenant is being deleted, and the controller has not reported that yet.".to_owned());
+    database.report.problems.insert(0, warning);
+    if database.report.is_ready() {
+        database.report.ready = ConditionStatus::Unknown;
+    }
+}
+
+fn has_warning(subject: &Subject) -> bool {
+    subject.report.problems.iter().any(warns_of_drop)
 }
 
 fn warns_of_drop(problem: &Problem) -> bool {
@@ -71,9 +109,7 @@ fn bound_database(server: &Server, tenant: &Value) -> Result<Option<Value>, Read
     Ok(database.filter(|database| are_bound(tenant, database)))
 }
 
-/// Whether the Database has the annotation `abandon`, and its drop has not begun.
-fn is_abandoned_in_time(database: &Value) -> bool {
-    let has_started =
-        conditions(database).iter().any(|it| it.type_ == DatabaseCondition::DropStarted.as_str());
-    annotation(database, names::ABANDON_ANNOTATION).is_some() && !has_started
+/// Once the drop has begun, the annotation `abandon` may come too late.
+fn has_drop_started(database: &Value) -> bool {
+    conditions(database).iter().any(|it| it.type_ == DatabaseCondition::DropStarted.as_str())
 }

@@ -74,17 +74,25 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     set_policy_delete(&world, &database);
     let blog_database = world.provision_database("blog");
     lab.until(TENANT, "blog", "the policy is Retain", |blog| blog["status"]["reclaimPolicy"] == "Retain");
+    assert!(!admin.output("status pgdb").out.contains(DROP), "the policy alone is no reason to warn");
     world.kill();
     lab.delete(TENANT, "shop");
     let warns = |user: &User| {
         let report = user.output(&format!("status pgt/shop -n {}", lab.namespace)).out;
         assert!(report.contains("the deletion waits for the controller"), "{report}");
+        assert!(report.contains(DROP) || !report.contains("drops the data"), "{report}");
         report.contains(DROP)
     };
-    assert!(warns(&admin));
+    let database_warns = || admin.output(&format!("status pgdb/{database}")).out.contains(DROP);
+    assert!(warns(&admin) && database_warns());
+    admin.run("status pgdb", 1, DROP);
+
+    lab.set_reclaim_policy(&database, "Retain");
+    assert!(!warns(&admin) && !database_warns());
+    lab.set_reclaim_policy(&database, "Delete");
 
     world.annotate(DATABASE, &database, "abandon", "true");
-    assert!(!warns(&admin));
+    assert!(!warns(&admin) && !database_warns());
     assert!(warns(&team), "without the Database, the warning must stay");
 
     // The controller may have stored the warning before it went down.
@@ -111,8 +119,9 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     assert_eq!(lab.get(TENANT, "blog")["status"]["reclaimPolicy"], "Retain");
     let report = admin.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
     assert!(report.contains(DROP), "{report}");
-    let report = team.output(&format!("status pgt/blog -n {} -o json", lab.namespace)).out;
-    assert!(report.contains("the reclaim policy may be outdated") && !report.contains(DROP), "{report}");
+    let report = team.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
+    assert!(report.contains("the reclaim policy may be outdated"), "{report}");
+    assert!(!report.contains(DROP) && !report.contains("keeps the data"), "{report}");
 }
 
 #[test]
