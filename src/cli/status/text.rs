@@ -19,8 +19,11 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
     let notes: String =
         report.notes.iter().map(|note| message_lines(note, CONDITION_INDENT, style)).collect();
     let Some(reason) = report.reason.as_deref().map(printable) else {
+        // The problems of such an object are about its deletion, and may warn of a drop.
+        let faults = report.problems.iter().flat_map(|problem| &problem.faults);
+        let faults: String = faults.map(|found| message_lines(found, CONDITION_INDENT, style)).collect();
         return format!(
-            "{}{}{notes}",
+            "{}{faults}{}{notes}",
             style.line(&format!("{title} has not been evaluated yet")),
             remedy_lines(&check_controller(), CONDITION_INDENT, style)
         );
@@ -138,8 +141,8 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::api::Kind;
     use crate::api::conditions::ContractCondition;
+    use crate::api::{Kind, names};
     use crate::rules::finding::Finding;
     use crate::rules::secret_contract::state;
     use crate::rules::{Installation, shape};
@@ -159,6 +162,15 @@ mod tests {
     fn of_contract(object: &Value, width: usize) -> (String, bool) {
         let report = Report::of(Kind::SecretContract, object);
         (of(&report, &[], Style { colour: false, width }), report.is_ready())
+    }
+
+    #[test]
+    fn a_deleted_database_with_an_unreadable_status_warns_of_a_drop() {
+        let object = json!({"spec": {}, "status": 3, "metadata":
+            {"name": "orders", "deletionTimestamp": "then", "finalizers": [names::DATABASE_FINALIZER]}});
+        let report = Report::of(Kind::PostgreSQLDatabase, &object);
+        let text = of(&report, &[], Style { colour: false, width: 100 });
+        assert!(text.contains("The data will be dropped"), "{text}");
     }
 
     #[test]
