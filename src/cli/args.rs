@@ -98,7 +98,7 @@ pub enum Command {
     /// Asks first, then waits until the Database is Available, or with --for until it is bound. You need the RBAC verb
     /// reopen, and with --for the permission to list the Tenants of all namespaces.
     ///
-    /// Example: covenant reopen pgdb/orders --for sales/orders
+    /// Example: covenant reopen pgdb/NAME --for sales/orders
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     Reopen(request::ReopenFlags),
     /// Give a Released Database back to its recreated or restored Tenant.
