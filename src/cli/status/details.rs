@@ -30,15 +30,22 @@ pub(super) struct Details {
     logins: Option<String>,
     #[serde(skip)]
     is_import: bool,
-    /// Whether the spec says `Delete`, but the release has frozen `Retain`.
     #[serde(skip)]
-    is_delete_suspended: bool,
-    /// Whether the policy alone does not tell what the Tenant's deletion does. A note or a warning then tells it.
-    #[serde(skip)]
-    is_policy_inconclusive: bool,
+    policy_caveat: Option<Caveat>,
     /// Whether rotations may be scheduled.
     #[serde(skip)]
     has_schedule: bool,
+}
+
+/// Why the reclaim policy alone does not tell what a deletion does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Caveat {
+    /// The spec says `Delete`, but the release has frozen `Retain`.
+    DeleteSuspended,
+    /// The Database has the annotation `abandon`.
+    Abandoned,
+    /// The policy is from the status of a deleted Tenant, and not from its Database.
+    Unconfirmed,
 }
 
 impl Details {
@@ -49,6 +56,11 @@ impl Details {
         if policy.is_none() || is_delete_suspended {
             policy = Some(ReclaimPolicy::Retain.as_str().to_owned());
         }
+        let policy_caveat = if is_delete_suspended {
+            Some(Caveat::DeleteSuspended)
+        } else {
+            annotation(database, names::ABANDON_ANNOTATION).map(|_| Caveat::Abandoned)
+        };
         let owner = text_at(database, "/spec/loginRole");
         let logins = field(database, "/status/twinRole").map(|twin| format!("{owner} or {twin}"));
         Self {
@@ -58,8 +70,7 @@ impl Details {
             user: logins.is_none().then(|| owner.to_owned()),
             logins,
             reclaim_policy: policy,
-            is_delete_suspended,
-            is_policy_inconclusive: annotation(database, names::ABANDON_ANNOTATION).is_some(),
+            policy_caveat,
             is_import: text_at(database, "/spec/source") == Source::Import.as_str(),
             ..Self::default()
         }
@@ -92,7 +103,7 @@ impl Details {
                 database: field(tenant, "/status/database"),
                 tenant: tenant.get("metadata").map(qualified_name),
                 reclaim_policy: field(tenant, "/status/reclaimPolicy"),
-                is_policy_inconclusive: is_deleting(tenant),
+                policy_caveat: is_deleting(tenant).then_some(Caveat::Unconfirmed),
                 is_import: tenant.pointer("/status/imported") == Some(&Value::Bool(true)),
                 ..Self::default()
             },
@@ -144,10 +155,15 @@ impl Details {
         lines.push(("User", known(if self.user.is_some() { &self.user } else { &self.logins })));
         lines.extend(self.secret.clone().map(|secret| ("Secret", secret)));
         let mut policy = known(&self.reclaim_policy);
-        if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() && !self.is_policy_inconclusive {
-            let effect = if policy == ReclaimPolicy::Delete.as_str() { "drops" } else { "keeps" };
-            policy = format!("{policy} (deleting the Tenant {effect} the data)");
-        } else if self.is_delete_suspended {
+        if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() {
+            let remark = match self.policy_caveat {
+                Some(Caveat::Abandoned) => "the Database has the annotation abandon",
+                Some(Caveat::Unconfirmed) => "as last recorded",
+                _ if policy == ReclaimPolicy::Delete.as_str() => "deleting the Tenant drops the data",
+                _ => "deleting the Tenant keeps the data",
+            };
+            policy = format!("{policy} ({remark})");
+        } else if self.policy_caveat == Some(Caveat::DeleteSuspended) {
             policy = format!("{policy} (the spec's Delete applies again after a hand-back or re-opening)");
         }
         lines.push(("Reclaim policy", policy));
