@@ -108,16 +108,22 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     let ours = [names::TENANT_FINALIZER, names::DATABASE_FINALIZER, names::INSTANCE_FINALIZER];
     let finalizer =
         raw::texts(metadata, "finalizers").find(|finalizer| ours.contains(&finalizer.value))?.value;
-    Some(Problem {
+    let fault = format!(
+        "since {since} the deletion waits for the controller to remove the finalizer {finalizer}; removing it by hand skips the cleanup"
+    );
+    Some(Problem { remedy: Some(check_controller()), ..pending(fault) })
+}
+
+/// A problem that the controller has not reported yet.
+pub(super) fn pending(fault: String) -> Problem {
+    Problem {
         condition: READY.to_owned(),
         status: ConditionStatus::Unknown,
         reason: "Pending".to_owned(),
         counts_for_ready: true,
-        faults: vec![format!(
-            "since {since} the deletion waits for the controller to remove the finalizer {finalizer}; removing it by hand skips the cleanup"
-        )],
-        remedy: Some(check_controller()),
-    })
+        faults: vec![fault],
+        remedy: None,
+    }
 }
 
 /// Returns one problem for each reason why a contract's workloads may have outdated Pods, with a suggested kubectl command.

@@ -22,18 +22,19 @@ const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim po
 
 /// Adds missing warnings and removes outdated ones.
 pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {
-    let deleted_tenants = LazyCell::new(|| {
-        let mut tenants = server.list(Kind::PostgreSQLTenant, None).unwrap_or_default();
-        tenants.retain(is_deleting);
-        tenants
-    });
+    // One list serves all Databases. It is read only if one of them can be dropped.
+    let tenants = LazyCell::new(|| server.list(Kind::PostgreSQLTenant, None).ok());
     for subject in subjects {
         match subject.kind {
             Kind::PostgreSQLTenant => correct_tenant(server, subject),
             Kind::PostgreSQLDatabase
                 if !has_warning(subject) && advice::database_may_drop(&subject.object) =>
             {
-                warn_of_deleted_tenant(subject, &deleted_tenants);
+                if let Some(tenant) = tenant_of(server, &subject.object, tenants.as_deref())
+                    && is_deleting(&tenant)
+                {
+                    warn_of_deleted_tenant(subject, &tenant);
+                }
             }
             _ => {}
         }
@@ -64,13 +65,22 @@ fn correct_tenant(server: &Server, tenant: &mut Subject) {
     report.problems.insert(0, warning);
 }
 
-fn warn_of_deleted_tenant(database: &mut Subject, deleted_tenants: &[Value]) {
-    let uid = text_at(&database.object, "/spec/tenantRef/uid");
-    let tenant = deleted_tenants.iter().find(|tenant| text_at(tenant, "/metadata/uid") == uid);
-    let Some(mut warning) = tenant.and_then(advice::pending_drop) else { return };
-    warning
-        .faults
-        .push("Its Tenant is being deleted, and the controller has not reported that yet.".to_owned());
+/// Finds the Tenant that the Database names. Reads it by name if the Tenants could not be listed.
+fn tenant_of(server: &Server, database: &Value, listed: Option<&[Value]>) -> Option<Value> {
+    let reference = database.pointer("/spec/tenantRef")?;
+    let has_uid = |tenant: &Value| text_at(tenant, "/metadata/uid") == text_at(reference, "/uid");
+    if let Some(tenants) = listed {
+        return tenants.iter().find(|tenant| has_uid(tenant)).cloned();
+    }
+    let (namespace, name) = (text_at(reference, "/namespace"), text_at(reference, "/name"));
+    server.get(Kind::PostgreSQLTenant, Some(namespace), name).ok()?.filter(has_uid)
+}
+
+/// The Tenant's finalizers do not matter: the controller also drops the data if only a foreign one holds the Tenant.
+fn warn_of_deleted_tenant(database: &mut Subject, tenant: &Value) {
+    // If the binding is unfinished or in doubt, the controller may keep the data.
+    let verdict = if are_bound(tenant, &database.object) { DROP_PENDING } else { "The data may be dropped." };
+    let warning = advice::pending(format!("{verdict} Its Tenant is being deleted."));
     database.report.problems.insert(0, warning);
     if database.report.is_ready() {
         database.report.ready = ConditionStatus::Unknown;

@@ -115,6 +115,8 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
 
     // The reverse: the Tenant's status still says Retain, so only its Database shows the drop.
     world.lab.set_reclaim_policy(&blog_database, "Delete");
+    let finalizers = [covenant::api::names::TENANT_FINALIZER, "example.com/hold"];
+    lab.patch(TENANT, "blog", &json!({"metadata": {"finalizers": finalizers}})).unwrap();
     lab.delete(TENANT, "blog");
     assert_eq!(lab.get(TENANT, "blog")["status"]["reclaimPolicy"], "Retain");
     let report = admin.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
@@ -122,6 +124,12 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     let report = team.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
     assert!(report.contains("the reclaim policy may be outdated"), "{report}");
     assert!(!report.contains(DROP) && !report.contains("keeps the data"), "{report}");
+
+    // The Database also warns if only a foreign finalizer holds its Tenant, and the user may list nothing.
+    lab.patch(TENANT, "blog", &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
+    lab.cluster().create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+        "metadata": {"name": "only-get"}, "rules": [{"apiGroups": [GROUP], "resources": ["*"], "verbs": ["get"]}]}));
+    User::new(&world, "only-get").run(&format!("status pgdb/{blog_database}"), 1, DROP);
 }
 
 #[test]
