@@ -208,11 +208,11 @@ fn status_writes_are_rate_limited_and_converge() {
         }
     }
     until(&object, "Ready", "True", "ContractSatisfied");
+    wait_until("the audit log has three writes", || status_writes(namespace).len() >= 3);
     let writes: Vec<Timestamp> = status_writes(namespace)
         .iter()
         .map(|write| write.request_received_timestamp.parse().unwrap())
         .collect();
-    assert!(writes.len() >= 3, "{writes:?}");
     for pair in writes.windows(2) {
         let apart = pair[1].duration_since(pair[0]);
         // The controller waits one second between status writes. Allow 50 ms of tolerance.
