@@ -36,7 +36,7 @@ fn a_failed_search_for_duplicates_delays_the_drop_but_no_revocation_or_namespace
     lab.until_reason(DATABASE, "moved", "Conflict");
 
     lab.delete_namespace(&lab.namespace);
-    let waiting = world.until_message(DATABASE, &alone, "429");
+    let waiting = world.until_message(DATABASE, &alone, "status 429");
     assert!(waiting.starts_with(WARNING) && waiting.contains("abandon"), "{waiting}");
     world.annotate(DATABASE, &alone, "revoke", "1");
     world.until_answered(DATABASE, &alone, "revocation", "1");
