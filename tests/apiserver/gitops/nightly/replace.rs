@@ -1,7 +1,7 @@
 //! Tests recovery from `kubectl replace`, which Argo CD uses for `Replace=true`. Replacing the chart's objects erases the
 //! keys and certificates that the controller has written to them.
 
-use harness::Finished as _;
+use harness::{Finished as _, eventually};
 use serde_json::{Value, json};
 
 use super::{flux, installed_by_flux};
@@ -23,7 +23,16 @@ fn the_certificates_and_the_fingerprint_key_recover_from_a_replace() {
 
     let chart = gitops.chart();
     let is_filled_in = |object: &&Value| object["kind"] == "Secret" || object["webhooks"].is_array();
-    gitops.kubectl_with("replace", &chart.iter().filter(is_filled_in).cloned().collect::<Vec<_>>()).success();
+    for object in chart.iter().filter(is_filled_in) {
+        eventually("kubectl replaces the object", || {
+            let output = gitops.kubectl_with("replace", std::slice::from_ref(object));
+            // The controller is already repairing, and may write between kubectl's read and its write.
+            if output.stderr.contains("(Conflict)") {
+                return None;
+            }
+            Some(output.success())
+        });
+    }
     gitops.cluster.wait_for("secret", SYSTEM, "covenant-fingerprint", |secret| secret["data"]["key"] == key);
     for name in ["covenant-webhook-ca", "covenant-webhook-tls"] {
         gitops.cluster.wait_for("secret", SYSTEM, name, |secret| secret["data"]["tls.key"].is_string());
