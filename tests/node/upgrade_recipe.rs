@@ -5,7 +5,7 @@ use crate::steps::{on_node, sh, wait_for_rollout};
 /// There is no Docker engine and no registry, so a push gives the node's image the pushed name.
 const FAKE_DOCKER: &str = r#"docker() {
     [ "$1" = push ] || return 0
-    ctr --namespace k8s.io images tag "$(ctr --namespace k8s.io images list --quiet | grep /covenant:)" "$2"
+    ctr --namespace k8s.io images tag "$(ctr --namespace k8s.io images list --quiet | grep -m 1 /covenant:)" "$2"
 }"#;
 
 /// The shell blocks of a page, in order.
