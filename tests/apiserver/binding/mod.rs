@@ -5,7 +5,6 @@
 //! test simulates a crash by dropping their Tokio runtime. Each test has exclusive use of a control plane, because Databases
 //! and Instances are cluster-scoped.
 
-mod concurrent_writers;
 mod crashes;
 mod database_deletion;
 mod delivery_cleanup;
@@ -16,6 +15,7 @@ mod hanging_write;
 mod happy_path;
 mod lost_claims;
 mod namespaces;
+mod nightly;
 mod outages_and_permissions;
 mod problem_gauge;
 mod races;

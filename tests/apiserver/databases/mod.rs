@@ -4,7 +4,6 @@
 //! login role that Covenant creates for rotation. The Tenant's Secret alternates between the two.
 
 mod advice;
-mod change;
 mod commands;
 mod drops;
 mod duplicates;
@@ -13,9 +12,9 @@ mod grants;
 mod locks;
 mod mixed_up_keys;
 mod model;
+mod nightly;
 mod provisioning;
 mod readiness;
-mod refused_reads;
 mod reopening;
 mod requests;
 mod restores;

@@ -2,7 +2,6 @@
 
 mod cluster;
 mod field_ownership;
-mod limited_reading;
 mod nightly;
 
 use serde_json::{Value, json};

@@ -1,13 +1,13 @@
 //! Tests the OpenBao credential store against a real Vault, which has the same API. Passwords are stored in Vault, and reach
 //! the Tenant's Secret through an ExternalSecret.
 
-mod crashes;
 mod evidence;
+mod lifecycle;
+mod nightly;
 mod proxy;
 mod replies;
 mod revocation;
 mod rotation;
-mod tenants;
 
 use std::sync::Arc;
 

@@ -1,9 +1,10 @@
 //! Upgrade tests. Each loads an etcd dump from an earlier Covenant version, and checks that the current manifests and
 //! controller work with those objects. A *row* is one key and value of such a dump.
 
+mod nightly;
 mod restarts;
-mod rotations;
 mod store;
+mod upgrade;
 
 use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@ use harness::controller::Controller;
 use harness::eventually;
 use serde_json::{Value, json};
 
-use super::rotations::{assert_no_ready_has_changed, upgraded};
+use super::upgrade::{assert_no_ready_has_changed, upgraded};
 use super::{StoredRelease, store};
 
 /// The state is that of ad47f05, and the contract `shop/web`. That contract ignores the key `salt`, and its restart is blocked

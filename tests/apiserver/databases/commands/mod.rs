@@ -3,9 +3,9 @@
 
 mod advice;
 mod cautions;
+mod nightly;
 mod passwords;
 mod refused_reads;
 mod released;
-mod slow_admission;
 mod status;
 mod user;

@@ -2,14 +2,12 @@
 
 mod changes;
 mod connect_role;
-mod crashes;
 mod lifecycle;
 mod locks;
 mod nightly;
 mod obstacles;
 mod privileges;
 mod revoked;
-mod takeover;
 mod unconfirmed;
 mod withdrawn;
 mod withheld;

@@ -2,6 +2,7 @@
 
 mod flux;
 mod helm;
+mod limited_reading;
 mod replace;
 
 use super::{GitOpsCluster, SYSTEM, namespace};

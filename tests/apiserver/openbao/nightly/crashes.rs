@@ -12,8 +12,8 @@ use harness::world::wire::Fault;
 use harness::world::wired::controller_killer;
 use serde_json::{Value, json};
 
-use super::Platform;
-use super::proxy::VaultProxy;
+use crate::openbao::Platform;
+use crate::openbao::proxy::VaultProxy;
 
 /// Provisions a database, rotates its password, and drops the database. `places` lists the credential stores to use: the
 /// first for provisioning, then one per rotation.

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{Orders, world_with_policy};
 
-const PAGE: &str = include_str!("../../../../docs/postgresql-duplicates.md");
+const PAGE: &str = include_str!("../../../../../docs/postgresql-duplicates.md");
 
 #[test]
 #[ignore = "slow"]

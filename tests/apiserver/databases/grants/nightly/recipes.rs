@@ -12,7 +12,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, on_each, server};
 use serde_json::{Value, json};
 
-use super::blocks;
+use crate::databases::grants::blocks;
 
 /// What an owner runs to let `reports` read without `spec.grants`.
 const GRANT_BY_HAND: &str = "

@@ -10,7 +10,7 @@ use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
 use serde_json::{Value, json};
 
-use super::user::{GROUP, User};
+use crate::databases::commands::user::{GROUP, User};
 
 const NEVER: Duration = Duration::from_hours(1);
 const TIMED_OUT: &str = "timed out, probably because an admission webhook";

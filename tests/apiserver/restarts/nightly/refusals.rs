@@ -6,7 +6,7 @@ use harness::lab::uid;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
-use super::{Application, LONG_AGO};
+use crate::restarts::{Application, LONG_AGO};
 
 #[test]
 #[ignore = "slow"]

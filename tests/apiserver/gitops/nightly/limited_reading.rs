@@ -5,8 +5,8 @@ use harness::environment::Command;
 use harness::installation::shipped;
 use harness::{Finished as _, wait_until};
 
-use super::cluster::GitOpsCluster;
-use super::{SYSTEM, contract, namespace, tenant};
+use crate::gitops::cluster::GitOpsCluster;
+use crate::gitops::{SYSTEM, contract, namespace, tenant};
 
 /// The shell commands of the manual's section.
 struct Manual {
@@ -17,7 +17,7 @@ struct Manual {
 
 impl Manual {
     fn read() -> Self {
-        let page = include_str!("../../../docs/install.md");
+        let page = include_str!("../../../../docs/install.md");
         let (_, section) = page.split_once("### Limit which Secrets the controller reads").unwrap();
         let mut blocks = section.split("```sh").skip(1).map(|block| block.split_once("```").unwrap().0);
         let mut next = || blocks.next().unwrap().to_owned();

@@ -9,9 +9,11 @@ use harness::world::team::rotation;
 use harness::world::{World, majors, on_each, server};
 use serde_json::{Value, json};
 
-use super::{READ, READER, WRITE, blocks, create_guest, recheck, set_grants, until_admitted};
+use crate::databases::grants::{
+    READ, READER, WRITE, blocks, create_guest, recheck, set_grants, until_admitted,
+};
 
-const PAGE: &str = include_str!("../../../../docs/postgresql-takeover.md");
+const PAGE: &str = include_str!("../../../../../docs/postgresql-takeover.md");
 /// The names in the page's Tenant.
 const NAMES: &str = "database: orders, loginRole: orders";
 

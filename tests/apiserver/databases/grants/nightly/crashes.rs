@@ -8,7 +8,7 @@ use harness::world::wire::Fault;
 use harness::world::wired::controller_killer;
 use harness::world::{World, majors};
 
-use super::{
+use crate::databases::grants::{
     READ, READER, WRITE, create_guest, create_owner, groups, may_run, set_grants, until_admitted, until_ended,
 };
 

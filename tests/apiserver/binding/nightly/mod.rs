@@ -1,0 +1,3 @@
+//! Long tests of binding.
+
+mod concurrent_writers;

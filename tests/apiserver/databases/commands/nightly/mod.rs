@@ -1,0 +1,3 @@
+//! Long tests of the commands.
+
+mod slow_admission;

@@ -1,0 +1,5 @@
+//! Long tests of grants.
+
+mod crashes;
+mod recipes;
+mod takeover;

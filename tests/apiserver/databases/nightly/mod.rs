@@ -1,0 +1,4 @@
+//! Long tests that span several features of a database.
+
+mod change;
+mod refused_reads;

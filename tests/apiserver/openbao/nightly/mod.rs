@@ -1,0 +1,4 @@
+//! Long tests with Vault.
+
+mod crashes;
+mod tenants;

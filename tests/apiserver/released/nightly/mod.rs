@@ -1,0 +1,3 @@
+//! Long tests of stored data.
+
+mod rotations;

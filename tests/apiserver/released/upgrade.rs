@@ -1,0 +1,112 @@
+//! Upgrades from the rotation state stored by the releases since 54e7fb5. A rotation switches a Tenant's Secret
+//! between the database's owner and a second login role, the *twin*. The Tenants in the namespace `shop` cover each stage:
+//!
+//! - `plain` has no `spec.rotation`.
+//! - `once` was rotated once and uses the twin. `twice` was rotated twice and uses the owner again.
+//! - `revoked` was rotated and then revoked.
+//! - `midway` has two working logins, because a Pod keeps its rotation from completing.
+//! - `released` was deleted while it used the twin.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use covenant::controlplane::postgresql::PostgreSql;
+use harness::audit::audit;
+use harness::controller::Controller;
+use harness::installation::shipped;
+use harness::lab::{DATABASE, TENANT, ready};
+use harness::world::team::rotation;
+use harness::world::{majors, server};
+use harness::{Finished as _, eventually, wait_until};
+use serde_json::{Value, json};
+
+use super::{StoredRelease, store};
+
+pub(super) const TENANTS: [&str; 5] = ["plain", "once", "twice", "revoked", "midway"];
+
+/// A user name and its password.
+type Login = [String; 2];
+
+pub(super) fn login_in(data: &Value) -> Login {
+    ["username", "password"]
+        .map(|key| String::from_utf8(STANDARD.decode(data[key].as_str().unwrap()).unwrap()).unwrap())
+}
+
+/// Whether this login can connect to `database` and read the table `marker`, which contains the database's name.
+pub(super) fn reads(server: &PostgreSql, [username, password]: &Login, database: &str) -> bool {
+    server.psql_as(username, password, database, "TABLE marker").stdout.trim() == database
+}
+
+impl StoredRelease {
+    pub(super) fn delivered(&self, tenant: &str) -> Login {
+        login_in(&self.secrets()[&format!("shop/main-{tenant}-postgresql")])
+    }
+}
+
+/// Runs the controller until it has verified every Bound Database on the test server. Asserts that no password changed, and
+/// that every Tenant keeps its Database.
+fn assert_loads_unchanged(release: &StoredRelease, main: &PostgreSql) {
+    let verifiers = "SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword IS NOT NULL ORDER BY 1";
+    let (secrets, passwords) = (release.secrets(), main.psql("postgres", verifiers).success());
+    let controller =
+        Controller::start_as(release.cluster(), "covenant-controller", "opened", &["--leader-elect=false"]);
+    let delivered = secrets.values().filter(|data| data["port"].is_string()).count();
+    assert!(delivered >= TENANTS.len());
+    let port = json!(STANDARD.encode(main.port.to_string()));
+    wait_until("every delivered Secret has the new port", || {
+        release.secrets().values().filter(|data| data["port"] == port).count() == delivered
+    });
+    let is_done = |(stored, now): &(Value, Value)| {
+        let is_bound = stored["kind"] == DATABASE && stored["status"]["phase"] == "Bound";
+        let is_verified = !is_bound || now["status"]["identity"] != stored["status"]["identity"];
+        let is_checked = stored["kind"] != "SecretContract"
+            || now["status"]["lastCheckedTime"] != stored["status"]["lastCheckedTime"];
+        is_verified
+            && is_checked
+            && ready(now) == ready(stored)
+            && rotation(now)["reason"] == rotation(stored)["reason"]
+    };
+    let objects = eventually("every object is checked again, and has the reasons that it had", || {
+        Some(release.objects()).filter(|objects| objects.iter().all(is_done))
+    });
+    assert_eq!(controller.stop(), Some(0));
+
+    for (stored, now) in &objects {
+        for field in
+            ["phase", "tenantRef", "databaseRef", "instanceUID", "release", "login", "pendingRequests"]
+        {
+            assert_eq!(now["status"][field], stored["status"][field], "{field} of {now:#}");
+        }
+    }
+    // No password may change. A change would mean that the controller acted again on an old `rotate` or `revoke` annotation.
+    assert_eq!(main.psql("postgres", verifiers).success(), passwords);
+    let secrets_now = release.secrets();
+    for (name, data) in &secrets {
+        assert_eq!(secrets_now[name]["password"], data["password"], "{name}");
+    }
+    for tenant in TENANTS {
+        assert!(reads(main, &release.delivered(tenant), tenant), "{tenant}");
+    }
+}
+
+/// Loads what a release stored, and runs the current controller on it once. Returns the cluster and its server.
+pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
+    let release = StoredRelease::start(rows);
+    release.cluster().kubectl(&["apply", "-k", &shipped("injection")]).success();
+    for (stored, now) in release.objects() {
+        assert_eq!(store::content(now), store::content(stored), "the current CRDs alter a stored object");
+    }
+    // Use the newest PostgreSQL under test, because the SQL dump from version 15 may not load into an older one.
+    let main = server(*majors().last().unwrap());
+    release.point_at(&[("main", &main)]);
+    release.load(dump, &main);
+    assert_loads_unchanged(&release, &main);
+    (release, main)
+}
+
+/// Asserts that every Tenant was Ready in each version that the controller has written.
+pub(super) fn assert_no_ready_has_changed(release: &StoredRelease) {
+    let written = audit(release.cluster()).into_iter().filter_map(|event| event.response_object);
+    for tenant in written.filter(|object| object["kind"] == TENANT) {
+        assert_eq!(ready(&tenant).unwrap().1, "Ready", "{tenant:#}");
+    }
+}
