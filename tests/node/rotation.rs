@@ -4,6 +4,7 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::postgresql::fatal_errors;
 use regex::Regex;
 use serde_json::{Value, json};
 
@@ -178,8 +179,9 @@ fn delivered_login() -> [String; 2] {
 }
 
 fn assert_refused(server: &PostgreSql, [user, password]: &[String; 2]) {
-    let answer = server.psql_as(user, password, "orders", "SELECT 1").stderr;
-    assert!(answer.contains("password authentication failed"), "{user}: {answer}");
+    let refusals = fatal_errors(server, "28P01");
+    let login = server.psql_as(user, password, "orders", "SELECT 1");
+    assert!(!login.is_success() && fatal_errors(server, "28P01") > refusals, "{user}: {}", login.stderr);
 }
 
 #[test]

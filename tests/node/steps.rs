@@ -134,7 +134,8 @@ pub fn wait_until_enforced() {
 
 /// Starts a PostgreSQL server that Pods can reach.
 pub fn start_postgresql() -> PostgreSql {
-    let options = Options { settings: "listen_addresses = '*'".to_owned(), ..Options::default() };
+    let settings = [harness::postgresql::LOG_SQLSTATES, "listen_addresses = '*'"].concat();
+    let options = Options { settings, ..Options::default() };
     let server = PostgreSql::start(postgresql::newest(), options).unwrap();
     server.write("pg_hba.conf", "hostssl all all all scram-sha-256\n").unwrap();
     server.restart().unwrap();

@@ -71,7 +71,7 @@ async fn new_administrator(server: &Server, user: &str) -> Session {
 async fn privileges_in_another_database_block_only_the_role() {
     for server in servers() {
         let fixture = Fixture::new(server, "granted").await;
-        let other = Names { database: "granted\n\"; DROP  ROLE x; --".to_owned(), ..Names::of("granting") };
+        let other = Names { database: "granted\t\"; DROP  ROLE x; --".to_owned(), ..Names::of("granting") };
         server.provision(&fixture.administrator, &other).await;
         let (role, database) = (quoted(&fixture.names.role), quoted(&other.database));
         let grants = format!(
@@ -87,7 +87,7 @@ async fn privileges_in_another_database_block_only_the_role() {
             message,
             r#"Done: its logins are closed, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
                 .to_owned()
-                + r#"Privileges remain in the database U&"granted\+00000A""; DROP  ROLE x; --". "#
+                + r#"Privileges remain in the database U&"granted\+000009""; DROP  ROLE x; --". "#
                 + r#"There, an administrator of the server runs: DROP OWNED BY "covenant-drop-uid-granted"; "#
                 + "If a privilege stays, its grantor must revoke it."
         );
@@ -136,7 +136,7 @@ async fn the_advice_deletes_nothing_if_reassigning_is_refused() {
             server.psql_as(&fixture.user, "secret", "lodgings", &sql).stderr
         };
         let errors = paste(&advice);
-        assert!(errors.contains("permission denied to reassign objects"), "{errors}");
+        assert!(errors.contains("42501"), "{errors}");
         assert_eq!(server.sql("lodgings", "TABLE precious"), "7");
 
         // As a transaction, the same advice would have deleted the table.

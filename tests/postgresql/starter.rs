@@ -28,7 +28,7 @@ fn rows(output: Output) -> String {
 #[test]
 fn a_server_has_tls_scram_and_an_administrator_without_superuser() {
     for major in majors() {
-        let settings = "log_statement = all\nmax_connections = 12".to_owned();
+        let settings = "log_statement = all\nlog_error_verbosity = verbose\nmax_connections = 12".to_owned();
         let server = PostgreSql::start(major, Options { settings, tls: true }).unwrap();
         assert_eq!(rows(server.psql("postgres", "SHOW server_version_num")).trim().len(), 6);
         assert!(rows(server.psql("postgres", "SHOW server_version")).starts_with(&major.to_string()));
@@ -45,8 +45,8 @@ fn a_server_has_tls_scram_and_an_administrator_without_superuser() {
         assert!(administrator("SELECT * FROM pg_authid").stderr.contains("42501"));
 
         let refused = server.psql_as(&server.administrator, "wrong", "postgres", "SELECT 1");
-        assert!(refused.stderr.contains("password authentication failed"), "{refused:#?}");
         let log = server.log();
+        assert!(!refused.is_success() && log.contains("28P01"), "{refused:#?}");
         assert!(log.contains("SHOW max_connections"), "{log}");
         assert!(!log.contains(password) && !log.contains(&server.superuser_password), "a password is logged");
     }

@@ -53,7 +53,7 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     world.until_message(DATABASE, &database, HALF_DONE);
     assert_eq!(world.session_count(), "0");
     platform.vault.unseal();
-    world.until_message(TENANT, "shop", "not permitted to log in");
+    world.until_message(TENANT, "shop", "ALTER ROLE … LOGIN");
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     assert_eq!(world.status_of_shop_within("2m").code, 0);

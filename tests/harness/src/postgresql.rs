@@ -10,6 +10,9 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::Finished as _;
 
+/// The setting that [`fatal_errors`] needs.
+pub const LOG_SQLSTATES: &str = "log_line_prefix = '%m [%p] %e '\n";
+
 /// Returns the PostgreSQL major versions to test, from `COVENANT_TEST_POSTGRESQL` (such as `15,16,17`).
 ///
 /// The default is the oldest and the newest supported version.
@@ -39,6 +42,7 @@ pub fn start_without_tls(major: u32, settings: &str) -> PostgreSql {
 fn start_with(major: u32, mut options: Options) -> PostgreSql {
     thread_local!(static COPIES: RefCell<BTreeMap<u32, PathBuf>> = const { RefCell::new(BTreeMap::new()) });
     crate::needs::require_all(&majors());
+    options.settings.insert_str(0, LOG_SQLSTATES);
     if crate::cluster::is_tuned() {
         // Creating and dropping a database looks at every buffer.
         options.settings.insert_str(0, "shared_buffers = 16MB\n");
@@ -51,6 +55,12 @@ fn start_with(major: u32, mut options: Options) -> PostgreSql {
     let copy = template(major).start_copy(options).unwrap_or_else(|error| panic!("{error}"));
     COPIES.with_borrow_mut(|copies| copies.insert(major, copy.data()));
     copy
+}
+
+/// How many logins the server has refused, or sessions it has ended, with `sqlstate`. libpq shows no SQLSTATE for a refused
+/// login, and the wording of errors changes between releases.
+pub fn fatal_errors(server: &PostgreSql, sqlstate: &str) -> usize {
+    server.log().matches(&format!("] {sqlstate} FATAL:")).count()
 }
 
 /// Returns a new, stopped server that is kept until this process exits.

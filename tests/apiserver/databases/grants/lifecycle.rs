@@ -222,7 +222,8 @@ fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
             other.psql("postgres", &format!("BEGIN;\n{}COMMIT", dump.out))
         };
 
-        assert!(restore(&[]).stderr.contains(r#"role "orders-readers" does not exist"#));
+        let errors = restore(&[]).stderr;
+        assert!(errors.contains("42704") && errors.contains("orders-readers"), "{errors}");
         restore(&["--no-privileges"]).success();
         assert_eq!(other.psql("postgres", READ).success().trim(), "1");
     }

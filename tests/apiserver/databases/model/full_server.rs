@@ -20,7 +20,7 @@ pub struct FullServer {
 
 impl FullServer {
     fn refusals(&self) -> usize {
-        self.server.log().matches("too many clients").count()
+        postgresql::fatal_errors(&self.server, "53300")
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use harness::lab::{INSTANCE, TENANT};
+use harness::postgresql::fatal_errors;
 use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::wire::Wire;
@@ -85,9 +86,9 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
     // The administrator keeps its last session, so the new password is delivered now, and tested later.
     world.until_revoked("shop", "1");
     assert!(world.secret("shop")["password"] != leaked["password"]);
-    let refusal =
-        world.server.psql_as("shop", leaked["password"].as_str().unwrap(), "shop", "SELECT 1").stderr;
-    assert!(refusal.contains("password authentication failed"), "{refusal}");
+    let refusals = fatal_errors(&world.server, "28P01");
+    let login = world.server.psql_as("shop", leaked["password"].as_str().unwrap(), "shop", "SELECT 1");
+    assert!(!login.is_success() && fatal_errors(&world.server, "28P01") > refusals, "{}", login.stderr);
     for version in world.lab.versions_since(&neighbour) {
         assert!(!messages(&version).contains("no answer"), "the revocation has waited for the timeout");
     }
@@ -113,7 +114,7 @@ fn a_connection_limit_does_not_cost_the_administrator_its_only_session() {
 
     world.check_again("shop");
 
-    assert!(world.server.log().contains("too many connections for database"));
+    assert!(fatal_errors(&world.server, "53300") > 0);
     assert_eq!(admin_sessions(&world), sessions);
     world.assert_ready_unchanged(&ready);
 }

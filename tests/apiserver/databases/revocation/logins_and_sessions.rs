@@ -87,7 +87,7 @@ fn a_team_can_replace_its_password_but_not_open_a_closed_login() {
     let first = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     world.annotate(TENANT, "shop", "revoke", "1");
-    world.until_message(TENANT, "shop", "not permitted to log in");
+    world.until_message(TENANT, "shop", "ALTER ROLE … LOGIN");
     assert_eq!(world.open_logins(), "");
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     world.lab.until_reason(TENANT, "shop", "Ready");

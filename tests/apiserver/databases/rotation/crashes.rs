@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use harness::fault::{self, Request};
 use harness::lab::{DATABASE, TENANT};
+use harness::postgresql::fatal_errors;
 use harness::wait_until;
 use harness::world::team::{rotating_database, rotation};
 use harness::world::wire::Fault;
@@ -139,7 +140,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
-    let is_over = || wire.has_matched() || world.server.log().contains("idle-in-transaction timeout");
+    let is_over = || wire.has_matched() || fatal_errors(&world.server, "25P03") > 0;
     wait_until("its transaction is rolled back", is_over);
     assert!(owner["username"] == "shop" && world.logs_in(&owner));
 }

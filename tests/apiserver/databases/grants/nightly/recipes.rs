@@ -7,6 +7,7 @@ use base64::Engine as _;
 use harness::Finished as _;
 use harness::environment::Command;
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::postgresql::fatal_errors;
 use harness::statements::statements;
 use harness::world::team::rotating_database;
 use harness::world::{World, on_each, server};
@@ -70,7 +71,12 @@ fn shell(world: &World, authorities: &str, script: &str, variables: &[(&str, &st
 
 /// Runs SQL with `psql` on the database at `uri`. Returns its output, or its error message.
 fn query(world: &World, authority: &str, uri: &str, sql: &str) -> Result<String, String> {
-    let output = shell(world, authority, r#"psql -XqAtc "$SQL" "$URI""#, &[("SQL", sql), ("URI", uri)]);
+    let output = shell(
+        world,
+        authority,
+        r#"psql -v VERBOSITY=verbose -XqAtc "$SQL" "$URI""#,
+        &[("SQL", sql), ("URI", uri)],
+    );
     let text = |bytes| String::from_utf8(bytes).unwrap().trim().to_owned();
     if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
 }
@@ -134,11 +140,9 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
             let insert = format!("INSERT INTO {table} (item) VALUES ('milk')");
             query("web", &insert).unwrap();
             assert!(
-                query("web", &format!("ALTER TABLE {table} ADD price int"))
-                    .unwrap_err()
-                    .contains("must be owner")
+                query("web", &format!("ALTER TABLE {table} ADD price int")).unwrap_err().contains("42501")
             );
-            assert!(query(&reports, &insert).unwrap_err().contains("permission denied"));
+            assert!(query(&reports, &insert).unwrap_err().contains("42501"));
         }
         let uri = key(world, &reports, "uri");
         let dump = shell(world, &world.server.authority, r#"pg_dump -B "$URI""#, &[("URI", &uri)]);
@@ -149,7 +153,9 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         world.patch_spec(TENANT, "orders", &json!({"grants": null}));
         assert!(!status(world, "orders").contains("Grant to"));
         assert_eq!(world.session_count(), "0");
-        assert!(query(&reports, "SELECT 1").unwrap_err().contains("permission denied"));
+        let refusals = fatal_errors(&world.server, "42501");
+        query(&reports, "SELECT 1").unwrap_err();
+        assert!(fatal_errors(&world.server, "42501") > refusals);
     });
 }
 

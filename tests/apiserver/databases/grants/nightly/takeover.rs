@@ -199,7 +199,7 @@ fn a_movetokube_database_is_taken_over_and_rotated_without_a_superuser() {
         rotate_twice(world, || ());
         assert_eq!(world.sql_as(&old_login("analyst"), READ), "4");
         let new_table = server.psql_as("analyst", "old", "orders", "TABLE new_0");
-        assert!(new_table.stderr.contains("permission denied for table"), "{}", new_table.stderr);
+        assert!(new_table.stderr.contains("42501"), "{}", new_table.stderr);
     });
 }
 

@@ -92,6 +92,6 @@ fn rotate_does_not_open_a_login_that_was_closed_while_it_waited() {
     drop(lock);
     world.sql("postgres", "ALTER ROLE shop NOLOGIN");
     world.start();
-    world.until_message(TENANT, "shop", "not permitted to log in");
+    world.until_message(TENANT, "shop", "ALTER ROLE … LOGIN");
     assert_eq!(world.open_logins(), "");
 }

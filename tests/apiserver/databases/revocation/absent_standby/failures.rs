@@ -71,6 +71,7 @@ fn a_revocation_finishes_although_every_cancel_request_is_lost() {
 
     world.until_answered(TENANT, "shop", "revocation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
+    // The warning about a cancelled wait has no SQLSTATE of its own.
     assert!(!world.server.log().contains("due to user request"), "a cancel request has arrived");
     world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.session_count(), "0");

@@ -4,6 +4,7 @@ use covenant::controller::database::postgres::Session;
 use covenant::controlplane::postgresql::MAJORS;
 use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::postgresql::Paused;
+use harness::postgresql::fatal_errors;
 use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::new_database;
@@ -133,7 +134,7 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     });
 
     world.annotate(TENANT, "shop", "revoke", "1");
-    wait_until("a third login is refused", || world.server.log().contains("too many connections for role"));
+    wait_until("a third login is refused", || fatal_errors(&world.server, "53300") > 0);
     drop(first);
     world.until_revoked("shop", "1");
     assert!(world.logs_in(&world.secret("shop")));

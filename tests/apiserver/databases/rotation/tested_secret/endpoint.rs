@@ -75,8 +75,8 @@ fn a_reader_gets_a_new_endpoint_only_after_its_login_to_the_delivered_database_h
 
     edit(&world, &json!({"port": proxy.port, "sslMode": "disable"}));
 
-    let refusal = r#"user "shop", database "orders", no encryption"#;
-    wait_until("the login is refused", || world.server.log().contains(refusal));
+    let is_refusal = |line: &str| line.contains("28000 FATAL") && line.contains(r#""orders""#);
+    wait_until("the login is refused", || world.server.log().lines().any(is_refusal));
     // An edit makes the controller write the Secret, which shows the endpoint that it believes in.
     world.patch_spec(TENANT, "shop", &json!({"delivery": {"keys": {"URL": "${uri}"}}}));
     wait_until("the new key", || world.secret("shop")["URL"].is_string());

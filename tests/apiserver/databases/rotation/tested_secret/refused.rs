@@ -64,7 +64,7 @@ fn after_a_lost_switch_an_administrators_lock_out_stays() {
         end_overlap(&world);
         let advice = world.until_message(TENANT, "shop", "No role has LOGIN");
         world.annotate(TENANT, "shop", "revoke", when);
-        world.until_message(TENANT, "shop", "not permitted to log in");
+        world.until_message(TENANT, "shop", "ALTER ROLE … LOGIN");
         assert_eq!(world.open_logins(), "", "{when} the end of the overlap");
         world.follow_sql("postgres", &advice, "ALTER ROLE");
         world.until_usable("shop");
