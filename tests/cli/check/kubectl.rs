@@ -108,7 +108,7 @@ fn files_from_windows_give_the_same_objects() {
 }
 
 #[test]
-fn an_equal_entry_twice_and_a_comment_in_windows_1252_change_no_report() {
+fn an_equal_entry_twice_is_only_a_warning_and_a_comment_in_windows_1252_changes_no_report() {
     let folder = Folder::new("like-the-clean-file");
     let reports = |content: &[u8]| {
         folder.file("a.yaml", content);
@@ -117,7 +117,17 @@ fn an_equal_entry_twice_and_a_comment_in_windows_1252_change_no_report() {
     };
     let clean = format!("{GOOD}---\n{SECRET}");
     let expected = reports(clean.as_bytes());
-    assert_eq!(reports(clean.replace("{name: web}", "{name: web, name: web}").as_bytes()), expected);
+    let strict = || run(&["check", "--strict", "."], &folder.0, "").code;
+    assert_eq!(strict(), 0);
+
+    let twice = |text: &str| text.replace("{name: web}", "{name: web, name: web}");
+    for text in [format!("{}---\n{SECRET}", twice(GOOD)), format!("{GOOD}---\n{}", twice(SECRET))] {
+        let (objects, [(code, report, _), scan]) = reports(text.as_bytes());
+        assert_eq!((&objects, &scan), (&expected.0, &expected.1[1]));
+        assert!(code == 0 && report.contains("DuplicateKey"), "{report}");
+        assert_eq!(report.matches("\"SecretContract\"").count(), 1, "{report}");
+        assert_eq!(strict(), 1);
+    }
     assert_eq!(reports(&[clean.as_bytes(), b"# f\xfcr\n"].concat()), expected);
 }
 
