@@ -57,7 +57,7 @@ closed_words! {
         RestartFinished,
         /// An immutable Secret was deleted and created again. A node that has cached the old one may still give its content
         /// to Pods.
-        ImmutableSecretReplaced => "give the new Secret another name, or recreate all Pods that use it",
+        ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
     }
 }
 

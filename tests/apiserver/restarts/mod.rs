@@ -6,6 +6,7 @@ mod awaited;
 mod blocks;
 mod busy;
 mod guards;
+mod immutable;
 mod keys;
 mod managed;
 mod model;
