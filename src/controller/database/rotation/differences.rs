@@ -12,6 +12,8 @@ use crate::rules::text::first_of;
 /// The placeholder that messages show instead of a parameter value that may be secret.
 const HIDDEN: &str = "'…'";
 
+const VALID_UNTIL: &str = "VALID UNTIL";
+
 /// The settings of a login role that affect its sessions.
 ///
 /// Attributes such as CREATEDB are omitted. Both login roles act as the owner role (`SET role`), so the owner's attributes
@@ -199,14 +201,27 @@ impl Logins<'_> {
         };
         let differences = [
             attribute("CONNECTION LIMIT", |role| role.connection_limit.map(|limit| format!(" {limit}"))),
-            attribute("VALID UNTIL", |role| {
-                role.valid_until.as_ref().map(|time| format!(" {}", literal(time)))
-            }),
+            self.remove_expiry(),
             attribute("REPLICATION", |role| {
                 (role.has_replication && !role.needs_superuser).then(String::new)
             }),
         ];
         differences.into_iter().flatten()
+    }
+
+    /// Builds the statements that remove `VALID UNTIL`. No rotation extends that date, so copying it would lock the
+    /// application out when it passes.
+    fn remove_expiry(&self) -> Option<Difference> {
+        if self.current.valid_until == self.next.valid_until {
+            return None;
+        }
+        let expiring = [self.current, self.next].into_iter().filter(|role| role.valid_until.is_some());
+        let statements = expiring.map(|role| format!("{} {VALID_UNTIL} 'infinity'", self.alter(role, false)));
+        Some(Difference {
+            name: VALID_UNTIL.to_owned(),
+            by_administrator: statements.collect(),
+            ..Difference::default()
+        })
     }
 
     fn alter(&self, role: &RoleSettings, is_in_database: bool) -> String {
@@ -226,6 +241,12 @@ fn fixes(differences: &[Difference]) -> String {
     let by_team = joined(|it| &it.by_team);
     let by_administrator = joined(|it| &it.by_administrator);
     let mut sentences = Vec::new();
+    if differences.iter().any(|difference| difference.name == VALID_UNTIL) {
+        sentences.push(format!(
+            " No rotation extends {VALID_UNTIL}, so remove the date. If logins must end then, give both roles that date \
+             instead of 'infinity'."
+        ));
+    }
     if !by_team.is_empty() {
         sentences.push(format!(" In a new session of the delivered login, run: {by_team};"));
     }
@@ -268,6 +289,27 @@ mod tests {
         let owner = role("shop", &[("jit", "on", false, Some("user")), ("jit", "off", true, Some("user"))]);
         assert_eq!(blocker(&owner, &role("_shop", &[("jit", "off", false, Some("user"))])), None);
         assert!(blocker(&owner, &role("_shop", &[("jit", "on", false, Some("user"))])).is_some());
+    }
+
+    #[test]
+    fn an_expiry_is_removed_and_never_copied() {
+        let expiring = |name, date: Option<&str>| RoleSettings {
+            valid_until: date.map(str::to_owned),
+            ..role(name, &[])
+        };
+        let [of_owner, of_twin] =
+            ["shop", "_shop"].map(|name| format!("ALTER ROLE \"{name}\" VALID UNTIL 'infinity';"));
+        for (owner, twin, statements) in [
+            (Some("2999-01-01"), None, of_owner.clone()),
+            (None, Some("2020-01-01"), of_twin.clone()),
+            (Some("2999-01-01"), Some("2020-01-01"), format!("{of_owner} {of_twin}")),
+        ] {
+            let text = blocker(&expiring("shop", owner), &expiring("_shop", twin)).unwrap();
+            assert!(text.ends_with(&format!(": {statements}")), "{text}");
+            assert!(text.contains("give both roles that date"), "{text}");
+        }
+        let intended = Some("2999-01-01");
+        assert_eq!(blocker(&expiring("shop", intended), &expiring("_shop", intended)), None);
     }
 
     #[test]

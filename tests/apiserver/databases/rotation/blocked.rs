@@ -115,6 +115,7 @@ fn the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_
         world.restart_controllers();
         let twin = world.until_rotated("shop", "1");
         assert_eq!(settings(), before);
+        assert_eq!(world.sql("postgres", "SELECT count(*) FROM pg_roles WHERE isfinite(rolvaliduntil)"), "0");
 
         // Change a setting on each login role. Only the one on `_shop` affects the team's sessions, because the Secret now
         // logs in as `_shop`.
