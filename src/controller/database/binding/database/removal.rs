@@ -55,6 +55,8 @@ fn remove(planner: &Planner<'_>, reason: EventReason, mut kept: Option<String>) 
     if owes_revocation(planner) {
         let has_closed_logins = duties.is_done(Duty::Revoke) && database.status.identity.is_some();
         kept = Some(texts::revocation_given_up(kept.as_deref(), has_closed_logins));
+    } else if may_be_locking_out(planner) {
+        kept = Some(texts::lock_out_given_up(kept.as_deref()));
     }
     if has_grants_left(planner) {
         kept = Some(texts::grants_given_up(kept.as_deref()));
@@ -83,6 +85,25 @@ fn owes_revocation(planner: &Planner<'_>) -> bool {
         && !(duties.is_done(Duty::Revoke) && duties.is_done(Duty::SetPassword))
         && database.has_provisioning_record()
         && !database.is_import()
+}
+
+/// Whether a re-opening, or `rotate` without a Tenant, may be half done. Each disables the owner until its new password is set.
+/// Unlike a revocation, neither delays the deletion.
+fn may_be_locking_out(planner: &Planner<'_>) -> bool {
+    let Planner { database, duties, now, .. } = *planner;
+    if database.is_import()
+        || database.status.identity.is_none()
+        || database.has_started_drop()
+        || is_dropped(planner)
+    {
+        return false;
+    }
+    let is_reopening = database.tenant_ref.is_none()
+        && database.status.twin_role.is_some()
+        && database.phase() != Some(DatabasePhase::Available);
+    let is_rotating = ClusterView::new(database, None, Scope::Access, now).asks_for(Duty::SetPassword)
+        && !duties.is_done(Duty::SetPassword);
+    is_reopening || is_rotating
 }
 
 fn server_answers(planner: &Planner<'_>) -> bool {

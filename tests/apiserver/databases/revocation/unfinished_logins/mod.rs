@@ -2,6 +2,7 @@
 
 mod lost_membership;
 mod neighbours;
+mod reopening;
 mod rotations;
 mod signals;
 mod waits;
