@@ -1,7 +1,7 @@
 //! Delivery through Vault and the operator: added keys, imports, restores and failures.
 
 use harness::installation::shipped;
-use harness::lab::{DATABASE, TENANT, message, ready, uid};
+use harness::lab::{DATABASE, TENANT, message, ready};
 use harness::world::new_database;
 use harness::{Finished as _, eventually, operator, wait_until};
 use serde_json::{Value, json};
