@@ -117,8 +117,6 @@ fn an_equal_entry_twice_is_only_a_warning_and_a_comment_in_windows_1252_changes_
     };
     let clean = format!("{GOOD}---\n{SECRET}");
     let expected = reports(clean.as_bytes());
-    let strict = || run(&["check", "--strict", "."], &folder.0, "").code;
-    assert_eq!(strict(), 0);
 
     let twice = |text: &str| text.replace("{name: web}", "{name: web, name: web}");
     for text in [format!("{}---\n{SECRET}", twice(GOOD)), format!("{GOOD}---\n{}", twice(SECRET))] {
@@ -126,7 +124,8 @@ fn an_equal_entry_twice_is_only_a_warning_and_a_comment_in_windows_1252_changes_
         assert_eq!((&objects, &scan), (&expected.0, &expected.1[1]));
         assert!(code == 0 && report.contains("DuplicateKey"), "{report}");
         assert_eq!(report.matches("\"SecretContract\"").count(), 1, "{report}");
-        assert_eq!(strict(), 1);
+        // Unlike that of `scan`, this flag concerns Ready=Unknown, and no warning.
+        assert_eq!(run(&["check", "--strict", "."], &folder.0, "").code, 0);
     }
     assert_eq!(reports(&[clean.as_bytes(), b"# f\xfcr\n"].concat()), expected);
 }
