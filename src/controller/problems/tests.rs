@@ -190,6 +190,18 @@ fn only_the_last_team_is_told_and_only_of_a_blocked_drop() {
 }
 
 #[test]
+fn an_unreachable_server_is_a_problem_at_once_only_if_a_drop_waits_for_it() {
+    for (phase, reason, expected) in [
+        ("Deleting", "ServerUnreachable", "ServerUnreachable"),
+        ("Deleting", "Dropping", ""),
+        ("Bound", "ServerUnreachable", ""),
+    ] {
+        let notices = Problems::default().see_object(PostgreSQLDatabase, &database(phase, reason), 0);
+        assert_eq!(reasons(&notices), expected, "{phase}");
+    }
+}
+
+#[test]
 fn a_recorded_revocation_is_a_problem_without_its_condition() {
     let problems = Problems::default();
     let mut object = database("Bound", "Bound");

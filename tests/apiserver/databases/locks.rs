@@ -3,6 +3,7 @@
 use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::wait_until;
 use harness::world::evidence::{is_ready, messages};
+use harness::world::wire::Fault;
 use harness::world::{World, new_database, on_each};
 use serde_json::json;
 
@@ -76,6 +77,21 @@ fn logins_are_tested_on_a_server_that_hides_its_locks() {
     world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
 
     assert!(world.logs_in(&world.tenant("shop", &new_database())));
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_login_is_tested_if_the_look_at_the_locks_loses_its_session() {
+    let (world, wire) = World::builder("lost-look").start_wired();
+    let database = world.provision_database("shop");
+    world.lab.until_quiet();
+    let before = world.lab.get(DATABASE, &database);
+    wire.fail("AND NOT granted", Fault::LoseReply);
+
+    world.check_again("shop");
+
+    let versions = world.lab.versions_since(&before);
+    assert!(versions.iter().any(|version| messages(version).contains("postponed: cannot read the locks")));
 }
 
 #[test]

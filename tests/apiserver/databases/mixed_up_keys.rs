@@ -94,6 +94,25 @@ fn no_choice_of_keys_shows_a_value_of_the_admin_secret() {
 
 #[test]
 #[ignore = "slow"]
+fn a_refusal_by_pg_hba_conf_keeps_its_details_and_reads_alike_for_any_user() {
+    let world = World::builder("refused-admin").without_instance().start();
+    world.server.write("pg_hba.conf", "hostssl all all 127.0.0.1/32 scram-sha-256\n").unwrap();
+    world.server.restart().unwrap();
+    for (name, username, password) in [("right", "postgres", PASSWORD), ("swapped", PASSWORD, "postgres")] {
+        world.admin_secret(name, &json!({"username": username, "password": password}));
+        let mut spec = instance_spec(name, world.server.port);
+        spec["endpoint"]["sslMode"] = "disable".into();
+
+        world.lab.create(INSTANCE, name, &spec);
+
+        let message = world.until_message(INSTANCE, name, "cannot log in");
+        assert!(message.contains(r#"host "127.0.0.1", user [redacted], no encryption"#), "{message}");
+        assert!(!message.contains(PASSWORD), "{message}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_ca_that_is_withheld_has_a_note_and_holds_up_no_password() {
     let world = World::builder("withheld-ca").major(majors()[0]).start();
     let server = &world.server;

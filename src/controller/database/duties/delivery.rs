@@ -32,11 +32,15 @@ pub(crate) struct TestedLogins {
     seen_at: Option<Timestamp>,
     /// Where a login to the delivered database has last worked.
     pub(crate) endpoint: Option<Arc<Endpoint>>,
+    /// Whether a login has worked since the last failed attempt to end one, which may have taken effect all the same. It is
+    /// false in a new process, because its predecessor may have made such an attempt.
+    pub(crate) is_confirmed: bool,
 }
 
 impl TestedLogins {
     pub(crate) const fn record_test(&mut self, login: LoginDigest) {
         self.tested = Some(login);
+        self.is_confirmed = true;
     }
 
     /// Uses up the test. If the Secret later has another password, someone may have changed it on the server too.

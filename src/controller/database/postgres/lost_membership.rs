@@ -7,7 +7,7 @@
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Transaction};
 
-use super::session::{LONG, SHORT, Session};
+use super::session::{ACCESS_CHANGE, SHORT, Session};
 use super::statements::{self, closing};
 use super::{PgError, PgErrorKind};
 use crate::controller::database::server::marker;
@@ -37,7 +37,7 @@ impl Session {
             transaction.rollback().await?;
             Ok(ended.try_get(0)?)
         };
-        self.within(LONG, &format!("cannot end the sessions of {}", roles.join(" and ")), work).await
+        self.within(ACCESS_CHANGE, &format!("cannot end the sessions of {}", roles.join(" and ")), work).await
     }
 
     /// Takes a lost membership of `role` back for its drop, if that is safe.

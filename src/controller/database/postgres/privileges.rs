@@ -55,7 +55,8 @@ impl Session {
         let writes = access == Access::ReadWrite;
         let client = self.client.lock().await;
         let work = async {
-            let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&group, Type::TEXT), (&writes, Type::BOOL)];
+            let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+                [(&group, Type::TEXT), (&writes, Type::BOOL), (&owner, Type::TEXT)];
             let rows = client.query_typed(grants::FIRST_WITHHELD, &parameters).await?;
             Ok(Unshared { relation: rows.first().map(relation).transpose()?, future_kinds })
         };

@@ -23,6 +23,9 @@ use crate::controller::database::server::{Endpoint, redact};
 const LOGIN: Duration = Duration::from_secs(7);
 /// The timeout for most statements.
 pub(crate) const SHORT: Duration = Duration::from_secs(10);
+/// The timeout for a change of logins, and for the end of sessions. A connection that is lost in silence holds a revocation up
+/// this long. The server ends an idle transaction after 30 s, so the next attempt does not find the roles locked.
+pub(super) const ACCESS_CHANGE: Duration = Duration::from_secs(35);
 /// The timeout for statements that copy or delete files.
 pub(super) const LONG: Duration = Duration::from_mins(2);
 

@@ -6,7 +6,7 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Transaction};
 
 use super::lost_membership::begin_as_member;
-use super::session::{LONG, SHORT, Session, commit_if};
+use super::session::{ACCESS_CHANGE, SHORT, Session, commit_if};
 use super::statements::closing;
 use super::{PgError, PgErrorKind};
 
@@ -101,7 +101,7 @@ impl Session {
             let are_closed: bool = row.try_get(0)?;
             commit_if(transaction, are_closed && is_still_wanted()).await
         };
-        self.within(LONG, "cannot change the login", work).await
+        self.within(ACCESS_CHANGE, "cannot change the login", work).await
     }
 }
 

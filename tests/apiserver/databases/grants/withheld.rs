@@ -22,6 +22,8 @@ fn a_table_is_withheld_before_the_first_guest_consents() {
     on_each("withheld-early", |world| {
         let owner = create_owner(world);
         world.sql_as(&owner, "CREATE TABLE tokens ()");
+        // The owner cannot use this schema either, so its view must not take the table's place in the note.
+        world.sql("orders", "CREATE SCHEMA metric_helpers; CREATE VIEW metric_helpers.bloat AS SELECT 1");
         set_grants(world, &[READER]);
         until_entry_says(world, "are prepared");
         world.sql_as(&owner, &format!("REVOKE ALL ON tokens FROM {GROUPS}"));

@@ -6,6 +6,7 @@ mod afterwards;
 mod any_state;
 mod disputed_twin;
 mod held_logins;
+mod locked_out;
 mod logins_and_sessions;
 mod obstacles;
 mod troubled_server;

@@ -32,6 +32,8 @@ enum Disturbance {
     Fault(Fault),
     /// Holds the statement back until this channel receives a message.
     Hold(Receiver<()>),
+    /// Relays nothing more in either direction, and keeps both sides open until this channel receives a message.
+    Silence(Receiver<()>),
 }
 
 type Plan = Arc<Mutex<Option<Planned>>>;
@@ -117,6 +119,15 @@ impl Wire {
         release
     }
 
+    /// Loses the connection that next sends `text`, without closing it. Neither side hears of the other again, until the
+    /// returned sender is dropped and the connection breaks.
+    pub fn go_silent_at(&self, text: &str) -> Sender<()> {
+        let (release, until) = mpsc::channel();
+        *lock(&self.plan) =
+            Some(Planned { text: text.to_owned(), skipped: 0, disturbance: Disturbance::Silence(until) });
+        release
+    }
+
     /// Delays each client message from now on.
     pub fn delay(&self, time: Duration) {
         self.delay.store(time.as_millis().try_into().expect("a short time"), Ordering::Relaxed);
@@ -137,7 +148,7 @@ impl Wire {
         *lock(&self.stall) = None;
     }
 
-    /// Whether the statement passed to `fail`, `fail_after` or `hold` has arrived at the proxy.
+    /// Whether the statement passed to `fail`, `fail_after`, `hold` or `go_silent_at` has arrived at the proxy.
     pub fn has_matched(&self) -> bool {
         lock(&self.plan).is_none()
     }
@@ -161,7 +172,10 @@ fn serve(client: &TcpStream, server: &TcpStream, plan: &Plan, delay: &AtomicU64,
         let silent = is_silent.clone();
         scope.spawn(move || {
             let _ = answer(client, server, &silent);
-            let _ = client.shutdown(Shutdown::Both);
+            // After a fault, the client must not see the break before the callback has run.
+            if !*lock(&silent) {
+                let _ = client.shutdown(Shutdown::Both);
+            }
         });
         let _ = ask(client, server, plan, delay, stall, &is_silent);
         let _ = client.shutdown(Shutdown::Both);
@@ -204,6 +218,12 @@ fn ask(
         let met = met.map(|planned| planned.disturbance);
         if let Some(Disturbance::Hold(until)) = &met {
             let _ = until.recv();
+        }
+        if let Some(Disturbance::Silence(until)) = &met {
+            // `answer` waits for this lock, so the client does not learn that the server ends an idle transaction.
+            let _answers = lock(silent);
+            let _ = until.recv();
+            return Ok(());
         }
         let Some(Disturbance::Fault(fault)) = met else {
             server.write_all(&message)?;

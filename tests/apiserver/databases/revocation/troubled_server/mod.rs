@@ -3,6 +3,7 @@
 mod busy;
 mod full;
 mod moved;
+mod silent;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,11 +1,12 @@
 //! The end of a rotation closes one role, while the application uses the other.
 
+use covenant::api::names::REVOKED_AT_ANNOTATION;
 use harness::lab::{DATABASE, TENANT};
 use harness::wait_until;
 use harness::world::held_login::HeldLogin;
 use harness::world::team::rotating_database;
 use harness::world::{World, new_database, on_each};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     NEVER, WAITING, begin_waiting_revocation, blocked_login, blocked_pids, lock_lobby,
@@ -55,6 +56,34 @@ fn retiring_the_twin_waits_for_blocked_logins_but_a_revocation_ends_them() {
         world.revoke("shop", "1");
         assert_eq!(blocked_pids(world), "");
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn max_overlap_marks_the_secret_as_revoked_before_the_wait_and_once_for_each_rotation() {
+    let world = World::new("expired-while-waiting");
+    set_authentication_timeout(&world, NEVER);
+    let mut spec = new_database();
+    spec["rotation"] = json!({"minOverlap": "1s", "maxOverlap": "1s"});
+    world.tenant("shop", &spec);
+    world.create_pod("worker", &["uri"]);
+    let revoked_at = || {
+        let secret = world.lab.cluster().find("secret", &world.lab.namespace, "main-shop-postgresql");
+        secret.unwrap()["metadata"]["annotations"][REVOKED_AT_ANNOTATION].clone()
+    };
+    for request in ["1", "2"] {
+        let earlier = revoked_at();
+        let stalled = HeldLogin::start(&world.server, &world.administrator());
+
+        world.annotate(TENANT, "shop", "rotate", request);
+
+        world.until_rotation("shop", "OverlapRunning", WAITING);
+        wait_until("the Secret has a new revoked-at", || revoked_at() != earlier);
+        let stamp = revoked_at();
+        assert!(stamp.is_string() && stalled.works());
+        world.until_rotated("shop", request);
+        assert_eq!(revoked_at(), stamp);
+    }
 }
 
 #[test]
