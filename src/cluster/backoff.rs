@@ -25,9 +25,17 @@ impl Backoff {
         Self { first: FIRST_PAUSE, failures: 0, last: Instant::now() }
     }
 
+    /// Whether a failure at `now` follows others that began several seconds ago. The first three pauses take 3.5 s.
+    pub(super) fn has_lasted(&self, now: Instant) -> bool {
+        self.is_consecutive(now) && self.failures >= 3
+    }
+
+    fn is_consecutive(&self, now: Instant) -> bool {
+        now - self.last <= 2 * LONGEST_PAUSE
+    }
+
     pub(super) fn next(&mut self, now: Instant) -> Duration {
-        let is_consecutive = now - self.last <= 2 * LONGEST_PAUSE;
-        self.failures = if is_consecutive { self.failures.saturating_add(1) } else { 1 };
+        self.failures = if self.is_consecutive(now) { self.failures.saturating_add(1) } else { 1 };
         self.last = now;
         doubled(self.first, LONGEST_PAUSE, self.failures)
     }
@@ -46,6 +54,8 @@ mod tests {
             [500, 1000, 2000, 4000, 8000, 8000, 8000]
         );
         assert_eq!(backoff.next(now + LONGEST_PAUSE), LONGEST_PAUSE, "the pause itself is no success");
+        assert!(backoff.has_lasted(now + 2 * LONGEST_PAUSE));
+        assert!(!backoff.has_lasted(now + 4 * LONGEST_PAUSE), "an earlier outage does not count");
         assert_eq!(backoff.next(now + 4 * LONGEST_PAUSE), FIRST_PAUSE);
     }
 }

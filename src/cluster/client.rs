@@ -22,9 +22,11 @@ const CONNECT: Duration = Duration::from_secs(5);
 /// How long a request may take to be sent.
 const WRITE: Duration = Duration::from_secs(10);
 
-/// The read timeout. It must be longer than a watch, which the API server ends after 290 s. Other requests have a shorter
-/// timeout.
-const READ: Duration = Duration::from_secs(330);
+/// How long a connection may be silent. It must be longer than the list with which a watch begins, which the API server ends
+/// after 60 s. All other requests, including watches and long writes, have a shorter timeout of their own.
+///
+/// This also closes idle connections, so it limits how long a lost one stays in the pool.
+const READ: Duration = Duration::from_secs(65);
 
 /// Creates a client from `kubeconfig`. Without one it uses the in-cluster configuration or, outside a pod,
 /// `$KUBECONFIG` or `~/.kube/config`.

@@ -23,14 +23,16 @@ use crate::process::health::{Check, Checks};
 
 /// For an optional kind, a 410 or 429 is reported only after this many consecutive failures.
 const MAX_TRANSIENT_FAILURES: u32 = 5;
-/// After how many seconds to restart the watch of a kind that may not be installed. If the kind's API version is removed, an
-/// open watch gets no error. Only the restart detects the removal.
-const OPTIONAL_TIMEOUT: u32 = 60;
+/// After how many seconds a watch is resumed with a new request. An open watch gets no error if its connection goes silent, or
+/// if its API version is removed. `kube` gives up on a silent watch 5 s after this time.
+const TIMEOUT: u32 = 30;
 
 /// Watches the objects of `api` forever. `what` names them in the log and the readiness check, as in `secretcontracts`.
 ///
-/// `check` fails until the first complete list, and whenever a later list fails. A broken watch resumes without affecting
-/// the check. Consecutive identical errors are logged once.
+/// `check` fails until the first complete list. Later failures only count as its trouble, because the caller can go on with
+/// its cache. Consecutive identical errors are logged once.
+///
+/// A list that fails half-way starts again with `Init`. So only `InitDone` shows that an unlisted object is gone.
 pub fn events<K>(
     api: Api<K>,
     config: watcher::Config,
@@ -54,8 +56,7 @@ pub fn optional<K>(versions: Vec<(String, Api<K>)>, check: Check) -> impl Stream
 where
     K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
 {
-    let config = watcher::Config::default().timeout(OPTIONAL_TIMEOUT);
-    Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream()
+    Watch { is_optional: true, ..Watch::new(versions, watcher::Config::default(), check) }.into_stream()
 }
 
 /// Like [`events`], but yields the objects as JSON, without `managedFields`. Covenant's rules do not read that field, and it
@@ -82,7 +83,7 @@ pub fn selected(
     fields: &str,
     check: Check,
 ) -> impl Stream<Item = Event<Value>> + Send + use<> {
-    let config = watcher::Config::default().fields(fields).timeout(OPTIONAL_TIMEOUT);
+    let config = watcher::Config::default().fields(fields);
     let versions = vec![(kind.plural().to_owned(), api_of(client, kind))];
     Watch { is_optional: true, ..Watch::new(versions, config, check) }.into_stream().map(as_json)
 }
@@ -130,7 +131,7 @@ struct Watch<K> {
     /// The index into `versions` of the API version that is being watched, or will be tried next.
     version: usize,
     stream: Option<BoxStream<'static, watcher::Result<Event<K>>>>,
-    /// Whether the current stream has delivered a complete list.
+    /// Whether the current API version has delivered a complete list.
     is_listed: bool,
     /// Whether the kind is known to be served. Set when a list succeeds, and cleared when the kind turns out to be missing.
     is_served: bool,
@@ -145,7 +146,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
     fn new(versions: Vec<(String, Api<K>)>, config: watcher::Config, check: Check) -> Self {
         Self {
             versions,
-            config,
+            config: config.timeout(TIMEOUT),
             check,
             is_optional: false,
             version: 0,
@@ -246,9 +247,20 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                     "the API server does not serve {name} (404); are the CustomResourceDefinitions installed?"
                 );
             }
-            self.check.fail(format!("cannot list {name}: {reason}"));
+            // An outage of the API server hits all replicas. If they became unready, none would answer when it returns.
+            if self.check.is_passing() {
+                self.check.stalled();
+            } else {
+                self.check.fail(format!("cannot list {name}: {reason}"));
+            }
         } else {
             self.check.retrying(Instant::now());
+        }
+        // The cluster may come back from a snapshot of etcd, with lower resourceVersions. A resumed watch would get neither
+        // events nor an error then, so start again with a list.
+        let is_unreachable = matches!(error, WatchStartFailed(_)) && code.is_none();
+        if is_unreachable && self.backoff.has_lasted(Instant::now()) {
+            self.stream = None;
         }
         if is_new(&mut self.logged, &reason) {
             tracing::warn!(namespace = api.namespace(), error = reason, "cannot watch {name}, trying again");

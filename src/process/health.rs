@@ -111,10 +111,19 @@ impl Check {
         }
     }
 
+    pub(crate) fn is_passing(&self) -> bool {
+        self.checks.state(&self.name) == Some(Ok(()))
+    }
+
     /// Marks the check as failing with `reason`.
     pub fn fail(&self, reason: impl Into<String>) {
-        self.trouble.lock().has_failed = true;
+        self.stalled();
         self.write_failure(&reason.into());
+    }
+
+    /// Records trouble that lasts until the next [`Self::pass`], and that does not fail the check.
+    pub(crate) fn stalled(&self) {
+        self.trouble.lock().has_failed = true;
     }
 
     /// Records a failed attempt that is retried, and that does not fail the check.

@@ -24,4 +24,5 @@ mod released;
 mod restarts;
 mod scan;
 mod sync_guard;
+mod watches;
 mod webhook;

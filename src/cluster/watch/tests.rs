@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use http::Response;
 use k8s_openapi::api::core::v1::Secret;
@@ -14,6 +15,9 @@ use super::*;
 const LIST: &str =
     r#"{"apiVersion":"g/v1","kind":"ThingList","metadata":{"resourceVersion":"1"},"items":[]}"#;
 const NOT_FOUND: (u16, &str) = (404, "404 page not found\n");
+/// Stands for a connection that fails.
+const UNREACHABLE: (u16, &str) = (0, "");
+const EXPIRED: (u16, &str) = (200, r#"{"type":"ERROR","object":{"code":410}}"#);
 
 /// An expected request and its response.
 type Step = (&'static str, (u16, &'static str));
@@ -24,8 +28,8 @@ struct Script {
     over: Notify,
 }
 
-/// Watches two versions of a kind on a fake server that accepts only the scripted requests.
-fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<DynamicObject>> {
+/// Prepares a watch of two versions of a kind, on a fake server that accepts only the scripted requests.
+fn watched(script: &Arc<Script>, check: Check) -> Watch<DynamicObject> {
     let script = script.clone();
     let service = tower::service_fn(move |request: http::Request<Body>| {
         let script = script.clone();
@@ -38,8 +42,11 @@ fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<Dynam
             let watch = request.uri().query().unwrap_or_default().contains("watch=true");
             let asked = format!("{} {}", if watch { "watch" } else { "list" }, request.uri().path());
             assert_eq!(asked, expected.replace(' ', " /apis/g/") + "/things");
+            if (code, body) == UNREACHABLE {
+                return Err(std::io::Error::other("connection refused"));
+            }
             let answer = Response::builder().status(code).body(Body::from(body.as_bytes().to_vec()));
-            Ok::<_, Infallible>(answer.unwrap())
+            Ok(answer.unwrap())
         }
     });
     let client = Client::new(service, "n");
@@ -49,15 +56,21 @@ fn watched(script: &Arc<Script>, check: Check) -> BoxStream<'static, Event<Dynam
         (format!("things of g/{version}"), Api::all_with(client.clone(), &resource))
     };
     let mut watch = Watch::new(vec![api("v1"), api("v1beta1")], watcher::Config::default(), check);
-    (watch.is_optional, watch.backoff.first) = (true, std::time::Duration::ZERO);
-    watch.into_stream().boxed()
+    watch.backoff.first = Duration::ZERO;
+    watch
 }
 
-/// Runs a script, and returns the events (without `Init`) and the final state of the check.
+/// Runs a script for an optional kind, and returns the events and the final state of the check.
 async fn observed(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
-    let script = Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
     let readiness = Checks::new();
-    let mut events = watched(&script, readiness.register("things", "not listed yet"));
+    let events = run(steps, true, &readiness.register("things", "not listed yet")).await;
+    (events, readiness.state("things").unwrap())
+}
+
+/// Runs a script, and returns the events without `Init`.
+async fn run(steps: &[Step], is_optional: bool, check: &Check) -> Vec<&'static str> {
+    let script = Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
+    let mut events = Watch { is_optional, ..watched(&script, check.clone()) }.into_stream().boxed();
     let mut observed = Vec::new();
     loop {
         let event = tokio::select! {
@@ -72,7 +85,7 @@ async fn observed(steps: &[Step]) -> (Vec<&'static str>, Result<(), String>) {
             _ => observed.push("event"),
         }
     }
-    (observed, readiness.state("things").unwrap())
+    observed
 }
 
 #[tokio::test]
@@ -120,6 +133,49 @@ async fn forbidden_passes_readiness_but_other_errors_fail_it() {
     assert_eq!(observed(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
     let (seen, check) = observed(&busy.repeat(5)).await;
     assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+}
+
+#[tokio::test]
+async fn only_a_lasting_outage_causes_a_new_list() {
+    let listed = [("list v1", (200, LIST))];
+    let outage = [&listed[..], &[("watch v1", UNREACHABLE); 4], &listed].concat();
+    assert_eq!(observed(&outage).await, (vec!["listed", "listed"], Ok(())));
+    // A list would only add to the load of a server that answers.
+    for answer in [(200, ""), (429, ""), (503, "")] {
+        let resumed = [&listed[..], &[("watch v1", answer); 8]].concat();
+        assert_eq!(observed(&resumed).await, (vec!["listed"], Ok(())));
+    }
+}
+
+#[tokio::test]
+async fn only_a_failed_first_list_fails_readiness() {
+    let listed = [("list v1", (200, LIST))];
+    for answer in [UNREACHABLE, (403, ""), (429, ""), (503, "")] {
+        let failures = [("list v1", answer); 6];
+        for cause in [&[("watch v1", UNREACHABLE); 4][..], &[("watch v1", EXPIRED)]] {
+            let check = Checks::new().register("things", "not listed yet");
+            assert!(run(&failures, false, &check).await.is_empty() && !check.is_passing(), "{answer:?}");
+
+            let steps = [&listed[..], cause, &failures].concat();
+            assert_eq!(run(&steps, false, &check).await, ["listed"]);
+            assert!(check.is_passing(), "{answer:?} after {cause:?}");
+            assert!(check.has_trouble(Instant::now() + Duration::from_mins(1)), "while the next list hangs");
+            assert_eq!(observed(&steps).await, (vec!["listed"], Ok(())));
+        }
+        let unserved = [&[("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)][..], &failures].concat();
+        assert_eq!(observed(&unserved).await, (vec![], Ok(())), "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_list_that_fails_half_way_is_never_complete() {
+    let page =
+        r#"{"metadata":{"resourceVersion":"2","continue":"more"},"items":[{"metadata":{"name":"a"}}]}"#;
+    for answer in [UNREACHABLE, (200, "{"), (403, ""), (410, ""), (503, "")] {
+        let steps =
+            [("list v1", (200, LIST)), ("watch v1", EXPIRED), ("list v1", (200, page)), ("list v1", answer)];
+        assert_eq!(observed(&steps).await.0, ["listed", "event"], "{answer:?}");
+    }
 }
 
 #[tokio::test]

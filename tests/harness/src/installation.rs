@@ -89,12 +89,16 @@ fn spawn_webhook(cluster: &Cluster, port: u16, health_port: u16, kubeconfig: &Pa
 
 /// Registers and starts the webhook in a cluster that the test already has, and waits until it answers.
 pub fn add_webhook(cluster: &Cluster) {
+    add_webhook_with(cluster, &cluster.kubeconfig_of("covenant-system", "covenant-webhook"));
+}
+
+/// Like [`add_webhook`], with this kubeconfig.
+pub fn add_webhook_with(cluster: &Cluster, kubeconfig: &Path) {
     let port = free_port();
     let bundle = make_certificate(cluster.folder());
-    let kubeconfig = cluster.kubeconfig_of("covenant-system", "covenant-webhook");
     serve_locally(cluster);
     register(cluster, "Fail", port, &bundle);
-    spawn_webhook(cluster, port, free_port(), &kubeconfig, &[]);
+    spawn_webhook(cluster, port, free_port(), kubeconfig, &[]);
     wait_for_webhook(cluster);
 }
 

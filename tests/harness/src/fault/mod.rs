@@ -8,9 +8,10 @@ mod lag;
 mod points;
 mod reads;
 mod server;
+mod silence;
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -24,6 +25,7 @@ use server::Server;
 pub use gate::Gate;
 pub use points::{Request, point};
 pub use reads::{Round, names_a_refusal, refuse_each_read, refuse_each_read_with};
+pub use silence::Silence;
 
 /// A failure that the proxy injects into one request.
 #[derive(Clone)]
@@ -51,6 +53,8 @@ pub enum Fault {
     First(Arc<dyn Fn() + Send + Sync>),
     /// The callback modifies the request body before it is forwarded, as a mutating webhook would.
     Change(Arc<dyn Fn(&mut Value) + Send + Sync>),
+    /// A list gets only one object instead of 500, so that it needs another page.
+    ShortPage,
 }
 
 impl Fault {
@@ -67,6 +71,7 @@ impl Fault {
             Self::Say(..) => "Say",
             Self::First(_) => "First",
             Self::Change(_) => "Change",
+            Self::ShortPage => "ShortPage",
         }
     }
 }
@@ -133,6 +138,7 @@ struct Plan {
     unanswered: Arc<()>,
     /// Every write that the proxy received, including its body.
     requests: Vec<Request>,
+    connections: Vec<Weak<silence::Connection>>,
     is_exempt_from_lag: bool,
 }
 
@@ -280,7 +286,7 @@ impl Proxy {
         (plan.on_their_way == 0).then(|| plan.kept.clone())
     }
 
-    /// Whether the API server has answered every forwarded request.
+    /// Whether the API server has answered every forwarded request, excluding watches.
     pub fn is_answered(&self) -> bool {
         Arc::strong_count(&self.plan.lock().expect("the plan").unanswered) == 1
     }

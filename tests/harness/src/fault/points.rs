@@ -35,6 +35,11 @@ impl Request {
         self.target.contains("watch=true") || self.target.contains("watch=1")
     }
 
+    /// Whether this is the list with which a watch begins. Only that comes from `kube`, which begins each query with `&`.
+    pub fn is_list_of_watch(&self) -> bool {
+        self.target.contains("?&") && !self.is_watch()
+    }
+
     fn finalizers(&self) -> usize {
         let list = self.body.pointer("/metadata/finalizers").and_then(Value::as_array);
         list.into_iter()

@@ -43,9 +43,8 @@ struct Read {
 impl Read {
     /// Returns `None` for leader election, and for the list with which a watch begins.
     fn of(request: &Request, code: u16) -> Option<Self> {
-        let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
-        // Only watches use the requests of `kube`, which begins each query with `&`.
-        if is_election(path) || query.starts_with('&') {
+        let (path, _) = request.target.split_once('?').unwrap_or((&request.target, ""));
+        if is_election(path) || request.is_list_of_watch() {
             return None;
         }
         let (verb, resource) = match request.resource()[..] {

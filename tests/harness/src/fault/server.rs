@@ -23,6 +23,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
+use super::silence::Connection;
 use super::{Cut, Fault, Plan, Request, lag};
 use crate::Cluster;
 use crate::report::{Class, OpenLine, Tail};
@@ -38,6 +39,8 @@ struct Shared {
     held: watch::Receiver<Vec<String>>,
     cut: watch::Receiver<Cut>,
     log: Tail,
+    /// The connection on which the request has arrived.
+    connection: Arc<Connection>,
 }
 
 /// A running proxy. It has its own Tokio runtime, and stops on drop.
@@ -84,7 +87,7 @@ impl Server {
             config.read_timeout = None;
             kube::Client::try_from(config).unwrap()
         });
-        let shared = Shared { upstream, plan, held, cut, log };
+        let shared = Shared { upstream, plan, held, cut, log, connection: Arc::default() };
         runtime.spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), shared));
         Self {
             address,
@@ -122,11 +125,15 @@ async fn accept(listener: TcpListener, acceptor: TlsAcceptor, shared: Shared) {
                 return;
             }
             let Ok(stream) = acceptor.accept(stream).await else { return };
+            let connection = Arc::<Connection>::default();
+            shared.plan.lock().unwrap().connections.push(Arc::downgrade(&connection));
+            shared.connection = connection.clone();
             let service = service_fn(move |request| answer_and_log(request, shared.clone()));
             let mut server = hyper::server::conn::http1::Builder::new();
             // When `answer` returns an error, hyper closes the connection without a response. That simulates a network
             // failure.
-            let _ = server.timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), service).await;
+            let serving = server.timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), service);
+            let _ = connection.serve(serving).await;
         });
     }
 }
@@ -158,7 +165,7 @@ async fn answer_and_log(request: hyper::Request<Incoming>, shared: Shared) -> Re
 
 async fn answer(
     parts: Parts,
-    target: String,
+    mut target: String,
     mut body: Bytes,
     fault: Option<Fault>,
     mut shared: Shared,
@@ -179,6 +186,7 @@ async fn answer(
             change(&mut value);
             body = Bytes::from(value.to_string());
         }
+        Some(Fault::ShortPage) => target = target.replace("limit=500", "limit=1"),
         Some(Fault::LoseReply | Fault::KillAfter(_) | Fault::HoldAnswer(_)) | None => {}
     }
     let mut onward = hyper::Request::new(Body::from(body.to_vec()));
@@ -196,7 +204,8 @@ async fn answer(
         let _ = shared.cut.wait_for(|cut| !cut.takes_request(&target)).await;
         return Err(Broken);
     }
-    let unanswered = shared.plan.lock().unwrap().unanswered.clone();
+    // Watches are resumed all the time, so they are no sign of work.
+    let unanswered = (!is_watch(&target)).then(|| shared.plan.lock().unwrap().unanswered.clone());
     let response = shared.upstream.send(onward).await.map_err(|_| Broken)?;
     drop(unanswered);
     if shared.cut.borrow().takes_answer(&target) {
@@ -222,7 +231,9 @@ impl Shared {
     fn meet(&self, method: &Method, target: &str, body: &[u8]) -> (Option<Fault>, OpenLine) {
         let mut plan = self.plan.lock().unwrap();
         let (fault, class, text) = if *method == Method::GET {
-            (plan.meet_read(target), Class::Read, format!("GET {target}"))
+            // Without its resourceVersion, a resumed watch keeps its line, and does not push other reads out of the log.
+            let shown = target.split("&resourceVersion=").next().unwrap_or_default();
+            (plan.meet_read(target), Class::Read, format!("GET {shown}"))
         } else {
             let body = serde_json::from_slice(body).unwrap_or_default();
             let write = Request { method: method.to_string(), target: target.to_owned(), body };
@@ -268,10 +279,12 @@ async fn run(callback: &Arc<dyn Fn() + Send + Sync>) {
 fn passed(response: Response<Body>, target: String, shared: Shared) -> Answer {
     let (parts, body) = response.into_parts();
     let path = target.split('?').next().unwrap_or_default().to_owned();
+    let watch = is_watch(&target).then(|| shared.connection.watch.clone());
     let pieces = body.into_data_stream().then(move |piece| {
+        let is_watch = watch.is_some();
         let (mut shared, path, target) = (shared.clone(), path.clone(), target.clone());
         async move {
-            if is_watch(&target) {
+            if is_watch {
                 let free = |held: &Vec<String>| !held.iter().any(|resource| path.ends_with(resource));
                 let _ = shared.held.wait_for(free).await;
             }
