@@ -211,6 +211,27 @@ fn silent_server_ends_each_command_with_the_timeout() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_wait_ends_although_the_server_goes_silent() {
+    let is_silent = AtomicBool::new(false);
+    let was_read = AtomicBool::new(false);
+    let server = Server::start(move |target| {
+        let is_contract = target.ends_with("/secretcontracts/web");
+        if is_contract && was_read.swap(true, Ordering::SeqCst) {
+            is_silent.store(true, Ordering::SeqCst);
+        }
+        if is_silent.load(Ordering::SeqCst) {
+            return Some(Reply::Never);
+        }
+        let contract = harness::contracts::contract("default", "web", &harness::contracts::simple("mail"));
+        is_contract.then(|| Reply::Json(contract.parse().unwrap()))
+    });
+    let folder = kubeconfig(&server, &server.address.to_string());
+    let run = covenant(&folder, &["status", "sctr/web", "--wait=5s", "--request-timeout=5"], &[]);
+    assert!(run.code != 0 && run.err.contains("waiting: "), "{}{}", run.out, run.err);
+}
+
+#[test]
 fn proxy_is_used_with_its_login() {
     let server = Server::start(healthy);
     let proxy = format!("http://me:secret@{}", server.address);

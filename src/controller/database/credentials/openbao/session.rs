@@ -2,7 +2,7 @@
 
 use std::error::Error;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use http::{Method, Request};
@@ -20,6 +20,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use super::OpenBaoFlags;
 use crate::api::raw;
+use crate::cluster::fence::Fence;
 use crate::controller::database::credentials::{Password, StoreError};
 use crate::controller::database::server::redact;
 use crate::process::exit::StartError;
@@ -27,6 +28,9 @@ use crate::rules::text;
 
 /// The timeout for one request, including the time to get a connection and to log in.
 const TIMEOUT: Duration = Duration::from_secs(15);
+/// How long an idle connection may be reused. It is shorter than [`TIMEOUT`], so if all connections go silent, the retry of a
+/// request that timed out gets a new one.
+const IDLE: Duration = Duration::from_secs(10);
 const CONNECTIONS: usize = 8;
 const REPLY_BYTES: usize = 1 << 20;
 /// A 403 triggers a new login only if the token is older than this. For a newer token, the cause must be a missing
@@ -42,6 +46,8 @@ pub(super) struct Session {
     http: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     connections: Semaphore,
     token: Mutex<Option<Token>>,
+    /// Once this is set, only reads are sent while it is closed.
+    pub(super) fence: OnceLock<Fence>,
 }
 
 struct Token {
@@ -67,9 +73,10 @@ impl Session {
         Ok(Self {
             address: address.to_owned(),
             flags: flags.clone(),
-            http: Client::builder(TokioExecutor::new()).build(connector.build()),
+            http: Client::builder(TokioExecutor::new()).pool_idle_timeout(IDLE).build(connector.build()),
             connections: Semaphore::new(CONNECTIONS),
             token: Mutex::default(),
+            fence: OnceLock::new(),
         })
     }
 
@@ -143,6 +150,9 @@ impl Session {
         token: Option<&Password>,
         body: Option<&Value>,
     ) -> Result<Reply, StoreError> {
+        if method != Method::GET && self.fence.get().is_some_and(|fence| !fence.is_open()) {
+            return Err(StoreError::Unavailable("this controller is no longer the leader".to_owned()));
+        }
         let exchange = async {
             let mut request = Request::builder().method(method).uri(self.url(path));
             if let Some(token) = token {
@@ -244,4 +254,55 @@ fn tls(ca_file: Option<&Path>) -> Result<ClientConfig, AnyError> {
     let builder =
         ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
     Ok(builder.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth())
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+    use tokio::net::{TcpListener, TcpStream};
+    use tokio::sync::Barrier;
+
+    use super::*;
+
+    #[derive(clap::Parser)]
+    struct Flags {
+        #[command(flatten)]
+        openbao: OpenBaoFlags,
+    }
+
+    /// Answers one request, once another connection has one too. Goes silent in the middle of the second answer.
+    async fn serve(stream: TcpStream, both: Arc<Barrier>) {
+        let mut lines = BufReader::new(stream).lines();
+        for body in ["{}", "{"] {
+            while lines.next_line().await.unwrap_or_default().is_some_and(|line| !line.is_empty()) {}
+            if body == "{}" {
+                both.wait().await;
+            }
+            let answer = format!("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{body}");
+            let _ = lines.get_mut().write_all(answer.as_bytes()).await;
+        }
+        std::future::pending::<()>().await;
+    }
+
+    #[tokio::test]
+    #[ignore = "slow"]
+    async fn silent_connections_cost_only_one_timeout() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            let both = Arc::new(Barrier::new(2));
+            while let Ok((stream, _)) = listener.accept().await {
+                tokio::spawn(serve(stream, both.clone()));
+            }
+        });
+        let flags: Flags = clap::Parser::parse_from(["controller"]);
+        let session = Session::new(&address, &flags.openbao).unwrap();
+        let secret = Password::new("token".to_owned());
+        *session.token.lock().await = Some(Token { secret, since: Instant::now(), lease: Duration::MAX });
+        let get = async || session.request(Method::GET, "entry", None).await.map(|reply| reply.status);
+
+        assert_eq!(tokio::join!(get(), get()), (Ok(200), Ok(200)));
+        assert_eq!(get().await, Err(session.unreachable("no answer within 15 s")));
+        assert_eq!(tokio::join!(get(), get()), (Ok(200), Ok(200)));
+    }
 }
