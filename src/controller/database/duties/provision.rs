@@ -1,6 +1,9 @@
 //! Decides when a missing part of the database is created, and when the stored login is verified.
 
-use super::{Action, Cause, ClusterView, Duty, Scope, ServerView, State, login_advice, password, successor};
+use super::{
+    Action, Cause, ClusterView, Duty, Scope, SecretLogin, ServerView, State, login_advice, password,
+    successor,
+};
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::objects::Database;
@@ -115,6 +118,9 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     }
     match &server.results.secret {
         None => State::Runnable(Action::ReadSecret { tries_other: true }),
+        Some(SecretLogin { unread: Some(cause), .. }) => {
+            State::Blocked(Cause::Failed(DatabaseReason::Provisioning, cause.clone()))
+        }
         Some(secret) if secret.is_other_working => State::Blocked(Cause::Failed(
             DatabaseReason::CredentialRefused,
             format!(

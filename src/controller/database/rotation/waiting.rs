@@ -44,6 +44,13 @@ impl Waiting {
         Self { message, ..Self::blocked(&[], now) }
     }
 
+    /// Reports that the old login stays open, because the Secret cannot be read and may have it again.
+    pub(crate) fn unread(cause: &str, delivered_at: Timestamp, now: Timestamp) -> Self {
+        let message =
+            format!("The old login stays open until the Secret can be read, or maxOverlap is over. {cause}");
+        Self { reason: RotationReason::RotationBlocked, message, until: next_check(delivered_at, now) }
+    }
+
     /// Reports that the old login is closed, but logins that began before are not over yet.
     #[cfg(feature = "controller")]
     pub(crate) fn closing(message: String, now: Timestamp) -> Self {

@@ -129,3 +129,25 @@ fn a_pod_that_was_restarted_for_the_current_secret_is_not_outdated() {
         assert_eq!(waiting(&with_secret(written_at, is_current)).reason, RotationReason::PodsOutdated);
     }
 }
+
+#[test]
+fn a_secret_that_cannot_be_read_keeps_the_old_login_open_until_max_overlap() {
+    let unread_with = |max| {
+        let mut case = overlap_with(Some(SignedDuration::from_secs(max)));
+        case.results.users = Some(Users::default());
+        case.results.secret = Some(SecretLogin { unread: Some("503".to_owned()), ..SecretLogin::default() });
+        case
+    };
+    assert_eq!(waiting(&unread_with(2 * 3600 + 1)).until, at("03:00:01"));
+    assert_eq!(retirement(&unread_with(2 * 3600)), closes_twin());
+}
+
+#[test]
+fn a_secret_that_cannot_be_read_holds_up_no_revocation() {
+    let mut case = Case::new().verified();
+    case.catalog.twin = role(true);
+    case.results.secret = Some(SecretLogin { unread: Some("403".to_owned()), ..SecretLogin::default() });
+    assert!(case.duties().cause(Duty::Provision).is_some());
+    case.database.requests.revoke = Some("1".to_owned());
+    assert!(matches!(case.next(), Some(Action::StoreNext(_) | Action::CloseLogins { .. })));
+}
