@@ -26,6 +26,7 @@ mod rights;
 mod rotation;
 mod security;
 mod sharing;
+mod silence;
 mod size;
 mod supply;
 mod texts;
@@ -62,6 +63,7 @@ pub(crate) fn all() -> Vec<Row> {
         rotation::rows(),
         security::rows(),
         sharing::rows(),
+        silence::rows(),
         supply::rows(),
     ];
     let mut rows: Vec<Row> = parts.into_iter().flatten().collect();
