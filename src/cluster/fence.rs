@@ -52,7 +52,7 @@ impl Fence {
         self.end().is_none_or(|end| Instant::now() < end)
     }
 
-    fn end(&self) -> MutexGuard<'_, Option<Instant>> {
+    pub(super) fn end(&self) -> MutexGuard<'_, Option<Instant>> {
         self.0.lock()
     }
 
@@ -123,6 +123,7 @@ mod tests {
     use tower::ServiceExt as _;
 
     use super::*;
+    use crate::cluster::lease::{DEADLINE, DURATION};
 
     async fn passes(fence: &Fence, method: Method) -> bool {
         let service = tower::service_fn(async |_: Request<()>| Ok::<_, Infallible>(()));
@@ -145,6 +146,15 @@ mod tests {
         fence.open_until(Instant::now() + Duration::from_mins(1));
         fence.close();
         assert!(!passes(&fence, Method::PUT).await);
+    }
+
+    #[test]
+    fn the_grace_period_ends_before_another_leader_can_start() {
+        assert!(DEADLINE + GRACE < DURATION);
+        let fence = Fence::closed();
+        let end = *fence.end();
+        fence.close();
+        assert_eq!(*fence.end(), end, "closing it again has moved the deadline");
     }
 
     #[tokio::test]

@@ -87,7 +87,10 @@ async fn logins_are_closed_only_if_all_have_the_marker() {
 
         assert_eq!(kind(administrator.close_for_drop(&[role, &other.role], uid).await), PgErrorKind::Exists);
         assert_eq!(kind(administrator.drop_marked_role(&other.role, uid).await), PgErrorKind::Exists);
-        server.login(role, password, database).await.unwrap();
+        let application = server.login(role, password, database).await.unwrap();
+        // A role that is open, as after the work of a newer leader, keeps its sessions.
+        administrator.end_sessions_of_closed(&[role]).await.unwrap();
+        application.installed_extensions().await.unwrap();
         server.login(&other.role, &other.password, "postgres").await.unwrap();
 
         administrator.close_for_drop(&[role], uid).await.unwrap();

@@ -22,6 +22,7 @@ mod races;
 mod refusals;
 mod released;
 mod reopened;
+mod repeated_reads;
 mod routine_checks;
 mod scale;
 mod servers;

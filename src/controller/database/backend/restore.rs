@@ -52,7 +52,9 @@ impl Worker<'_> {
             .roles_to_take_over()
             .filter_map(|role| Some((&*role.name, role.found.as_ref()?)))
             .collect();
-        connection.administrator().await?.take_over(&roles, self.uid(), &ownership.identity).await?;
+        let session = connection.administrator().await?;
+        self.check_leadership()?;
+        session.take_over(&roles, self.uid(), &ownership.identity).await?;
         for (role, _) in roles {
             self.changed(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
         }
@@ -64,7 +66,6 @@ impl Worker<'_> {
         let Some(uid) = &ownership.inherits_from else { return Ok(None) };
         let store = &self.backend.credentials;
         let former = store.read(uid).await?.ok_or(Stop::Outdated)?;
-        self.check_leadership()?;
         Ok(Some(store.create(&self.owner(), &former.credential).await?))
     }
 

@@ -9,6 +9,7 @@ use kube::Client;
 
 use super::{Credential, Entry, OpenBao, import, secret_store, secrets};
 use crate::api::{Kind, raw};
+use crate::cluster::fence::Fence;
 use crate::cluster::objects;
 use crate::cluster::stored_secret::StoredSecret;
 use crate::controller::database::ownership::is_same_database;
@@ -102,6 +103,13 @@ impl CredentialStore {
     /// Whether an OpenBao server is configured.
     pub const fn has_openbao(&self) -> bool {
         self.openbao.is_some()
+    }
+
+    /// Makes this store and its clones write to OpenBao only while `fence` is open. The Kubernetes client has its own fence.
+    pub(crate) fn set_fence(&self, fence: &Fence) {
+        if let Some(openbao) = &self.openbao {
+            openbao.set_fence(fence);
+        }
     }
 
     fn openbao(&self) -> Result<&OpenBao, StoreError> {
@@ -239,3 +247,6 @@ impl CredentialStore {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -3,6 +3,7 @@
 mod interrupted;
 mod limited;
 mod outages;
+mod races;
 mod servers;
 
 use harness::eventually;

@@ -7,6 +7,7 @@ mod locks;
 mod nightly;
 mod obstacles;
 mod privileges;
+mod races;
 mod revoked;
 mod unconfirmed;
 mod withdrawn;

@@ -12,6 +12,7 @@ mod late_writes;
 mod names;
 mod neighbours;
 mod pg_upgrade;
+mod races;
 mod scale;
 mod settings;
 mod tenant_mistakes;

@@ -132,6 +132,19 @@ fn a_team_that_is_locked_out_during_a_rotation_gets_no_other_login() {
     assert_eq!(world.open_logins(), "");
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_rotation_is_planned_again_if_its_database_is_edited() {
+    let (world, wire) = World::builder("edited-database").start_wired();
+    world.tenant("shop", &rotating_database());
+    let held = hold(&wire, "CREATE ROLE", || world.annotate(TENANT, "shop", "rotate", "1"));
+    world.patch_spec(DATABASE, &world.database_of("shop"), &json!({"connectionLimit": 7}));
+
+    let _opening = hold(&wire, "ALTER ROLE \"_shop\" PASSWORD", || drop(held));
+
+    assert_eq!(world.sql("postgres", "SELECT rolconnlimit FROM pg_roles WHERE rolname = '_shop'"), "7");
+}
+
 /// On a Database without a Tenant, `rotate` also ends the sessions.
 #[test]
 #[ignore = "slow"]

@@ -1,110 +1,31 @@
 //! A leader that has lost its Lease stops a rotation, a revocation, a grant and a drop. It begins no further step, and it
 //! does not commit a change of access that it has begun.
-//!
-//! Only the backend's fence closes here. The controllers keep running and may write a status, which shows that they have
-//! come to the change and refused it.
 
-use std::sync::Arc;
+use std::process::Stdio;
+use std::time::Duration;
 
-use covenant::cluster::fence::Fence;
-use harness::lab::{DATABASE, TENANT, controllers};
-use harness::running::Running;
+use harness::environment::Command;
+use harness::lab::{DATABASE, TENANT};
+use harness::wait_until;
 use harness::world::fixtures::import;
+use harness::world::synchronous::require_standby;
 use harness::world::team::rotating_database;
-use harness::world::wire::Wire;
-use harness::world::{World, database_controller, guest_of, new_database};
-use harness::{eventually, wait_until};
+use harness::world::{guest_of, new_database};
 use serde_json::{Value, json};
 
-use super::{changes_in, log_changes, until_disconnected};
+use super::succession::Succession;
 
 /// Who can log in with which password, and what they can reach.
 const ACCESS: &str = "SELECT rolname, rolcanlogin, md5(rolpassword) FROM pg_authid WHERE rolname !~ '^pg_' ORDER BY 1;
     SELECT roleid, member FROM pg_auth_members ORDER BY 1, 2; SELECT datname, datacl FROM pg_database ORDER BY 1";
 /// Which databases and roles exist, whatever their names.
 const OBJECTS: &str = "SELECT oid FROM pg_database ORDER BY 1; SELECT oid FROM pg_roles ORDER BY 1";
-
-/// A world whose own controllers are the successor of each former leader.
-struct Succession {
-    world: Arc<World>,
-    wire: Wire,
-}
-
-impl Succession {
-    fn new(id: &str) -> Self {
-        let (world, wire) = World::builder(id).start_wired();
-        log_changes(&world);
-        Self { world, wire }
-    }
-
-    /// The Lease is lost before `request`. The former leader must send no change at all.
-    #[track_caller]
-    fn assert_former_leader_refuses(&self, request: impl FnOnce()) {
-        self.stop_successor();
-        let earlier = self.world.server.log().len();
-        let leader = self.start_leader(Fence::closed());
-        request();
-        self.until_refused(leader, || {
-            let since = self.world.server.log().split_off(earlier);
-            assert_eq!(changes_in(&since), [""; 0], "the former leader went on");
-        });
-    }
-
-    /// The Lease is lost while the message with `text`, which `request` causes, is on its way to the server. From then on, the
-    /// answer to the query `kept` must not change.
-    #[track_caller]
-    fn assert_former_leader_stops_at(&self, text: &str, kept: &str, request: impl FnOnce()) {
-        self.stop_successor();
-        let release = self.wire.hold(text);
-        let fence = Fence::open();
-        let leader = self.start_leader(fence.clone());
-        request();
-        wait_until(&format!("{text:?} is held"), || self.wire.has_matched());
-        fence.close();
-        let before = self.world.sql("postgres", kept);
-        release.send(()).unwrap();
-        self.until_refused(leader, || {
-            assert_eq!(self.world.sql("postgres", kept), before, "the former leader went on after {text:?}");
-        });
-    }
-
-    fn stop_successor(&self) {
-        wait_until("no earlier refusal is reported", || !self.reports_refusal());
-        self.world.lab.until_quiet();
-        self.world.kill();
-        until_disconnected(&self.world);
-    }
-
-    fn start_leader(&self, fence: Fence) -> Running {
-        controllers::start_with(&self.world.lab.proxy.kubeconfig, |client| {
-            database_controller(client, fence, &[])
-        })
-    }
-
-    /// Waits until `leader` has refused a change, and then lets the successor take over. `assert_unchanged` must hold
-    /// until the leader's sessions have ended.
-    #[track_caller]
-    fn until_refused(&self, leader: Running, assert_unchanged: impl Fn()) {
-        let has_refused = || {
-            assert_unchanged();
-            self.reports_refusal().then_some(())
-        };
-        eventually("the change is refused", has_refused);
-        leader.kill();
-        until_disconnected(&self.world);
-        assert_unchanged();
-        self.world.start();
-    }
-
-    fn statuses(&self) -> String {
-        let objects = [self.world.lab.all(DATABASE), self.world.lab.all(TENANT)].concat();
-        objects.iter().map(|object| object["status"].to_string()).collect::<Vec<_>>().join("\n")
-    }
-
-    fn reports_refusal(&self) -> bool {
-        self.statuses().contains("no longer the leader")
-    }
-}
+/// The last object that the controller reads before it commits.
+const SHOP: [&str; 2] = ["postgresqltenants", "shop"];
+/// The sessions that the test has opened.
+const SESSIONS: &str = "SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'session-%'";
+/// With this, a session keeps its own role from being closed. A leader would end that session.
+const LOCK_ROLE: &str = "BEGIN; ALTER ROLE shop PASSWORD 'mine'";
 
 #[test]
 #[ignore = "slow"]
@@ -147,6 +68,54 @@ fn a_former_leader_stops_a_revocation() {
         succession.assert_former_leader_stops_at(statement, ACCESS, || revoke(request));
         until_replaced(request);
     }
+
+    // The password is gone already, so only the version of the row shows a second removal.
+    let version = "SELECT xmin FROM pg_authid WHERE rolname = 'shop'";
+    succession.assert_former_leader_stops_at("WITH PASSWORD NULL", version, || revoke("4"));
+    until_replaced("4");
+
+    // The first statement waits for the lock in vain. The second ends the session, before the next attempt.
+    for (request, statement, kept) in [("5", "NOLOGIN", SESSIONS), ("6", "$2 OR NOT rolcanlogin", ACCESS)] {
+        let _lock = world.open_session(&world.secret("shop"), "shop", LOCK_ROLE);
+        succession.assert_former_leader_stops_at(statement, kept, || revoke(request));
+        until_replaced(request);
+    }
+
+    succession.assert_former_leader_stops_at_read("NOLOGIN", SHOP, ACCESS, || revoke("7"));
+    until_replaced("7");
+}
+
+/// The change is tried a second time, once the commit that has locked the role is out of its way.
+#[test]
+#[ignore = "slow"]
+fn a_former_leader_commits_nothing_after_it_has_ended_a_wait_for_the_standby() {
+    let succession = Succession::new("lease-standby");
+    let world = &succession.world;
+    world.tenant("shop", &new_database());
+    world.sql("postgres", "ALTER SYSTEM SET synchronous_commit = local");
+    require_standby(&world.server, "absent");
+
+    // This session stands for one of an earlier leader. Its wait counts as stuck after 15 seconds.
+    let mut psql = Command::new(world.server.programs().join("psql"));
+    psql.args([
+        "--no-psqlrc",
+        "--host=127.0.0.1",
+        "--port",
+        &world.server.port.to_string(),
+        "--dbname=postgres",
+    ]);
+    psql.args(["--command", "SET synchronous_commit = on; ALTER ROLE shop CONNECTION LIMIT -1"]);
+    psql.env("PGUSER", &world.server.administrator).env("PGPASSWORD", &world.server.administrator_password);
+    psql.env("PGAPPNAME", "covenant").stdout(Stdio::null()).stderr(Stdio::null());
+    let waits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+    let mut stuck = None;
+    succession.assert_former_leader_stops_at("NOLOGIN", ACCESS, || {
+        stuck = Some(psql.spawn().unwrap());
+        wait_until("the commit waits", || world.sql("postgres", waits) == "1");
+        std::thread::sleep(Duration::from_secs(15));
+        world.annotate(TENANT, "shop", "revoke", "1");
+    });
+    assert!(!stuck.unwrap().wait().unwrap().success());
 }
 
 #[test]
@@ -169,8 +138,29 @@ fn a_former_leader_neither_begins_nor_ends_a_grant() {
     wait_until("the grant has ended", || !world.logs_in(&secret));
     lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
 
-    succession.assert_former_leader_stops_at("GRANT CONNECT", ACCESS, || set_grants(&reader));
+    succession.assert_former_leader_stops_at_read("GRANT CONNECT", SHOP, ACCESS, || set_grants(&reader));
     world.until_usable("reports");
+
+    // The groups are prepared again. The Lease is lost during the owner's login, and then during the last, empty batch.
+    for texts in
+        [["COMMENT ON ROLE", "user\0shop\0"], ["GRANT USAGE ON SCHEMA \"public\"", "SELECT backend_xid"]]
+    {
+        succession.assert_former_leader_refuses_after(&texts, || {
+            world.sql("shop", r#"DROP OWNED BY "shop-readers", "shop-writers""#);
+        });
+    }
+
+    let members = "SELECT roleid, member FROM pg_auth_members ORDER BY 1, 2";
+    succession.assert_former_leader_stops_at("REVOKE CONNECT", members, || set_grants(&json!([])));
+
+    // The Lease is lost between the endings of two grants.
+    set_grants(&json!([reader[0], {"tenantRef": {"name": "worker"}, "access": "ReadOnly"}]));
+    let worker = world.tenant("worker", &guest_of("shop"));
+    wait_until("both are admitted", || world.logs_in(&secret));
+    let privileges = "SELECT datacl FROM pg_database WHERE datname = 'shop'";
+    succession
+        .assert_former_leader_stops_at("REVOKE \"shop-readers\"", privileges, || set_grants(&json!([])));
+    wait_until("both grants have ended", || !world.logs_in(&secret) && !world.logs_in(&worker));
 }
 
 #[test]
@@ -191,6 +181,11 @@ fn a_former_leader_stops_a_drop() {
     let database = world.provision_database("shop");
     succession.assert_former_leader_stops_at("RENAME TO", OBJECTS, || drop(world.drop_tenant("shop")));
     until_dropped(&database);
+
+    let database = world.provision_database("shop");
+    let _lock = world.open_session(&world.secret("shop"), "shop", LOCK_ROLE);
+    succession.assert_former_leader_stops_at("NOLOGIN", SESSIONS, || drop(world.drop_tenant("shop")));
+    until_dropped(&database);
 }
 
 #[test]
@@ -201,7 +196,8 @@ fn a_former_leader_does_not_drop_an_import_after_a_slow_login() {
     import(world);
     // A start-up message. Only for a drop does the owner log in to the administrator's database.
     let login = "user\0old\0database\0postgres\0";
-    succession.assert_former_leader_stops_at(login, OBJECTS, || world.lab.delete(DATABASE, "old"));
+    let old = ["postgresqldatabases", "old"];
+    succession.assert_former_leader_stops_at_read(login, old, OBJECTS, || world.lab.delete(DATABASE, "old"));
     world.lab.until_gone(DATABASE, "old");
     assert_eq!(world.databases_and_roles("old"), (0, 1));
 }

@@ -7,6 +7,8 @@
 //! each change, and it closes when the leadership ends.
 
 mod changes;
+mod setup;
+mod succession;
 
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -151,6 +153,8 @@ fn a_leader_that_has_given_up_its_lease_sends_no_further_change() {
     race.release_statement();
 
     processes.wait(&leader.name, PATIENCE).expect("the leader exits");
+    let status = lab.all(DATABASE)[0]["status"].to_string();
+    assert!(!status.contains("no longer the leader"), "the former leader wrote to the API server");
     race.assert_leader_stopped_and_successor_finishes();
 }
 

@@ -17,6 +17,18 @@ impl World {
         self.patch_spec(TENANT, tenant, &json!({"rotation": {"minOverlap": time, "maxOverlap": time}}));
     }
 
+    /// Makes the server report a later start. Unlike a real restart, this leaves a held statement its connection.
+    pub fn fake_restart(&self) {
+        self.sql(
+            "postgres",
+            "DO $$ BEGIN
+               EXECUTE format('ALTER FUNCTION pg_postmaster_start_time RENAME TO %I', now());
+               EXECUTE format('CREATE FUNCTION pg_catalog.pg_postmaster_start_time() RETURNS timestamptz
+                               RETURN %L::timestamptz', now());
+             END $$",
+        );
+    }
+
     /// Runs `kubectl` in the test's namespace, and returns its output.
     #[track_caller]
     pub fn kubectl_in_namespace(&self, arguments: &[&str]) -> String {

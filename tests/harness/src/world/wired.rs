@@ -44,6 +44,16 @@ pub fn hold<'a>(wire: &'a Wire, statement: &str, start: impl FnOnce()) -> Held<'
     Held { wire, _release: release }
 }
 
+/// Like [`hold`] for the last of `statements`, after the controller has sent the others in this order.
+#[track_caller]
+pub fn hold_last<'a>(wire: &'a Wire, statements: &[&str], start: impl FnOnce()) -> Held<'a> {
+    let mut held = hold(wire, statements[0], start);
+    for statement in &statements[1..] {
+        held = hold(wire, statement, || drop(held));
+    }
+    held
+}
+
 /// Releases the held statement, and waits until the work on `database` that sent it has ended. The controller works on one
 /// thing at a time for each Database, so it can repair the status only after that.
 #[track_caller]

@@ -11,6 +11,7 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::{Credential, Owner, StoreError};
+use crate::cluster::fence::Fence;
 use crate::format::uri::escape;
 use crate::process::exit::StartError;
 pub use flags::OpenBaoFlags;
@@ -22,6 +23,7 @@ pub struct OpenBao(Arc<Session>);
 
 /// The location and version of a KV secret in OpenBao.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(test, derive(Default))]
 pub struct Entry {
     /// The URL for reading the KV secret.
     pub url: String,
@@ -43,6 +45,10 @@ impl OpenBao {
     /// Creates a client from the flags. Returns `None` if `--openbao-address` is not set.
     pub fn new(flags: &OpenBaoFlags) -> Result<Option<Self>, StartError> {
         flags.address.as_ref().map(|address| Ok(Self(Arc::new(Session::new(address, flags)?)))).transpose()
+    }
+
+    pub(super) fn set_fence(&self, fence: &Fence) {
+        self.0.fence.get_or_init(|| fence.clone());
     }
 
     /// Reads the KV entry of the PostgreSQLDatabase with this UID. The credential is `None` if the entry is deleted or was

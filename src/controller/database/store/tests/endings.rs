@@ -38,3 +38,10 @@ fn a_failed_check_wakes_no_inspection_that_runs_or_has_found_the_server_full() {
     assert_eq!(fixture.store.servers["main"].schedule.next(), Some(fixture.now + RETRY));
     assert!(matches!(fixture.store.server_of(&fixture.job.database, fixture.now + RETRY), Server::Due));
 }
+
+#[test]
+fn a_check_that_has_found_newer_requests_is_repeated() {
+    let mut fixture = Fixture::ready();
+    fixture.record(fixture.check_epoch(), Check { is_outdated: true, ..verified().into() });
+    assert_eq!(fixture.observation_after(schedule::FIRST_RETRY), Observation::Due);
+}

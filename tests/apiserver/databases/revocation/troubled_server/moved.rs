@@ -2,7 +2,8 @@
 //! `backend::sessions` cover a copy with another address.
 
 use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
-use harness::lab::TENANT;
+use harness::fault::Gate;
+use harness::lab::{DATABASE, TENANT};
 use harness::world::{World, new_database};
 
 use super::{SMALL, fill, inspect, log_in, uninspected_world};
@@ -31,6 +32,20 @@ fn a_revocation_goes_to_the_server_that_the_endpoint_leads_to_now() {
     assert!(log_in(&world, &copy, &world.secret("shop")).is_ok());
     assert!(log_in(&world, &copy, &leaked).is_err());
     assert!(world.logs_in(&leaked), "the former server was changed");
+
+    // The endpoint moves back, and the request arrives, while a rotation has a session on the copy.
+    let gate = Gate::default();
+    world.lab.proxy.on_writes(1, gate.fault(), |write| {
+        write.resource()[0] == "secrets" && write.target.contains("dryRun")
+    });
+    world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
+    gate.until_holding();
+    wire.redirect(world.server.port);
+    world.annotate(TENANT, "shop", "revoke", "2");
+    gate.open();
+
+    world.until_revoked("shop", "2");
+    assert!(!world.logs_in(&leaked));
 }
 
 #[test]

@@ -4,10 +4,13 @@
 use harness::lab::{TENANT, message};
 use harness::wait_until;
 use harness::world::held_login::HeldLogin;
-use harness::world::wired::hold;
+use harness::world::wired::{hold, hold_last};
 use harness::world::{World, majors, new_database, on_each};
 
 use super::{NEVER, WAITING, begin_waiting_revocation, set_authentication_timeout};
+
+/// Part of the statement that removes the password once more, after the sessions have ended.
+const REMOVAL: &str = "WITH PASSWORD NULL";
 
 /// Waits until the controller has read the logins several more times, or has opened the role.
 fn until_looked_again(world: &World) {
@@ -115,6 +118,76 @@ fn a_password_that_a_session_sets_just_before_its_end_is_useless() {
 
     world.until_usable("shop");
     assert!(!unlisted.works());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_also_waits_for_a_login_that_begins_between_its_steps() {
+    let (world, wire) = World::builder("between-steps").start_wired();
+    set_authentication_timeout(&world, NEVER);
+    let mut secret = world.tenant("shop", &new_database());
+    secret["password"] = "mine".into();
+    let revoke = |request| world.annotate(TENANT, "shop", "revoke", request);
+    let begin_login = || {
+        world.sql("postgres", "ALTER ROLE shop PASSWORD 'mine'");
+        HeldLogin::start(&world.server, &secret)
+    };
+    let assert_awaited = |login: HeldLogin, request: &str| {
+        wait_until("it waits, or opens the role", || {
+            message(&world.lab.get(TENANT, "shop")).contains(WAITING) || world.role_has_login("shop")
+        });
+        assert!(!login.works(), "the login has outlived revocation {request}");
+        world.until_revoked("shop", request);
+        world.until_usable("shop");
+    };
+
+    // The login begins after the first list.
+    let held = hold(&wire, REMOVAL, || revoke("1"));
+    let late = begin_login();
+    drop(held);
+    assert_awaited(late, "1");
+
+    // The login begins after the last list, but on a server that has started since.
+    let listed = HeldLogin::start(&world.server, &world.administrator());
+    let held = hold_last(&wire, &[REMOVAL, "pg_terminate_backend"], || revoke("2"));
+    world.fake_restart();
+    let late = begin_login();
+    drop((listed, held));
+    assert_awaited(late, "2");
+}
+
+/// An administrator who lifts the lock-out would otherwise let in a login with the password of the first revocation.
+#[test]
+#[ignore = "slow"]
+fn each_revocation_of_a_locked_out_role_ends_its_sessions_and_lists_the_logins() {
+    let (world, wire) = World::builder("locked-twice").start_wired();
+    let _session = world.open_session(&world.tenant("shop", &new_database()), "shop", "SELECT 1");
+    world.sql("postgres", "ALTER ROLE shop NOLOGIN");
+    let list = "SELECT pid, virtualtransaction, database";
+
+    let held = hold(&wire, list, || world.annotate(TENANT, "shop", "revoke", "1"));
+    assert_eq!(world.session_count(), "0", "a list that fails would leave the session alive");
+    drop(held);
+    world.until_revoked("shop", "1");
+
+    drop(wire.hold(list));
+    world.annotate(TENANT, "shop", "revoke", "2");
+    world.until_revoked("shop", "2");
+    assert!(wire.has_matched(), "the second revocation has relied on the list of the first");
+}
+
+/// A newer leader may have finished the revocation, and delivered that password.
+#[test]
+#[ignore = "slow"]
+fn the_second_removal_spares_the_password_of_a_role_that_is_open_again() {
+    let (world, wire) = World::builder("open-again").start_wired();
+    world.tenant("shop", &new_database());
+    let held = hold(&wire, REMOVAL, || world.annotate(TENANT, "shop", "revoke", "1"));
+    world.sql("postgres", "ALTER ROLE shop LOGIN PASSWORD 'newer'");
+
+    let _next_change = hold(&wire, "ALTER ROLE", || drop(held));
+
+    assert_eq!(world.open_logins(), "shop");
 }
 
 #[test]
