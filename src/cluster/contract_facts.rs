@@ -103,3 +103,41 @@ pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Optio
         _ => None,
     })
 }
+
+#[cfg(feature = "controller")]
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::super::fake_api::{FAILURES, FakeApi};
+    use super::super::injection;
+    use super::*;
+
+    fn code<T>(lookup: &Lookup<T>) -> Option<u16> {
+        match lookup {
+            Lookup::Forbidden => Some(403),
+            Lookup::Failed(ReadFailure::Status(code)) => Some(*code),
+            _ => None,
+        }
+    }
+
+    #[tokio::test]
+    async fn a_failed_read_reaches_the_rules_as_a_failure() {
+        let spec =
+            json!({"secretRef": {"name": "db"}, "workloadRefs": [{"kind": "Deployment", "name": "web"}]});
+        let installation = Installation::default();
+        let api = FakeApi::default();
+        let client = api.client();
+        for answer in FAILURES {
+            api.fail("/", answer);
+            let facts = read(&client, "team", &EffectiveContract::of_spec(Some(&spec)), &installation).await;
+            let codes = [
+                code(&facts.secret),
+                code(&facts.workloads[0]),
+                code(&injection::contract(&client, "team", "other", &installation).await),
+                code(&injection::coverage(&client, "team").await),
+            ];
+            assert_eq!(codes, [Some(answer); 4]);
+        }
+    }
+}

@@ -12,6 +12,9 @@ pub(crate) mod discovery;
 pub mod events;
 #[cfg(feature = "controller")]
 pub(crate) mod fair;
+#[cfg(test)]
+#[cfg(feature = "controller")]
+pub(crate) mod fake_api;
 pub mod fence;
 #[cfg(feature = "cli")]
 pub(crate) mod heartbeat;

@@ -38,6 +38,7 @@ async fn error_responses_map_to_lookups() {
     };
     assert!(matches!(of(404, "{}").await, Lookup::Absent));
     assert!(matches!(of(403, "{}").await, Lookup::Forbidden));
+    assert!(matches!(of(503, "{}").await, Lookup::Failed(ReadFailure::Status(503))));
     assert!(matches!(of(429, "{}").await, Lookup::Failed(ReadFailure::Status(429))));
     assert!(matches!(of(200, "[]").await, Lookup::Failed(ReadFailure::Malformed)));
     let wrong = r#"{"metadata":{"name":"s","uid":"u","resourceVersion":"7"},"data":{"A":"%%%"}}"#;

@@ -163,7 +163,8 @@ mod tests {
 
     #[tokio::test]
     async fn read_errors_are_reported_and_only_not_found_resets_memory() {
-        for (code, error) in [(404, "does not exist, "), (500, "cannot be read: ")] {
+        for (code, error) in [(404, "does not exist, "), (403, "cannot be read: "), (503, "cannot be read: ")]
+        {
             let service = tower::service_fn(move |_| async move {
                 let status = br#"{"details":{"name":"x"}}"#.to_vec();
                 http::Response::builder().status(code).body(kube::client::Body::from(status))
@@ -177,6 +178,8 @@ mod tests {
             assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {error}")));
             assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {error}")));
             assert_eq!(problems.len(), 3);
+            assert_eq!(injection(&client, &mut problems).await == Injection::Unread, code == 503);
+            assert_eq!(problems.len(), if code == 404 { 3 } else { 4 });
         }
     }
 

@@ -30,13 +30,17 @@ const FINALIZERS: [(Resource, &str); 3] = [
 pub(super) async fn finalize_deleted_objects(shared: &Shared) {
     loop {
         tokio::time::sleep(PAUSE).await;
-        if !matches!(Api::new(shared).read_crds().await, Ok(Crds::Deleted)) {
-            continue;
-        }
-        for (resource, finalizer) in FINALIZERS {
-            if let Err(error) = finalize(shared, resource, finalizer).await {
-                tracing::warn!(%error, "cannot remove the finalizer {finalizer}");
-            }
+        finalize_if_uninstalled(shared).await;
+    }
+}
+
+pub(super) async fn finalize_if_uninstalled(shared: &Shared) {
+    if !matches!(Api::new(shared).read_crds().await, Ok(Crds::Deleted)) {
+        return;
+    }
+    for (resource, finalizer) in FINALIZERS {
+        if let Err(error) = finalize(shared, resource, finalizer).await {
+            tracing::warn!(%error, "cannot remove the finalizer {finalizer}");
         }
     }
 }

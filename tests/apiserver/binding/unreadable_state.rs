@@ -85,6 +85,24 @@ fn a_database_that_cannot_be_read_is_not_lost() {
 
 #[test]
 #[ignore = "slow"]
+fn a_crd_that_cannot_be_read_decides_no_reclaim_policy() {
+    let lab = lab_with_available_orders("unreadable-crd");
+    lab.set_reclaim_policy("orders", "Delete");
+    lab.until_reason(DATABASE, "orders", "Available");
+    lab.bound_tenant_for("shop", "orders");
+    lab.until_quiet();
+    let crds = |read: &Request| read.target.contains("/customresourcedefinitions/");
+    lab.proxy.on_reads(usize::MAX, Fault::Answer(403), crds);
+    lab.delete(TENANT, "shop");
+    lab.until_reason(TENANT, "shop", "Releasing");
+    assert!(lab.get(DATABASE, "orders")["status"]["release"].is_null());
+    lab.proxy.clear();
+    trigger_reconcile(&lab, TENANT, "shop", 0);
+    lab.until_gone(DATABASE, "orders");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_list_that_fails_is_not_empty() {
     let lab = lab_with_available_orders("failed-list");
     lab.tenant_for("shop", "orders");

@@ -90,6 +90,15 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
         assert_eq!(bench.create(&store), Ok(()), "{how}");
     }
     let remove = || bench.runtime.block_on(store.remove(OWNER.uid));
+    vault.policy("more", &format!(r#"path "{DATA}" {{ capabilities = ["create", "update"] }}"#));
+    refused(remove(), "cannot read");
+    refused(bench.create(&store), "cannot read");
+    vault.policy("more", r#"path "unused" { capabilities = ["read"] }"#);
+
+    let copy = json!({"options": {"cas": 0}, "data": vault.get(DATA)["data"]});
+    vault.post("secret/data/covenant/another-uid", &copy);
+    refused(bench.runtime.block_on(store.remove("another-uid")), "was not written by Covenant");
+
     assert_eq!([remove(), remove()], [Ok(()), Ok(())]);
     assert!(vault.get("secret/metadata/covenant/in-vault").is_null());
 
@@ -146,6 +155,7 @@ fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     let store = bench.store(&[]);
     bench.create(&store).unwrap();
     vault.seal();
+    unavailable(bench.runtime.block_on(store.remove(OWNER.uid)), "cannot read");
     unavailable(bench.read(&store), "503 Vault is sealed");
     unavailable(bench.read(&bench.store(&[])), "login failed (503 Vault is sealed");
     vault.unseal();

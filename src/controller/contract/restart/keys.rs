@@ -216,7 +216,9 @@ mod tests {
 
     #[test]
     fn earlier_keys_count_while_pods_may_take_them() {
-        assert_eq!(counted("Deployment", Lookup::Forbidden), ["earlier", "listed"]);
+        for unread in [Lookup::Forbidden, Lookup::Failed(crate::rules::facts::ReadFailure::Status(503))] {
+            assert_eq!(counted("Deployment", unread), ["earlier", "listed"]);
+        }
         assert_eq!(counted("Deployment", workload(variables(1), 1)), ["earlier", "k0", "listed"]);
         assert_eq!(counted("Deployment", Lookup::Absent), ["listed"]);
     }

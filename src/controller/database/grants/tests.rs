@@ -230,3 +230,57 @@ fn nothing_ends_without_a_report_about_the_current_objects() {
         assert_eq!([case.status(None), case.status(Some(&earlier))], ["Ending GrantPending"; 2]);
     }
 }
+
+#[test]
+fn a_member_stays_only_if_every_field_identifies_the_guest() {
+    const OTHER_ROLE: Edit = |case| case.own.login_role = "other".into();
+    const RECREATED: Edit = |case| case.guest.as_mut().unwrap().metadata.uid = "other".into();
+    const OTHER_NAMESPACE: Edit = |case| case.own.tenant_ref.as_mut().unwrap().namespace = "other".into();
+    const OTHER_NAME: Edit = |case| case.own.tenant_ref.as_mut().unwrap().name = "other".into();
+    let cases: &[(&str, &[Edit], &str)] = &[
+        ("another role", &[OTHER_ROLE], "end"),
+        ("another UID of the Tenant", &[RECREATED], "end"),
+        ("another Instance", &[ELSEWHERE], "end"),
+        (
+            "another consent",
+            &[|case| case.guest.as_mut().unwrap().delivery.database = Some("orders2".into())],
+            "end",
+        ),
+        ("the owner itself", &[|case| case.shared.tenant_ref.clone_from(&case.own.tenant_ref)], "end"),
+        ("restored", &[RECREATED, NEW_UID], ""),
+        ("restored with another role", &[RECREATED, NEW_UID, OTHER_ROLE], "end"),
+        ("restored on another Instance", &[RECREATED, NEW_UID, ELSEWHERE], "end"),
+        ("restored for another namespace", &[RECREATED, NEW_UID, OTHER_NAMESPACE], "end"),
+        ("restored for another name", &[RECREATED, NEW_UID, OTHER_NAME], "end"),
+        ("another role has ended", &[REMOVED, TRIED, |case| case.ended[0].role = "other".into()], "end"),
+        ("the owner's role", &[REMOVED, |case| case.role.name = "orders".into()], ""),
+    ];
+    for (name, edits, steps) in cases {
+        let mut case = Case::active();
+        for edit in *edits {
+            edit(&mut case);
+        }
+        assert_eq!(case.decide().0.join(", "), *steps, "{name}");
+    }
+}
+
+#[test]
+fn a_guests_new_role_does_not_hide_the_access_of_its_former_one() {
+    let mut case = Case::active();
+    case.own.login_role = "other".into();
+    case.role.groups.clear();
+    assert_eq!(case.status(None), "Ending GrantPending");
+    assert!(case.decide().1.ending.contains_key("reports"));
+}
+
+#[test]
+fn of_two_databases_of_a_guest_only_the_recorded_one_counts() {
+    let Case { owner, shared, mut guest, own, .. } = Case::active();
+    let second = Database { tenant_ref: own.tenant_ref.clone(), ..database("bi", "second", json!({})) };
+    for (uid, role) in [("reports", Some("reports")), ("second", Some("second")), ("other", None)] {
+        guest.as_mut().unwrap().status.database_ref =
+            serde_json::from_value(json!({"name": "reports", "uid": uid})).unwrap();
+        let list = GuestList::new(&shared, Some(&owner), |_| (guest.as_ref(), vec![&own, &second]));
+        assert_eq!(list.guests[0].role(), role);
+    }
+}

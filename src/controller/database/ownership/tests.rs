@@ -1,5 +1,7 @@
 //! The attribution for every combination of evidence.
 
+mod identities;
+
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::refs::TenantRef;

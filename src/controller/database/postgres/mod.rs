@@ -9,6 +9,9 @@ mod commit;
 mod drop;
 mod error;
 mod exposure;
+#[cfg(test)]
+#[cfg(feature = "demo")]
+mod identity_tests;
 mod inspect;
 mod locks;
 mod logins;

@@ -124,3 +124,19 @@ async fn signal(transaction: &Transaction<'_>, login: &UnfinishedLogin) -> Resul
     let rows = transaction.query_typed(closing::END_OWN_LOGIN, &parameters).await?;
     Ok(if rows.is_empty() { Signal::Impossible } else { Signal::Sent })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_is_known_by_its_process_and_its_transaction() {
+        let login = |pid, transaction: &str, has_database| UnfinishedLogin {
+            pid,
+            virtual_transaction: transaction.to_owned(),
+            has_database,
+        };
+        let others = [login(7, "3/1", true), login(8, "3/1", false), login(7, "3/2", false)];
+        assert_eq!(others.map(|other| other.is_same_as(&login(7, "3/1", false))), [true, false, false]);
+    }
+}

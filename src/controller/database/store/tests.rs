@@ -2,6 +2,7 @@
 
 mod endings;
 mod exposure;
+mod identities;
 mod inspection;
 
 use serde_json::{Value, json};

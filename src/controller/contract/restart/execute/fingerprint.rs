@@ -129,7 +129,12 @@ impl Mac for FingerprintKey {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
+    use crate::cluster::fake_api::{self, FAILURES, FakeApi};
+    use crate::controller::contract::restart::content::Reading;
 
     /// Pins the algorithm, because stored fingerprints must stay comparable after an upgrade. The expected value was
     /// computed with Python's `hmac`.
@@ -138,5 +143,34 @@ mod tests {
         let key = FingerprintKey::new(&[1; KEY_BYTES]);
         assert_eq!(key.of(&[b"ab", b"c"]), "APfaOKl72v3aslGaPuAnLg");
         assert_ne!(key.of(&[b"ab", b"c"]), key.of(&[b"a", b"bc"]));
+    }
+
+    #[tokio::test]
+    async fn a_key_that_cannot_be_read_is_not_replaced() {
+        let api = FakeApi::with(&format!("secrets/{FINGERPRINT_SECRET}"), &json!({}));
+        let store = KeyStore::new(api.client(), "own".to_owned());
+        for code in FAILURES {
+            api.fail("secrets", code);
+            assert_eq!(store.get().await.err(), Some(ReadFailure::Status(code)));
+        }
+        assert!(api.writes().is_empty());
+    }
+
+    #[test]
+    fn only_fingerprints_of_the_same_contract_and_secret_name_are_compared() {
+        let record = |stored: &SecretContractStatus, uid: &str, name: &str, password: &str| {
+            let secret = fake_api::stored(&json!({"stringData": {"password": password}})).to_string();
+            let secret =
+                &stored_secret::StoredSecret::of_json(secret.as_bytes(), "team", name).unwrap().into_facts();
+            let contract = &EffectiveContract::of_spec(None);
+            let now = jiff::Timestamp::UNIX_EPOCH;
+            Reading { contract, uid, secret, workloads: &[], written: None, now }
+                .record(stored, &FingerprintKey::new(&[1; KEY_BYTES]))
+        };
+        let empty = SecretContractStatus::default();
+        let stored = SecretContractStatus { content: Some(record(&empty, "c1", "db", "one")), ..empty };
+        for (uid, name, is_change) in [("c1", "db", true), ("c2", "db", false), ("c1", "other", false)] {
+            assert_eq!(record(&stored, uid, name, "two").changed_time.is_some(), is_change, "{uid}, {name}");
+        }
     }
 }

@@ -108,3 +108,50 @@ fn injection_blocks_only_if_the_webhook_is_known_to_refuse_the_pods() {
         assert_eq!(prevents_start, is_blocked.then_some(true), "{case}");
     }
 }
+
+#[test]
+fn a_workload_keeps_its_own_record_until_it_is_known_to_be_gone() {
+    let object = &json!({"spec": {"workloadRefs": [{"kind": "Deployment", "name": "web"}]}});
+    let contract = &EffectiveContract::of_object(object);
+    for (kind, name, lookup, is_kept) in [
+        ("Deployment", "web", Lookup::Forbidden, true),
+        ("Deployment", "web", Lookup::Failed(ReadFailure::Status(503)), true),
+        ("Deployment", "web", Lookup::Absent, false),
+        ("StatefulSet", "web", Lookup::Forbidden, false),
+        ("Deployment", "other", Lookup::Forbidden, false),
+    ] {
+        let case = format!("{kind} {name}: {lookup:?}");
+        let record = WorkloadStatus {
+            kind: kind.into(),
+            name: name.into(),
+            restart: recorded(),
+            ..WorkloadStatus::default()
+        };
+        let observed = Observation {
+            key: &ObjectName::default(),
+            object,
+            contract,
+            stored: &SecretContractStatus { workloads: vec![record], ..SecretContractStatus::default() },
+            report: &Report::default(),
+            facts: Some(&ContractFacts { workloads: vec![lookup], ..facts("false", "") }),
+            secret: None,
+            now: at(200),
+            was_watching: true,
+        };
+        let entry = observed.plan_input(&contract.workloads[0], Ok(Listed::default()), None, SETTINGS.delay);
+        assert_eq!(entry.workload.restart.is_some(), is_kept, "{case}");
+    }
+}
+
+#[test]
+fn a_missing_secret_blocks_only_a_workload_that_takes_it() {
+    for (name, secret, is_blocked) in
+        [("db", Lookup::Absent, true), ("other", Lookup::Absent, false), ("db", Lookup::Forbidden, false)]
+    {
+        let pod =
+            json!({"spec": {"containers": [{"name": "app", "envFrom": [{"secretRef": {"name": name}}]}]}});
+        let workloads = vec![Lookup::Found(WorkloadFacts::of_object(&json!({"spec": {"template": pod}})))];
+        let facts = ContractFacts { secret, workloads, ..facts("false", "") };
+        assert_eq!(block(&facts, None, None).is_some(), is_blocked, "{name}");
+    }
+}

@@ -7,6 +7,7 @@ mod busy;
 mod deprecated;
 #[cfg(feature = "controller")]
 mod fault_times;
+mod identities;
 mod managed;
 #[cfg(feature = "controller")]
 mod model;

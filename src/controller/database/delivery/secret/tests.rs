@@ -1,5 +1,7 @@
 //! Tests of the content of a Tenant's Secret, and of how an existing Secret is handled.
 
+mod guards;
+
 use std::sync::LazyLock;
 
 use base64::Engine as _;

@@ -10,6 +10,7 @@ mod parts;
 mod retire;
 mod server;
 mod steps;
+mod successors;
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};

@@ -1,0 +1,152 @@
+//! A read that fails never counts as "not found".
+
+use super::*;
+use crate::controller::database::duties::DropVerdict;
+use crate::controller::database::ownership::Inquiry;
+use crate::controller::database::server::{MarkedRole, marker};
+
+#[tokio::test]
+async fn no_change_goes_ahead_without_the_objects_and_the_credential() {
+    let bench = Bench::new();
+    let worker = bench.worker();
+    let stored = bench.store("d1", &login("shop", "one")).await;
+    worker.check_current(Some(&stored)).await.unwrap();
+    for code in CUSTOM_FAILURES {
+        for part in [DATABASE, TENANT, CREDENTIAL] {
+            bench.api.fail(part, code);
+            assert!(worker.check_current(Some(&stored)).await.is_err(), "{part}, {code}");
+            assert_eq!(worker.read_job().await.is_ok(), part == CREDENTIAL, "{part}, {code}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_guest_that_cannot_be_read_has_not_left() {
+    let mut bench = Bench::new();
+    let grants = json!({"spec": {"grants": [{"tenantRef": {"name": "guest"}, "access": "ReadOnly"}]}});
+    bench.job.tenant = Tenant::of_object(&merged(&tenant(), &grants), &Findings::new());
+    let guest = json!({"metadata": {"uid": "t2"}, "spec": {"databaseRef": {"name": "guest"}}});
+    bench.api.put("postgresqltenants/guest", &merged(&tenant(), &guest));
+    let known = bench.worker().read_guests(&GuestList::default()).await.unwrap();
+    for code in CUSTOM_FAILURES {
+        for part in ["postgresqltenants/guest", "postgresqldatabases/guest"] {
+            bench.api.fail(part, code);
+            assert!(bench.worker().read_guests(&known).await.is_err(), "{part}, {code}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_new_database_is_dropped_only_if_its_object_and_its_credential_are_known_to_be_gone() {
+    let bench = Bench::new();
+    let is_dropped = async || matches!(bench.worker().was_dropped_meanwhile().await, Ok(true));
+    assert!(!is_dropped().await);
+    for metadata in [json!({"uid": "recreated"}), json!({"deletionTimestamp": "2026-12-24T18:00:00Z"})] {
+        bench.api.put(DATABASE, &merged(&database(), &json!({"metadata": metadata})));
+        assert!(is_dropped().await, "{metadata}");
+    }
+    bench.api.remove(DATABASE);
+    assert!(is_dropped().await);
+    for (part, codes) in [(DATABASE, CUSTOM_FAILURES.as_slice()), (CREDENTIAL, FAILURES.as_slice())] {
+        for code in codes {
+            bench.api.fail(part, *code);
+            assert!(!is_dropped().await, "{part}, {code}");
+        }
+    }
+    bench.api.fail("nothing", 503);
+    bench.store("d1", &login("shop", "one")).await;
+    assert!(!is_dropped().await, "a retained database keeps its credential");
+}
+
+#[tokio::test]
+async fn a_drop_waits_for_every_read_about_its_namesakes() {
+    let bench = Bench::new();
+    bench.add_unwanted_namesake(&json!({}));
+    let verdict = async || bench.worker().drop_verdict(&mut bench.connection().await, &mut state(None)).await;
+    assert_eq!(verdict().await.unwrap(), Some(DropVerdict::Allowed));
+    for code in CUSTOM_FAILURES {
+        for part in [
+            "spec.database",
+            "spec.loginRole",
+            "status.databaseRef.uid",
+            "postgresqltenants/importer",
+            "postgresqlinstances/alias",
+        ] {
+            bench.api.fail(part, code);
+            assert!(verdict().await.is_err(), "{part}, {code}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_predecessor_that_cannot_be_read_is_not_gone() {
+    for has_credential in [false, true] {
+        let bench = Bench::new();
+        bench.api.put(DATABASE, &json!({"metadata": {"uid": "former"}}));
+        if has_credential {
+            bench.store("former", &login("shop", "one")).await;
+        }
+        let roles =
+            ["former", "gone"].map(|uid| MarkedRole { comment: marker(uid), ..MarkedRole::default() });
+        let server = ServerInfo { roles: roles.into(), ..ServerInfo::default() };
+        bench.pool.inspected(&bench.job.instance, None, &Ok(server), false);
+        let inquire = async |uid: &str| {
+            let inquiry = Inquiry { uid: uid.into(), tries_login: false };
+            bench.worker().inquire(&mut bench.connection().await, inquiry).await
+        };
+        for code in FAILURES {
+            for part in ["postgresqldatabases", "secrets/former"] {
+                bench.api.fail(part, code);
+                assert!(inquire("former").await.is_err(), "{part}, {code}");
+            }
+        }
+        bench.api.fail("nothing", 503);
+        assert_eq!(inquire("gone").await.unwrap().existing, None);
+        assert_eq!(inquire("former").await.unwrap().existing.as_deref(), Some("orders"));
+    }
+}
+
+#[tokio::test]
+async fn a_take_over_does_not_go_on_without_the_credential_that_it_inherits() {
+    let bench = Bench::new();
+    bench.store("former", &login("shop", "one")).await;
+    let mut ownership = bench.worker().ownership_in(&Catalog::default());
+    ownership.inherits_from = Some("former".into());
+    assert!(bench.worker().inherit_credential(&ownership).await.unwrap().is_some());
+    for code in FAILURES {
+        bench.api.fail("secrets/former", code);
+        assert!(bench.worker().inherit_credential(&ownership).await.is_err(), "{code}");
+    }
+}
+
+#[tokio::test]
+async fn pods_and_secrets_that_cannot_be_read_are_not_absent() {
+    let bench = Bench::new();
+    let worker = bench.worker();
+    let mut connection = bench.connection().await;
+    assert!(worker.consumers().await.unwrap().is_empty());
+    assert_eq!(worker.read_secret(&mut connection, None, false).await.unread, None);
+    worker.try_delivery(&mut connection, None).await.unwrap();
+    for code in FAILURES {
+        bench.api.fail("/namespaces/team/", code);
+        assert!(worker.consumers().await.is_err(), "{code}");
+        let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), false).await;
+        assert!(!secret.is_current && secret.unread.unwrap().contains(&code.to_string()), "{code}");
+        assert!(worker.try_delivery(&mut connection, None).await.is_err(), "{code}");
+    }
+}
+
+#[tokio::test]
+async fn a_delivery_calls_neither_an_unread_credential_lost_nor_an_unread_secret_gone() {
+    let bench = Bench::new();
+    let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
+    let tenant = Tenant::of_object(&delivered, &Findings::new()).unwrap();
+    let deliver = async || bench.backend.deliver(&tenant, &bench.job, true).await.result;
+    assert!(format!("{:?}", deliver().await).contains("is gone, and no current password"));
+    for code in FAILURES {
+        bench.api.fail(SECRET, code);
+        assert!(deliver().await.is_err(), "{code}");
+        bench.api.fail(CREDENTIAL, code);
+        assert!(format!("{:?}", deliver().await).contains("without the credential store"), "{code}");
+    }
+}
