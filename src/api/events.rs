@@ -57,7 +57,7 @@ closed_words! {
         RestartFinished,
         /// An immutable Secret was deleted and created again. A node that has cached the old one may still give its content
         /// to Pods.
-        ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
+        ImmutableSecretReplaced => "give the new Secret a new name, first in the workloads and then in spec.secretRef",
     }
 }
 

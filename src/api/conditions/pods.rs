@@ -38,7 +38,7 @@ closed_words! {
         RestartPending => "wait: Covenant restarts it",
         /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods
         /// may get the old content.
-        ImmutableSecretReplaced => "give the new Secret a new name, in the workloads and in spec.secretRef",
+        ImmutableSecretReplaced => "give the new Secret a new name, first in the workloads and then in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
             => "this is retried; after a 403, check that the ClusterRole covenant-controller-secrets is up to date and \
