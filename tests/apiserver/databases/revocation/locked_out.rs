@@ -47,17 +47,26 @@ fn many_locks_need_no_temporary_file_and_unreadable_locks_take_ready_away() {
 fn a_tenant_is_not_ready_if_the_server_is_lost_after_its_login_has_ended() {
     let (world, wire) = World::builder("lost-midway").start_wired();
     let database = world.provision_database("shop");
-    for (request, statement) in [("revoke", "COMMIT"), ("revoke", "synchronous_commit"), ("rotate", "COMMIT")]
-    {
+    let new_password = "PASSWORD 'SCRAM";
+    let cases = [
+        ("revoke", "COMMIT"),
+        ("revoke", "synchronous_commit"),
+        ("revoke", new_password),
+        ("rotate", "COMMIT"),
+    ];
+    for (number, (request, statement)) in cases.into_iter().enumerate() {
         world.lab.until_quiet();
         let old = world.secret("shop");
         let stopping = Arc::downgrade(&world);
         let stop = move || stopping.upgrade().unwrap().server.stop().unwrap();
         wire.fail(statement, Fault::KillAfter(Arc::new(stop)));
 
-        world.annotate(DATABASE, &database, request, statement);
+        world.annotate(DATABASE, &database, request, &number.to_string());
 
         until_not_ready(&world, &format!("{request}, {statement}"));
+        if statement == new_password {
+            world.until_message(TENANT, "shop", "has not logged in with a new one yet");
+        }
         world.kill();
         world.server.restart().unwrap();
         assert!(!world.logs_in(&old));
@@ -72,23 +81,30 @@ fn a_new_controller_takes_ready_from_a_locked_out_tenant_without_the_server() {
     let (world, wire) = World::builder("crashed-midway").start_wired();
     let proxy = &world.lab.proxy;
     let database = world.provision_database("shop");
-    for store in ["working", "unwritable", "unreadable"] {
+    for (request, fault) in
+        [("revoke", "none"), ("revoke", "unwritable"), ("revoke", "unreadable"), ("rotate", "admin-secret")]
+    {
         world.lab.until_quiet();
-        if store == "unwritable" {
+        if fault == "unwritable" {
             proxy.on_writes(usize::MAX, ApiFault::Answer(403), is_credential);
         }
         wire.fail("COMMIT", Fault::KillAfter(controller_killer(&Arc::downgrade(&world))));
-        world.annotate(DATABASE, &database, "revoke", store);
+        world.annotate(DATABASE, &database, request, fault);
         wait_until("the controller has crashed", || !world.is_running());
         assert!(!world.logs_in(&world.secret("shop")));
         world.server.stop().unwrap();
-        if store == "unreadable" {
+        if fault == "unreadable" {
             proxy.on_reads(usize::MAX, ApiFault::Answer(403), is_credential);
+        }
+        if fault == "admin-secret" {
+            proxy.on_reads(usize::MAX, ApiFault::Answer(403), |read| {
+                read.target.contains("covenant-system/secrets/")
+            });
         }
 
         world.start();
 
-        until_not_ready(&world, store);
+        until_not_ready(&world, fault);
         world.kill();
         proxy.clear();
         world.server.restart().unwrap();
