@@ -118,7 +118,8 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     }
     match &server.results.secret {
         None => State::Runnable(Action::ReadSecret { tries_other: true }),
-        Some(SecretLogin { unread: Some(cause), .. }) => {
+        // A credential that was delivered last is not an older one, so a failed read does not fail a routine check.
+        Some(SecretLogin { unread: Some(cause), was_current: false, .. }) => {
             State::Blocked(Cause::Failed(DatabaseReason::Provisioning, cause.clone()))
         }
         Some(secret) if secret.is_other_working => State::Blocked(Cause::Failed(

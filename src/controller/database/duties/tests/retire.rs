@@ -151,3 +151,14 @@ fn a_secret_that_cannot_be_read_holds_up_no_revocation() {
     case.database.requests.revoke = Some("1".to_owned());
     assert!(matches!(case.next(), Some(Action::StoreNext(_) | Action::CloseLogins { .. })));
 }
+
+#[test]
+fn a_failed_read_of_the_secret_does_not_fail_the_check_of_a_delivered_login() {
+    for was_current in [true, false] {
+        let mut case = Case::new().verified();
+        case.catalog.twin = role(true);
+        case.results.secret =
+            Some(SecretLogin { unread: Some("503".to_owned()), was_current, ..SecretLogin::default() });
+        assert_eq!(case.duties().is_done(Duty::Provision), was_current);
+    }
+}
