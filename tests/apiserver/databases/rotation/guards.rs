@@ -90,12 +90,18 @@ fn the_last_login_ends_on_time_while_the_store_refuses_writes() {
 fn an_overlap_that_is_extended_while_its_login_is_being_closed_goes_on() {
     let (world, wire) = World::builder("extended").start_wired();
     let old = begin_overlap(&world);
-    let held = hold(&wire, "NOLOGIN PASSWORD NULL", || world.set_overlap("shop", "0s"));
+    let mut sessions = Vec::new();
+    // The second session locks the role. Covenant ends such a session only if the login must still be closed.
+    for statement in ["SELECT 1", "BEGIN; ALTER ROLE shop PASSWORD 'mine'"] {
+        sessions.push(world.open_session(&old, "shop", statement));
+        let held = hold(&wire, "NOLOGIN PASSWORD NULL", || world.set_overlap("shop", "0s"));
 
-    world.set_overlap("shop", "1h");
-    resume(&world, &world.database_of("shop"), held);
+        world.set_overlap("shop", "1h");
+        resume(&world, &world.database_of("shop"), held);
 
-    assert!(world.logs_in(&old));
+        assert!(world.logs_in(&old));
+        assert_eq!(world.session_count(), sessions.len().to_string(), "{statement}");
+    }
 }
 
 #[test]
