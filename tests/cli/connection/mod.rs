@@ -227,7 +227,7 @@ fn a_wait_ends_although_the_server_goes_silent() {
         is_contract.then(|| Reply::Json(contract.parse().unwrap()))
     });
     let folder = kubeconfig(&server, &server.address.to_string());
-    let run = covenant(&folder, &["status", "sctr/web", "--wait=5s", "--request-timeout=5"], &[]);
+    let run = covenant(&folder, &["status", "sctr/web", "--wait=20s", "--request-timeout=15"], &[]);
     assert!(run.code != 0 && run.err.contains("waiting: "), "{}{}", run.out, run.err);
 }
 

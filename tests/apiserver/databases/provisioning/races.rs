@@ -59,6 +59,6 @@ fn a_role_that_changes_hands_while_its_credential_is_copied_is_not_taken_over() 
             world.sql("postgres", "SELECT shobj_description('shop'::regrole, 'pg_authid')"),
             "foreign"
         );
-        world.server.log()[earlier..].contains("ROLLBACK")
+        world.server.log().split_off(earlier).contains("ROLLBACK")
     });
 }

@@ -117,9 +117,9 @@ async fn a_session_is_used_again_only_with_the_same_settings() {
         };
         let read = async || Access::read(&bench.api.client(), "own", &bench.job.instance).await.unwrap();
         run(read().await, "PREPARE known AS SELECT").await.unwrap();
-        let mut changed = read().await;
-        change(&mut changed);
-        run(changed, "EXECUTE known").await.is_ok()
+        let mut edited = read().await;
+        change(&mut edited);
+        run(edited, "EXECUTE known").await.is_ok()
     };
     assert!(is_used_again(|_| ()).await);
     for (row, change) in changes.into_iter().enumerate() {
