@@ -44,7 +44,7 @@ fn messages() -> BTreeSet<String> {
         for (path, text) in sources(&folder) {
             // The statements in `postgres` are those that Covenant runs itself.
             let path = path.strip_prefix(&folder).unwrap().with_extension("");
-            if path.iter().any(|part| part == "tests" || part == "postgres") {
+            if path.iter().any(|part| part == "tests" || part == "guard_tests" || part == "postgres") {
                 continue;
             }
             let code = text.split("\nmod tests {").next().unwrap();
