@@ -100,6 +100,6 @@ fn a_secret_that_is_not_ours_is_never_touched() {
         .runtime
         .block_on(covenant::controller::database::delivery::deliver(&team.client, &delivery))
         .unwrap_err();
-    assert!(error.to_string().contains("was delivered to another PostgreSQLTenant"), "{error}");
+    assert!(error.to_string().contains("belongs to another Tenant and will be deleted"), "{error}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));
 }

@@ -79,8 +79,8 @@ fn missing_permissions_name_the_role_to_bind() {
     let team = Team::new("unbound");
     let client = team.account("covenant-controller");
     let login = credential("first");
-    let role =
-        "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding";
+    let role = "ask a cluster administrator to give the controller access: kubectl create rolebinding \
+        covenant-controller-delivery";
     let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
     let undelivered = deliver().unwrap_err();
     assert!(matches!(&undelivered, DeliveryError::Refused(why) if why.contains(role)), "{undelivered:?}");

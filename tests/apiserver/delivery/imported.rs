@@ -33,12 +33,12 @@ fn an_import_is_refused_unless_its_secret_has_a_complete_unused_login() {
     refused(
         "kubernetes",
         &uid,
-        &format!("is the login of the PostgreSQLDatabase {name}, which still exists"),
+        &format!("is in use by PostgreSQLDatabase {name}: first set reclaimPolicy to Retain"),
     );
     cluster().kubectl(&["delete", "postgresqldatabases.database.ayatori.ddupan.top", &name]).success();
     assert_eq!(import("kubernetes", &uid).unwrap().password.expose(), "kept");
 
-    refused("secret", "legacy", "set mount to kubernetes");
+    refused("secret", "legacy", "with mount set to kubernetes");
     refused("kubernetes", "teams/legacy", "must name a Secret in namespace covenant-credentials");
     let legacy = format!("legacy-{}", team.namespace);
     refused("kubernetes", &legacy, "there is none named");

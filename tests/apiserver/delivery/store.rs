@@ -72,6 +72,9 @@ fn damaged_credential_is_not_treated_as_missing() {
         .kubectl(&["patch", "secret", owner.uid, "--namespace", NAMESPACE, "--type=merge", "--patch", edit])
         .success();
     let error = team.runtime.block_on(store.read(owner.uid)).unwrap_err();
-    let expected = format!("Secret {NAMESPACE}/{} has no key password; restore it from a backup", owner.uid);
+    let expected = format!(
+        "Secret {NAMESPACE}/{} has no key password; ask a cluster administrator to restore it from a backup",
+        owner.uid
+    );
     assert_eq!(error, StoreError::Refused(expected));
 }

@@ -131,7 +131,7 @@ fn errors_are_not_mistaken_for_a_missing_entry_or_success() {
     let bench = Bench::new(IN_MEMORY);
     let vault = &bench.vault;
     let read_with = |flag: &str| bench.read(&bench.store(&[flag]));
-    refused(read_with("--openbao-prefix=other"), "must allow that on secret/data/other/in-vault");
+    refused(read_with("--openbao-prefix=other"), "a policy that allows this on secret/data/other/in-vault");
     refused(read_with("--openbao-role=unknown"), "login failed (400 invalid role name");
     refused(read_with("--openbao-role=covenant-reader"), "login failed (403");
     let other = vault.file("other");

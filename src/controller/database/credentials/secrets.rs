@@ -108,7 +108,7 @@ pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreError> {
     let uid = secret.name();
     let credential = record::read(&secret).map_err(|wrong| {
         StoreError::Refused(format!(
-            "Secret {}/{uid} {wrong}; restore it from a backup",
+            "Secret {}/{uid} {wrong}; ask a cluster administrator to restore it from a backup",
             names::CREDENTIALS_NAMESPACE
         ))
     })?;
@@ -135,9 +135,8 @@ pub(crate) fn is_transient(refusal: &RequestError) -> bool {
 /// The advice to show when the controller lacks the RoleBinding for a namespace's Secrets.
 pub(crate) fn binding_is_missing(namespace: &str) -> String {
     format!(
-        "bind the ClusterRole covenant-controller-delivery to the controller: kubectl create rolebinding \
-         covenant-controller-delivery --namespace {namespace} --clusterrole covenant-controller-delivery \
-         --serviceaccount {}:{}",
+        "ask a cluster administrator to give the controller access: kubectl create rolebinding covenant-controller-delivery \
+         --namespace {namespace} --clusterrole covenant-controller-delivery --serviceaccount {}:{}",
         names::NAMESPACE,
         names::CONTROLLER
     )

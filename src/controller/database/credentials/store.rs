@@ -66,7 +66,7 @@ impl Stored {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
     /// The credential was changed concurrently. Read it again and retry.
-    #[error("the credential was changed meanwhile")]
+    #[error("the stored credentials changed after Covenant read them")]
     Conflict,
     /// A permanent error that an administrator must fix.
     #[error("{0}")]

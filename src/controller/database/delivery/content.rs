@@ -57,7 +57,7 @@ impl<'a> Delivery<'a> {
                         Some((_, pieces)) => pieces.clone(),
                         None => {
                             return Err(refused(&format!(
-                                "uses ${{{name}}}, and this PostgreSQLInstance has no such value: remove the placeholder"
+                                "uses ${{{name}}}, but the PostgreSQLInstance has no such value: remove the placeholder"
                             )));
                         }
                     },

@@ -69,8 +69,8 @@ impl ExternalSecret<'_> {
         let data = self.delivery.data()?;
         if found.as_ref().is_some_and(|found| !self.is_ours(found)) {
             return Err(DeliveryError::NameTaken(format!(
-                "{self} was not made for this PostgreSQLTenant, so it stays as it is. Deleting it can delete its Secret too. If \
-                 nothing needs them: {}",
+                "{self} exists and is not this Tenant's, so it is left alone. Deleting it can delete its Secret too. If \
+                 neither is needed, run: {}",
                 self.kubectl("delete")
             )));
         }
@@ -136,10 +136,11 @@ impl ExternalSecret<'_> {
                 Err(DeliveryError::Unavailable(format!("{self} cannot be read: {failure}")))
             }
             Lookup::Forbidden => refused(
-                "an administrator binds the ClusterRole covenant-controller-openbao to the controller",
+                "ask a cluster administrator to bind the ClusterRole covenant-controller-openbao to the controller",
             ),
             Lookup::NotServed | Lookup::NotInInput => refused(&format!(
-                "the cluster does not serve {API_VERSION}; an administrator installs the External Secrets Operator"
+                "the cluster does not serve {API_VERSION}; ask a cluster administrator to install the External Secrets \
+                 Operator"
             )),
         }
     }

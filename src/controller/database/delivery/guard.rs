@@ -36,7 +36,8 @@ pub(super) async fn check_policy(
 ) -> Result<(), DeliveryError> {
     let Err(refusal) = objects::create(client, path, forbidden, true).await else {
         return Err(DeliveryError::Refused(format!(
-            "The admission policy {policy} is not in force: an administrator applies {manifest}. Nothing is delivered until then."
+            "The admission policy {policy} is not in force: ask a cluster administrator to apply {manifest}. Until then, \
+             Covenant delivers no Secret."
         )));
     };
     if refusal.code() == Some(403) && refusal.message.contains(policy) {

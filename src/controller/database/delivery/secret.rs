@@ -213,15 +213,15 @@ impl Delivery<'_> {
         let Self { namespace, secret, .. } = self;
         if is_for_another {
             return format!(
-                "Secret {namespace}/{secret} was delivered to another PostgreSQLTenant and is deleted with it. Deleting it \
-                 drops no database, but workloads that use it get this Tenant's login instead. If the other Tenant is gone: \
+                "Secret {namespace}/{secret} belongs to another Tenant and will be deleted with it. Deleting the Secret \
+                 drops no database, but its workloads then get this Tenant's credentials. If the other Tenant is gone, run: \
                  kubectl delete secret {secret} --namespace {namespace}"
             );
         }
         format!(
-            "Secret {namespace}/{secret} exists and was not made by Covenant, so it stays as it is. Deleting it loses its \
-             content, and workloads that use it get this Tenant's keys instead, so move them to a copy first. When nothing \
-             needs it: kubectl delete secret {secret} --namespace {namespace}"
+            "Secret {namespace}/{secret} exists and was not made by Covenant, so it is left alone. If you delete it, its \
+             content is lost and its workloads get this Tenant's keys, so point them at a copy first. When nothing needs \
+             it, run: kubectl delete secret {secret} --namespace {namespace}"
         )
     }
 }

@@ -22,7 +22,7 @@ pub enum DeliveryError {
     #[error("{0}")]
     Pending(String),
     /// The Secret has another login, and the stored one must be tested before it replaces that.
-    #[error("the stored login is not tested yet")]
+    #[error("the stored credentials have not been tested yet")]
     Untested,
     /// An error that lasts until a user fixes it.
     #[error("{0}")]
@@ -79,7 +79,7 @@ async fn write(
         (SecretStep::Keep, _) => return Ok((Written::Nothing, None)),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (SecretStep::Wait, _) => {
-            let text = format!("{place} is being deleted, and a finalizer on it is blocking that");
+            let text = format!("{place} is being deleted, but a finalizer on it blocks the deletion");
             return Err(DeliveryError::Unavailable(text));
         }
         (_, Some(found)) if !may_replace_login && delivery.replaces_login_of(found) => {
@@ -87,7 +87,7 @@ async fn write(
         }
         (SecretStep::Renew, _) if dry_run => {
             return Err(DeliveryError::Unavailable(format!(
-                "{place} is immutable, and must be created again first"
+                "{place} is immutable, so Covenant must recreate it first"
             )));
         }
         (SecretStep::Change, Some(found)) => change(client, delivery, &data, found, dry_run).await,
@@ -108,7 +108,8 @@ async fn write(
         return Ok((written, Some(version)));
     }
     Err(DeliveryError::Refused(format!(
-        "{place} was not stored as it was written: exempt it from the admission webhook or policy that changes Secrets"
+        "{place} was stored with different content than Covenant sent: ask a cluster administrator to exempt it from the \
+         admission webhook or policy that changes Secrets"
     )))
 }
 
@@ -164,7 +165,7 @@ pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
         return DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message));
     }
     if matches!(refusal.code(), Some(404 | 409)) {
-        return DeliveryError::Unavailable(format!("{place} was changed meanwhile"));
+        return DeliveryError::Unavailable(format!("{place} changed after Covenant read it"));
     }
     let message = format!("{place} cannot be written: {}", refusal.message);
     if is_transient(refusal) { DeliveryError::Unavailable(message) } else { DeliveryError::Refused(message) }

@@ -18,7 +18,7 @@ use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::server::Endpoint;
 
 /// How error messages refer to the place where the trusted CAs are configured.
-const CA_FILE: &str = "ca.crt of the administrator's Secret";
+const CA_FILE: &str = "ca.crt of the admin Secret";
 
 /// Verifies a server's certificate as strictly as the endpoint's `sslMode` requires. The handshake signature is verified in
 /// every mode.
@@ -68,11 +68,13 @@ impl ServerVerifier {
         now: UnixTime,
     ) -> Result<(), PgError> {
         let certificate = x509::parse(leaf)
-            .ok_or_else(|| refused("the server's certificate is not valid X.509: issue a new one"))?;
+            .ok_or_else(|| refused("the server's certificate is not valid X.509: ask an administrator of the PostgreSQL server to issue a new \
+                 one"))?;
         let seconds = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
         if !x509::is_current(&certificate, seconds) {
             return Err(refused(
-                "the server's certificate has expired or is not valid yet: renew it and reload the server, or correct the clock",
+                "the server's certificate has expired or is not valid yet: ask an administrator of the PostgreSQL server to \
+                 renew it and reload the server, or correct the clock",
             ));
         }
         // Skip CAs that are expired or not valid yet. webpki would accept them, but applications that use OpenSSL would not.
@@ -150,23 +152,25 @@ impl ServerVerifier {
             | Cause::ExpiredContext { .. }
             | Cause::NotValidYet
             | Cause::NotValidYetContext { .. } => {
-                "an intermediate certificate that the server sends has expired or is not valid yet: replace it in the server's \
-                 ssl_cert_file"
+                "an intermediate certificate that the server sends has expired or is not valid yet: ask an administrator of \
+                 the PostgreSQL server to replace it in the server's ssl_cert_file"
             }
             Cause::InvalidPurpose | Cause::InvalidPurposeContext { .. } => {
-                "the server's certificate is not meant for a server: issue one with the extended key usage serverAuth"
+                "the server's certificate is not meant for a server: ask an administrator of the PostgreSQL server to issue \
+                 one with the extended key usage serverAuth"
             }
             Cause::UnsupportedSignatureAlgorithmContext { .. }
             | Cause::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-                "the server's certificate has a signature that is not supported, such as SHA-1: issue one with SHA-256"
+                "the server's certificate has a signature that is not supported, such as SHA-1: ask an administrator of the \
+                 PostgreSQL server to issue one with SHA-256"
             }
             _ if leaf.is_ca() => {
-                "the server's certificate is that of a CA: issue one with basicConstraints=CA:FALSE, or add it to ca.crt of the \
-                 administrator's Secret"
+                "the server's certificate is a CA certificate: ask the platform team to issue one with \
+                 basicConstraints=CA:FALSE, or to add the current one to ca.crt of the admin Secret"
             }
             _ => {
-                "the server's certificate breaks a constraint of its CA or has an unsupported extension: `openssl verify -CAfile \
-                 ca.crt server.crt` shows which; issue a new one"
+                "the server's certificate breaks a constraint of its CA or has an unsupported extension: `openssl verify \
+                 -CAfile ca.crt server.crt` shows which; issue a new certificate"
             }
         })
     }
@@ -181,16 +185,18 @@ impl ServerVerifier {
         let issuer = leaf.issuer();
         refused(&if !issuers.is_empty() && !issuers.iter().any(|ca| x509::is_current(ca, now)) {
             format!(
-                "the CA of the server's certificate has expired or is not valid yet: put the current one into {CA_FILE}"
+                "the CA of the server's certificate has expired or is not valid yet: ask a cluster administrator to put the \
+                 current CA into {CA_FILE}"
             )
         } else if x509::names_issuer(leaf, leaf) {
             format!(
-                "the server's certificate is self-signed and not trusted: put that certificate into {CA_FILE}"
+                "the server's certificate is self-signed and not trusted: ask a cluster administrator to put that \
+                 certificate into {CA_FILE}"
             )
         } else {
             format!(
-                "the server's certificate was not signed by a trusted CA: put the certificate of its issuer ({issuer}) into \
-                 {CA_FILE}"
+                "the server's certificate was not signed by a trusted CA: ask a cluster administrator to put the \
+                 certificate of its issuer ({issuer}) into {CA_FILE}"
             )
         })
     }
@@ -262,8 +268,8 @@ pub fn handshake_error(error: &io::Error) -> PgError {
     }
     refused(match tls {
         Error::InvalidCertificate(_) => {
-            "the key of the server's certificate cannot be verified: issue a certificate with an RSA key of at least 2048 bits, \
-             or with an ECDSA or Ed25519 key"
+            "the key of the server's certificate cannot be verified: ask an administrator of the PostgreSQL server to issue \
+             a certificate with an RSA key of at least 2048 bits, or with an ECDSA or Ed25519 key"
         }
         _ => {
             "the TLS handshake failed: the server must offer TLS 1.2 or 1.3 with ECDHE and AES-GCM or ChaCha20; check its \

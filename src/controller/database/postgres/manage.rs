@@ -26,7 +26,7 @@ impl Session {
     /// Allows connections to `database`, but revokes CONNECT from PUBLIC so that only its owner `role` can connect.
     pub async fn open_database(&self, database: &str, role: &str) -> Result<(), PgError> {
         let sql = statements::open_database(database, role);
-        self.run(SHORT, &format!("cannot open database \"{database}\" to role \"{role}\""), &sql).await
+        self.run(SHORT, &format!("cannot let role \"{role}\" connect to database \"{database}\""), &sql).await
     }
 
     /// Replaces the password of a role. Only a SCRAM verifier is sent to the server.

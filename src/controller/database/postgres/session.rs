@@ -129,7 +129,7 @@ impl Session {
             client.query_typed(statements::END_ABANDONED_LOGINS, &parameters).await?;
             Ok(())
         };
-        self.within(SHORT, "cannot end the logins that have timed out", work).await
+        self.within(SHORT, "cannot end the login attempts that timed out", work).await
     }
 
     /// Whether the connected role has all the sessions that its own connection limit allows.

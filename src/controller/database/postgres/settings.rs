@@ -52,7 +52,8 @@ impl Session {
     /// Lets `role` create tables in the schema `public` of the connected database. If the session lacks permission to grant
     /// this, the server may only warn, so check with [`Self::can_create_tables`] afterwards.
     pub async fn grant_public_schema(&self, role: &str) -> Result<(), PgError> {
-        self.run(SHORT, "cannot grant schema public", &statements::grant_public_schema(role)).await
+        self.run(SHORT, "cannot grant privileges on schema public", &statements::grant_public_schema(role))
+            .await
     }
 
     /// The role whose membership the session lacks to grant the schema `public`, unless that is a superuser.

@@ -86,7 +86,12 @@ impl Stream {
         match tcp.read_u8().await.map_err(unreachable)? {
             b'S' => {}
             b'N' => return Err(PgError::new(PgErrorKind::NoTls, "the server does not offer TLS")),
-            _ => return Err(PgError::new(PgErrorKind::Unreachable, "what answers there is not PostgreSQL")),
+            _ => {
+                return Err(PgError::new(
+                    PgErrorKind::Unreachable,
+                    "the server at this address is not PostgreSQL",
+                ));
+            }
         }
         let host = ServerName::try_from(endpoint.host.clone()).map_err(|_| {
             PgError::new(

@@ -52,7 +52,7 @@ impl Session {
             }
             Ok(logins)
         };
-        match self.within(SHORT, "cannot read the logins that are under way", work).await {
+        match self.within(SHORT, "cannot list login attempts in progress", work).await {
             Err(error) if error.kind == PgErrorKind::NotPermitted => Ok(Vec::new()),
             result => result,
         }
@@ -83,7 +83,7 @@ impl Session {
             }
             Ok(result)
         };
-        self.within(SHORT, "cannot end a login that is under way", work).await
+        self.within(SHORT, "cannot end a login attempt in progress", work).await
     }
 
     /// Removes the passwords of `roles`. Changes nothing and returns false unless they are all closed and `is_still_wanted`

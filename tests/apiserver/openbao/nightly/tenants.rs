@@ -218,7 +218,12 @@ fn an_import_is_read_from_any_mount_and_never_written() {
     world.sql("postgres", "CREATE DATABASE old OWNER old");
     vault.mount("teams/kv");
     import("old", "teams/kv", "shop/old");
-    platform.until_reason_with(DATABASE, "old", "ImportRefused", "must allow that on teams/kv/data/shop/old");
+    platform.until_reason_with(
+        DATABASE,
+        "old",
+        "ImportRefused",
+        "that allows this on teams/kv/data/shop/old",
+    );
     vault.policy("more", r#"path "teams/kv/*" { capabilities = ["read", "update", "delete"] }"#);
     platform.until_reason_with(DATABASE, "old", "ImportRefused", "does not exist");
     set_password("a b+c/@:~*\"é{{");
@@ -244,7 +249,7 @@ fn an_import_is_read_from_any_mount_and_never_written() {
 
     world.tenant("other", &new_database());
     import("twin", "secret", &format!("covenant/{}", platform.database_uid("other")));
-    platform.until_reason_with(DATABASE, "twin", "ImportRefused", "which still exists");
+    platform.until_reason_with(DATABASE, "twin", "ImportRefused", "is in use by PostgreSQLDatabase");
 }
 
 #[test]

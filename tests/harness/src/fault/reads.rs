@@ -17,7 +17,7 @@ use crate::{Cluster, wait_until, wait_until_or};
 const SILENCE: Duration = Duration::from_millis(700);
 
 /// The words with which Covenant reports a refusal.
-const REFUSALS: [&str; 9] = [
+const REFUSALS: [&str; 10] = [
     "status 429",
     "(429)",
     "status 403",
@@ -26,6 +26,7 @@ const REFUSALS: [&str; 9] = [
     "may not list",
     "may not read",
     "bind the ClusterRole",
+    "give the controller access",
     "AccessDenied",
 ];
 

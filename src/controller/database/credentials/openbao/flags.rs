@@ -65,7 +65,7 @@ fn path(text: &str) -> Result<String, &'static str> {
     if path.split('/').all(is_segment) {
         Ok(path.to_owned())
     } else {
-        Err("must be names of letters, digits, '-', '_' and '.', with slashes between them")
+        Err("must be a path whose segments contain only letters, digits, '-', '_' and '.'")
     }
 }
 

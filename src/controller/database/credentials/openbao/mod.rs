@@ -60,7 +60,8 @@ impl OpenBao {
             _ => Err("was not written by Covenant for this database".to_owned()),
         });
         let credential = credential.transpose().map_err(|wrong| {
-            let remedy = "roll it back to a version that Covenant wrote, or delete it, which loses that password but no database";
+            let remedy = "ask an administrator of OpenBao to roll it back to a version that Covenant wrote, or to delete it, which \
+                 loses that password but no database";
             StoreError::Refused(format!("{} {wrong}: {remedy}", entry.url))
         })?;
         Ok((entry, credential))
@@ -140,7 +141,10 @@ impl OpenBao {
 
     fn to_error(&self, reply: &Reply, capability: &str, key: &str) -> StoreError {
         let remedy = if reply.status == 403 {
-            format!("a policy of the role {} must allow that on {key}", self.0.flags.role)
+            format!(
+                "ask an administrator of OpenBao to give the role {} a policy that allows this on {key}",
+                self.0.flags.role
+            )
         } else {
             "the mount must be a KV secrets engine of version 2".to_owned()
         };

@@ -56,7 +56,7 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
             .ok()
             .flatten()
             .or(created)
-            .ok_or("has no time of creation")?,
+            .ok_or("has no creation time")?,
     })
 }
 

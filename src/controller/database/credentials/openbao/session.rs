@@ -66,7 +66,7 @@ impl Session {
     /// Creates the session without contacting the server, because the controller must start even if OpenBao is down.
     pub(super) fn new(address: &str, flags: &OpenBaoFlags) -> Result<Self, StartError> {
         let tls = tls(flags.ca_file.as_deref()).map_err(|error| {
-            let remedy = "name a file with the CA that signed the server's certificate, in PEM";
+            let remedy = "pass a PEM file with the CA that signed the server's certificate";
             StartError::configuration(format!("--openbao-ca-file: {error}"), remedy)
         })?;
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
@@ -132,8 +132,8 @@ impl Session {
         let reply = self.send(&Method::POST, &path, None, Some(&login)).await?;
         reply.token().ok_or_else(|| {
             let remedy = format!(
-                "that auth method must be able to review tokens, and its role {role} must admit the controller's service \
-                 account and the audience of its token"
+                "ask an administrator of OpenBao to check that this auth method can create TokenReviews, and that its role \
+                 {role} accepts the controller's service account and token audience"
             );
             reply.to_error(&format!("the login at {} failed", self.url(&path)), &remedy)
         })
@@ -183,14 +183,15 @@ impl Session {
         // rustls has no variant for this error, and passes on only the name that webpki gives it.
         if cause.contains("CaUsedAsEndEntity") {
             return StoreError::Unavailable(format!(
-                "OpenBao at {} is not trusted, because its certificate is that of a CA: give the server one with \
-                 basicConstraints=CA:FALSE, and put its issuer into --openbao-ca-file. It may be self-signed",
+                "OpenBao at {} is not trusted, because it uses a CA certificate as its server certificate: ask an \
+                 administrator of OpenBao to install a certificate with basicConstraints=CA:FALSE, which may be \
+                 self-signed, and a cluster administrator to add its issuer to --openbao-ca-file",
                 self.address
             ));
         }
         StoreError::Unavailable(format!(
-            "OpenBao at {} cannot be reached ({cause}): check the server, and the controller's --openbao-address, \
-             --openbao-ca-file and NetworkPolicy",
+            "OpenBao at {} cannot be reached ({cause}): ask the platform team to check the server, and the controller's \
+             --openbao-address, --openbao-ca-file and NetworkPolicy",
             self.address
         ))
     }
@@ -219,11 +220,12 @@ impl Reply {
         let text = format!("{what} ({})", self.summary());
         let is_upgrading = text.contains("Upgrading from non-versioned");
         if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
-            StoreError::Unavailable(format!("{text}; it is tried again"))
+            StoreError::Unavailable(format!("{text}; Covenant will retry"))
         } else if self.status == 307 {
             // Do not follow the redirect: tokens and passwords are sent only to the configured address.
             StoreError::Unavailable(format!(
-                "{text}: this standby does not forward requests; set --openbao-address to the active server"
+                "{text}: this standby does not forward requests; ask a cluster administrator to set --openbao-address to \
+                 the active server"
             ))
         } else {
             StoreError::Refused(format!("{text}: {remedy}"))

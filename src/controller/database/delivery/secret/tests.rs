@@ -139,7 +139,7 @@ fn a_foreign_secret_is_not_changed() {
         secret["metadata"]["ownerReferences"] = json!([]);
         secret["metadata"]["labels"][names::TENANT_UID_LABEL] = json!("another");
     };
-    assert!(why(other).contains("another PostgreSQLTenant"));
+    assert!(why(other).contains("belongs to another Tenant"));
 }
 
 #[test]
