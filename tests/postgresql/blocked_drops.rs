@@ -85,10 +85,11 @@ async fn privileges_in_another_database_block_only_the_role() {
         assert_eq!(reason, DatabaseReason::DropBlocked);
         assert_eq!(
             message,
-            r#"Done: its logins are closed, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
+            r#"Done: logins are disabled, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
                 .to_owned()
                 + r#"Privileges remain in the database U&"granted\+000009""; DROP  ROLE x; --". "#
-                + r#"There, an administrator of the server runs: DROP OWNED BY "covenant-drop-uid-granted"; "#
+                + "Ask an administrator of the PostgreSQL server to connect to it and run: "
+                + r#"DROP OWNED BY "covenant-drop-uid-granted"; "#
                 + "If a privilege stays, its grantor must revoke it."
         );
         fixture.as_administrator(&other.database, &statements(&message).concat());
@@ -161,7 +162,7 @@ async fn sessions_of_other_roles_have_a_reason_of_their_own() {
         let (reason, message) = fixture.report(fixture.drop_database().await).await;
         assert_eq!(reason, DatabaseReason::DropBlockedBySessions);
         assert!(
-            message.starts_with("Done: its logins are closed, the database is closed. Left: the database")
+            message.starts_with("Done: logins are disabled, connections are disabled. Left: the database")
         );
         assert!(message.contains(&format!("sessions of \"{visitor}\"")), "{message}");
         assert_eq!(message.contains("pg_signal_backend"), visitor == "analyst", "{message}");

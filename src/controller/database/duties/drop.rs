@@ -17,7 +17,8 @@ pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
 
 /// The message of that condition.
 pub(crate) fn started_message(is_data_gone: bool) -> String {
-    let text = "The drop has started. The annotation abandon stops it at its next step, and undoes nothing.";
+    let text = "The drop has started. Setting the annotation abandon stops the drop at its next step, but does not undo \
+        earlier steps.";
     if is_data_gone { text.to_owned() } else { format!("{DROP_PENDING} {text}") }
 }
 
@@ -196,8 +197,8 @@ pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> O
         return None;
     }
     Some(format!(
-        "The role {} has lost Covenant's comment, so neither it nor its database is closed or dropped. To proceed, an \
-         administrator of the server runs: {}",
+        "The role {} has lost Covenant's comment, so Covenant does not disable or drop the role or its database. To let \
+         the drop proceed, ask an administrator of the PostgreSQL server to run: {}",
         identifier(claimant.owner),
         ownership.marking(claimant)
     ))

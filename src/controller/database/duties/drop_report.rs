@@ -73,7 +73,7 @@ pub struct Remains {
     pub is_database_closed: bool,
     /// The current names of the roles that still have to be dropped.
     pub roles: Vec<String>,
-    /// A phrase for each completed step, such as "its logins are closed".
+    /// A phrase for each completed step, such as "logins are disabled".
     done: Vec<String>,
 }
 
@@ -86,10 +86,10 @@ impl Remains {
         let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
         let mut done = Vec::new();
         if !ownership.has_open_login() && ownership.disputed_logins().next().is_none() {
-            done.push("its logins are closed".to_owned());
+            done.push("logins are disabled".to_owned());
         }
         match (&database, &ownership.database.found) {
-            (Some(_), _) if is_database_closed => done.push("the database is closed".to_owned()),
+            (Some(_), _) if is_database_closed => done.push("connections are disabled".to_owned()),
             (Some(_), _) => {}
             (None, None) => done.push(format!("the database {} is gone", identifier(name))),
             (None, Some(other)) => done.push(format!(
@@ -145,7 +145,7 @@ impl Remains {
                 message = advice;
             } else {
                 let more = counted(blockers.all.len() - index, "more step");
-                return (reason, format!("{message} This message then shows {more}."));
+                return (reason, format!("{message} After that, {more} will appear."));
             }
         }
         (reason, message)
@@ -157,12 +157,13 @@ impl Remains {
         match blocker {
             // The admin role would join the role's groups too, and such a group would lock it out.
             DropBlocker::NotAMember(role) => format!(
-                "The role {user} may not manage {role}, which must first leave any group that restricts logins, such as \
-                 rds_iam. Then a superuser or the former admin role runs: GRANT {role} TO {user} WITH ADMIN OPTION;",
+                "The role {user} may not manage {role}. Remove the latter from any group that restricts logins, such as \
+                 rds_iam. Then, as a superuser or the former admin role, run: GRANT {role} TO {user} WITH ADMIN OPTION;",
                 role = identifier(role)
             ),
             DropBlocker::PrivilegedRole(role) => format!(
-                "Only a superuser may close the role {role}. A superuser runs: ALTER ROLE {role} NOSUPERUSER NOREPLICATION;",
+                "Only a superuser may disable the role {role}. Ask one to run: ALTER ROLE {role} NOSUPERUSER \
+                 NOREPLICATION;",
                 role = identifier(role)
             ),
             DropBlocker::Sessions { roles, has_superuser } => {
@@ -178,12 +179,12 @@ impl Remains {
                     format!("GRANT pg_signal_backend TO {user}")
                 };
                 format!(
-                    "The database has sessions of {roles}, which {user} may not end. Disconnect them, or a superuser runs: \
-                     {remedy};"
+                    "The database has sessions of {roles}, which {user} may not end. Disconnect them, or ask a superuser \
+                     to run: {remedy};"
                 )
             }
             DropBlocker::ActiveSlot(slot) => {
-                format!("To free the database, stop the reader of the replication slot {}.", literal(slot))
+                format!("To allow the drop, stop the consumer of the replication slot {}.", literal(slot))
             }
             DropBlocker::PreparedTransaction { database, gid } => format!(
                 "A prepared transaction is open. {} ROLLBACK PREPARED {};",
@@ -197,8 +198,8 @@ impl Remains {
             ),
             // This moves no object inside the database, and no code runs with the rights of a database's owner.
             DropBlocker::OwnedDatabase(database) => format!(
-                "A role owns the database {database}. To keep that one, {user} or a superuser runs: ALTER DATABASE {database} \
-                 OWNER TO {user};",
+                "A role to be dropped also owns the database {database}. To keep that database, log in as {user} or a \
+                 superuser and run: ALTER DATABASE {database} OWNER TO {user};",
                 database = identifier(database)
             ),
             DropBlocker::Dependencies { database, new_owner } => {
@@ -213,8 +214,8 @@ impl Remains {
         let Some(new_owner) = new_owner else {
             // DROP OWNED revokes only what an object's owner has granted. The grantors are not visible from another database.
             return format!(
-                "Privileges remain in the database {database}. There, an administrator of the server runs: DROP OWNED BY \
-                 {roles}; If a privilege stays, its grantor must revoke it."
+                "Privileges remain in the database {database}. Ask an administrator of the PostgreSQL server to connect to \
+                 it and run: DROP OWNED BY {roles}; If a privilege stays, its grantor must revoke it."
             );
         };
         let owner = identifier(new_owner);
@@ -222,26 +223,27 @@ impl Remains {
         let (who, creation) = if new_owner.starts_with(DropBlocker::KEEPER_PREFIX) {
             ("a superuser", format!("CREATE ROLE {owner} ROLE CURRENT_USER; "))
         } else {
-            ("an administrator of the server", String::new())
+            ("an administrator of the PostgreSQL server", String::new())
         };
         // The objects are another team's data. If REASSIGN OWNED is refused, DROP OWNED must not run and delete them. A
         // transaction would not ensure that, because psql can be set to go on after an error in one.
         let block = literal(&format!(
             "BEGIN {creation}REASSIGN OWNED BY {roles} TO {owner}; DROP OWNED BY {roles}; END"
         ));
-        format!("Objects remain in the database {database}. There, {who} runs: DO {block};")
+        format!("Objects remain in the database {database}. Ask {who} to connect to it and run: DO {block};")
     }
 
-    /// Returns a phrase such as "In the database x, a superuser runs:". If the drop has blocked connections to `database`,
-    /// the phrase starts with the statement that unblocks them.
+    /// Returns a phrase such as "Ask a superuser to connect to the database x and run:". If the drop has blocked connections
+    /// to `database`, the phrase starts with the statement that unblocks them.
     fn superuser_in(&self, database: &str) -> String {
         let name = identifier(database);
         if self.is_database_closed && self.database.as_deref() == Some(database) {
             format!(
-                "A superuser runs: ALTER DATABASE {name} ALLOW_CONNECTIONS true; Then, in the database {name}, the superuser runs:"
+                "Ask a superuser to run: ALTER DATABASE {name} ALLOW_CONNECTIONS true; Then ask them to connect to the \
+                 database {name} and run:"
             )
         } else {
-            format!("In the database {name}, a superuser runs:")
+            format!("Ask a superuser to connect to the database {name} and run:")
         }
     }
 }
@@ -280,7 +282,10 @@ mod tests {
         let reassigned = Catalog { database: Some(database("copy", "8", true)), ..role_only.clone() };
         for (found, expected) in [
             (whole, r#"Done: nothing. Left: the database "shop", the role "shop", the role "_shop"."#),
-            (closed, r#"are closed, the database is closed. Left: the database "shop", the role "shop"."#),
+            (
+                closed,
+                r#"are disabled, connections are disabled. Left: the database "shop", the role "shop"."#,
+            ),
             (role_only, r#"the database "shop" is gone. Left: the role "covenant-drop-7"."#),
             (reassigned, r#"belongs to the role "copy" and stays. Left: the role "covenant-drop-7"."#),
             (Catalog::default(), "is gone. Left: the stored password."),
@@ -299,7 +304,7 @@ mod tests {
         let blockers = DropBlockers { user: "admin".to_owned(), all: (0..20).map(blocker).collect() };
         let found = Catalog { renamed_role: Some(role(false)), ..Catalog::default() };
         let (_, message) = remains(&found).report(&blockers, "");
-        assert!(message.ends_with("; This message then shows 18 more steps."), "{message}");
+        assert!(message.ends_with("; After that, 18 more steps will appear."), "{message}");
         assert!(message.len() < MAX_MESSAGE_BYTES - 200, "the advice to abandon it must fit too");
     }
 }

@@ -33,14 +33,14 @@ pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: O
         })
     } else {
         format!(
-            "No role has LOGIN, which a new password does not change. Unless this is intended, an administrator of the \
-             server runs: ALTER ROLE {} LOGIN;",
+            "No role has LOGIN, so a new password would not help. Unless this is intended, ask an administrator of the \
+             PostgreSQL server to run: ALTER ROLE {} LOGIN;",
             identifier(&ownership.owner.name)
         )
     };
     match overlap_end {
         Some(end) => {
-            format!("The old login is closed at {} (maxOverlap), even if no other works. {advice}", time(end))
+            format!("maxOverlap disables the old role at {}, even if the new role fails. {advice}", time(end))
         }
         None => advice,
     }
@@ -50,7 +50,8 @@ pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: O
 pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
     let statements = alter(ownership, |role| role.is_expired, "VALID UNTIL 'infinity'")?;
     Some(format!(
-        "A role's VALID UNTIL has passed, which a new password does not change. An administrator of the server runs: {statements}"
+        "A role's VALID UNTIL has passed, so a new password would not help. Ask an administrator of the PostgreSQL server \
+         to run: {statements}"
     ))
 }
 
@@ -58,7 +59,8 @@ pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
 pub(crate) fn privileges(ownership: &Ownership) -> Option<String> {
     let statements = alter(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
     Some(format!(
-        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated until a superuser runs: {statements}"
+        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated. Ask a superuser to run: \
+         {statements}"
     ))
 }
 

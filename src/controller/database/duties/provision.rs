@@ -13,7 +13,8 @@ use crate::controller::database::server::{CatalogDatabase, other_login};
 use crate::format::sql::identifier;
 
 const UNCREATED: Cause = Cause::Binding(
-    "the role or the database must be created or taken over first, which waits until the Database is bound or free",
+    "Covenant must first create or take over the role or the database, and does so only once the Database is bound to a \
+     Tenant or free to be bound",
 );
 
 /// Whether nothing records yet that this Database has something on the server or in the credential store.
@@ -125,9 +126,9 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         Some(secret) if secret.is_other_working => State::Blocked(Cause::Failed(
             DatabaseReason::CredentialRefused,
             format!(
-                "The stored credential is for another role, but the Tenant's Secret has a working login of {other:?}: one \
-                 of them was restored from a backup. The Secret is kept, and both logins stay open. An administrator sets a \
-                 new one: {}",
+                "The Tenant's Secret has a working password for {other:?}, but Covenant has stored one for another role: \
+                 one copy was restored from a backup. The Secret is kept, and both roles can log in. Ask a resource \
+                 administrator to set a new password: {}",
                 Request::Rotate.on_database(&database.metadata.name)
             ),
         )),
@@ -141,12 +142,14 @@ fn blocked(blocker: Blocker, database: &Database) -> Cause {
         Blocker::Lost(text) => Cause::Failed(DatabaseReason::DatabaseLost, text),
         Blocker::CredentialLost => {
             let last_seen = database.status.credential_url.as_ref().map(|url| {
-                format!(" It was at {url}: undelete it there, or give the controller the --openbao flags that point there.")
+                format!(
+                    " It was at {url}: undelete it there, or point the controller's --openbao flags there."
+                )
             });
             let warning = login_advice::hand_back_warning(database).map(|warning| format!(" {warning}"));
             let text = format!(
-                "Covenant has no current password for the role: the stored one was deleted, a backup had only an older one, or \
-                 the role was just taken over.{}{} An administrator sets a new one: {}",
+                "Covenant has no current password for the role: it was deleted, a backup had only an older one, or the \
+                 role was just taken over.{}{} Ask a resource administrator to set a new password: {}",
                 last_seen.unwrap_or_default(),
                 warning.unwrap_or_default(),
                 Request::Rotate.on_database(&database.metadata.name)
@@ -267,17 +270,17 @@ fn renamed(wanted: &str, found: &str) -> Blocker {
     let wanted = identifier(wanted);
     let found = identifier(found);
     Blocker::Lost(format!(
-        "the database {wanted} was renamed to {found} on the server. Its data is still there. To use it again, an \
-         administrator of the server ends its sessions and runs: ALTER DATABASE {found} RENAME TO {wanted};"
+        "the database {wanted} was renamed to {found} on the server. Its data is still there. To use it again, ask an \
+         administrator of the PostgreSQL server to end its sessions and run: ALTER DATABASE {found} RENAME TO {wanted};"
     ))
 }
 
 fn lost(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
-        "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the server was \
-         restored from an older backup. Covenant never puts an empty database in its place. An administrator of the server \
-         restores it under the same name and owner, from a backup or a dump. To start empty instead, which drops what is \
-         left, have an administrator set spec.reclaimPolicy of the PostgreSQLDatabase to Delete. Then delete the \
-         PostgreSQLTenant, and create it again"
+        "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the \
+         server was restored from an older backup. Covenant never puts an empty database in its place. Ask an \
+         administrator of the PostgreSQL server to restore it under the same name and owner, from a backup or a dump. To \
+         start empty instead, which drops what is left, ask a resource administrator to set spec.reclaimPolicy of the \
+         PostgreSQLDatabase to Delete. Then delete the PostgreSQLTenant, and create it again"
     ))
 }

@@ -14,28 +14,29 @@ use crate::rules::text::first_of;
 pub(super) const fn standard(reason: GrantReason) -> &'static str {
     match reason {
         GrantReason::NoConsent => {
-            "The guest does not exist, or its spec.delivery.database does not name this database. A guest in another \
-             namespace needs tenantRef.namespace."
+            "The guest Tenant does not exist, or its spec.delivery.database does not name this database. If it is in \
+             another namespace, set tenantRef.namespace in the grant."
         }
         GrantReason::GuestNotReady => {
-            "The guest has no role of its own on the server yet. Its Ready condition says why."
+            "The guest Tenant has no role of its own on the server yet. Its Ready condition says why."
         }
         GrantReason::OwnerNotReady => {
             "Covenant cannot work on the shared database now. The Ready condition of the granting Tenant or of its Database says why."
         }
         GrantReason::OtherInstance => {
-            "The guest is on another Instance. A login works only on its own server."
+            "The guest Tenant is on another Instance, and its role can log in only to its own server."
         }
         GrantReason::ImportNotSupported => {
-            "The database of the granting Tenant or of the guest is imported, so Covenant could not end this access. Remove the \
-             grant, and give the access with SQL."
+            "The database of the granting Tenant or of the guest is imported, so Covenant would be unable to revoke this \
+             access later. Remove the grant, and give the access with SQL."
         }
         GrantReason::RevocationRequired => {
-            "The guest's Database was re-opened, and its former team may still know the password. The grant waits until \
-             the guest's password is revoked."
+            "The guest Tenant's Database was used before, and its former team may still know the password. To activate the \
+             grant, ask the guest's team to revoke its password."
         }
         GrantReason::AwaitingHandBack => {
-            "The guest was restored from a backup. It keeps its access while its Database waits to be handed back."
+            "The guest Tenant was restored from a backup. It keeps its access while it waits for its own Database to be \
+             handed back to it."
         }
         GrantReason::Preparing => "Covenant is granting the privileges on the existing tables.",
         _ => "The server has not confirmed this change yet.",
@@ -45,7 +46,8 @@ pub(super) const fn standard(reason: GrantReason) -> &'static str {
 /// The wait for a guest's consent, once the owner can withhold tables.
 pub(super) fn prepared(ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "{} The roles {} and {} are prepared. To withhold a table, revoke it from them before the guest consents.",
+        "{} The group roles {} and {} are prepared for guests. To withhold a table, revoke their privileges on it before \
+         the guest sets spec.delivery.database.",
         standard(GrantReason::NoConsent),
         identifier(&ownership.readers.name),
         identifier(&ownership.writers.name)
@@ -55,8 +57,11 @@ pub(super) fn prepared(ownership: &Ownership) -> Obstacle {
 
 /// The wait for a guest's consent, while `cause` holds up the preparation.
 pub(super) fn unprepared(cause: &Obstacle) -> Obstacle {
-    let message =
-        format!("{} No table can be withheld yet. {}", standard(GrantReason::NoConsent), cause.message);
+    let message = format!(
+        "{} The group roles for guests are not ready, so you cannot withhold a table from them yet. {}",
+        standard(GrantReason::NoConsent),
+        cause.message
+    );
     Obstacle::new(GrantReason::NoConsent, message)
 }
 
@@ -69,8 +74,8 @@ pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
         format!("COMMENT ON ROLE {} IS {};", identifier(&group.name), literal(&marker))
     };
     let message = format!(
-        "Covenant needs {} for the guests, but finds no comment there that names this Database. Rename a role that is \
-         someone else's. If Covenant created it, an administrator of the server checks its members and runs: {}",
+        "A role needed for guests has no comment naming this Database: {}. If it is someone else's, rename it. If Covenant \
+         created it, ask an administrator of the PostgreSQL server to check its members and run: {}",
         first_of(groups.iter().map(|group| identifier(&group.name)), 2),
         groups.iter().map(statement).collect::<Vec<_>>().join(" ")
     );
@@ -87,16 +92,17 @@ pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
     let database = identifier(database);
     let remedy = if schema == "public" {
         format!(
-            "A superuser runs in the database {database}, and in template1 for future databases: ALTER SCHEMA public OWNER \
-             TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
+            "Ask a superuser to run this in the database {database}, and in template1 for future databases: ALTER SCHEMA \
+             public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
         )
     } else {
         format!(
-            "The schema's owner runs in the database {database}: REVOKE CREATE ON SCHEMA {name} FROM PUBLIC;"
+            "Ask the schema's owner to run this in the database {database}: REVOKE CREATE ON SCHEMA {name} FROM PUBLIC;"
         )
     };
     let message = format!(
-        "Every role may create objects in the schema {name}, so another login could run code as the owner. {remedy}"
+        "Every role may create objects in the schema {name}, so another role could run code as the database's owner. \
+         {remedy}"
     );
     Obstacle::new(GrantReason::PublicCanCreate, message)
 }
@@ -108,7 +114,7 @@ fn revocations(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> St
     for (access, grantor) in role.grantors.iter().filter(|(access, _)| *access >= narrowest).take(2) {
         let grantor = identifier(grantor);
         sentences.push(format!(
-            "The role {grantor} or a superuser runs: REVOKE {} FROM {} GRANTED BY {grantor};",
+            "As {grantor} or a superuser, run: REVOKE {} FROM {} GRANTED BY {grantor};",
             identifier(&ownership.group(*access).name),
             identifier(&role.name)
         ));
@@ -118,7 +124,7 @@ fn revocations(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> St
 
 pub(super) fn membership_remains(role: &GuestRole, ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "The guest would still be a writer, because Covenant's admin role cannot revoke what another role has granted. {}",
+        "The guest would keep write access, because Covenant's admin role cannot revoke what another role has granted. {}",
         revocations(role, Access::ReadWrite, ownership)
     );
     Obstacle::new(GrantReason::MembershipRemains, message)
@@ -129,13 +135,14 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
     let database = identifier(database);
     let message = if is_public {
         format!(
-            "The role {name} can still connect, because every role can. The database's owner runs: REVOKE CONNECT ON \
+            "The role {name} can still connect, because every role can. As the database's owner, run: REVOKE CONNECT ON \
              DATABASE {database} FROM PUBLIC;"
         )
     } else if let Some(group) = &role.connects_through {
         format!(
-            "The role {name} can still connect, as a member of {}. An administrator of the server ends that membership. \
-             Revoking that role's privilege on the database {database} also helps, unless it is the Instance's connectRole.",
+            "The role {name} can still connect, as a member of {}. Ask an administrator of the PostgreSQL server to revoke \
+             that membership. Alternatively, unless that group is the Instance's connectRole, revoke the group's privilege \
+             on the database {database}.",
             identifier(group)
         )
     } else if role.can_connect {
@@ -145,8 +152,8 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
         )
     } else {
         format!(
-            "The role {name} cannot connect, but has sessions that no grant let in. Stop its clients, or have an \
-             administrator of the server end them."
+            "The role {name} can no longer connect, but still has sessions that were not opened through a grant. Stop its \
+             clients, or ask an administrator of the PostgreSQL server to end the sessions."
         )
     };
     Obstacle::new(GrantReason::AccessRemains, message)
@@ -203,8 +210,8 @@ fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String
         statements.push(format!("GRANT USAGE ON SCHEMA {schema} TO {group};"));
     }
     format!(
-        "The guest lacks privileges on some objects, such as {name}. It was withheld, or another role has created it. If the \
-         guest should have it, its owner runs: {}",
+        "The guest lacks privileges on some objects, such as {name}. It was withheld, or another role created it. If the \
+         guest should have it, run as its owner: {}",
         statements.join(" ")
     )
 }
@@ -219,7 +226,7 @@ fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) ->
         format!("ALTER DEFAULT PRIVILEGES FOR ROLE {owner} GRANT {privileges} ON {kind} TO {group};")
     };
     Some(format!(
-        "The guest gets no new {}. If it should, the owner runs: {}",
+        "The guest cannot use future {}. To share them, run as the owner: {}",
         kinds.join(" or ").to_lowercase(),
         kinds.iter().map(statement).collect::<Vec<_>>().join(" ")
     ))
@@ -231,7 +238,8 @@ pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Opti
     }
     let names = first_of(roles.iter().map(|role| identifier(&role.name)), 3);
     let note = format!(
-        "The groups for guests have members without a grant, which only an administrator of the server can remove ({names})."
+        "The guest groups have members without a grant ({names}). Only an administrator of the PostgreSQL server can \
+         remove them."
     );
     // Any other member may be a former admin role, on whose membership those of the guests depend.
     Some(match roles.iter().find(|role| database_of_guest(role).is_some()) {

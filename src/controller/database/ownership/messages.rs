@@ -7,9 +7,9 @@ use crate::format::shell;
 use crate::format::sql::{identifier, literal};
 
 /// Both names become immutable once the controller starts to bind a Tenant.
-const OTHER_NAMES: &str = "choose other names to start empty (recreate the PostgreSQLTenant for that)";
+const OTHER_NAMES: &str = "recreate the PostgreSQLTenant with other names to start empty";
 /// Deleting the Tenant only releases its Database, which goes on reserving both names.
-const NAMES_STAY: &str = "Before a new tenant or an import can use either name, an administrator must delete this \
+const NAMES_STAY: &str = "Before a new tenant or an import can use either name, a resource administrator must delete this \
     PostgreSQLDatabase too";
 
 impl Ownership {
@@ -30,10 +30,11 @@ impl Ownership {
             }
             Attribution::Foreign(Some(other)) => {
                 let advice = if claimant.has_existed() {
-                    "Covenant does not know which of the two should have the data. Check which one its team uses".to_owned()
+                    "Covenant does not know which of the two PostgreSQLDatabases should have the data. Check which one the \
+                     team uses".to_owned()
                 } else {
                     format!(
-                        "All PostgreSQLInstances for one server share its names, so {OTHER_NAMES}. {NAMES_STAY}"
+                        "All PostgreSQLInstances for one server share its role names, so {OTHER_NAMES}. {NAMES_STAY}"
                     )
                 };
                 return Some(format!(
@@ -42,12 +43,12 @@ impl Ownership {
             }
             Attribution::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
                 let finding = match reason {
-                    UndecidedReason::MarkerLost => "has lost the comment that says whose it is",
-                    _ => "was created again, without the comment that says whose it is",
+                    UndecidedReason::MarkerLost => "has lost Covenant's ownership comment",
+                    _ => "was created again, without Covenant's ownership comment",
                 };
                 return Some(format!(
                     "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
-                     PostgreSQLDatabase, an administrator of the server runs: {}",
+                     PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: {}",
                     self.marking(claimant)
                 ));
             }
@@ -60,13 +61,13 @@ impl Ownership {
             // A Tenant repeats this message, so only the Database's planner adds the other Tenant's name.
             Attribution::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name()
             {
-                Some(own) => (uid, format!("which last served another PostgreSQLTenant than {own}")),
-                None => (uid, "which has served a PostgreSQLTenant".to_owned()),
+                Some(own) => (uid, format!("last used by another PostgreSQLTenant, not {own}")),
+                None => (uid, "which a PostgreSQLTenant has used".to_owned()),
             },
             Attribution::Undecided(UndecidedReason::Unproven { uid, oids }) => {
                 let refusal =
-                    if *oids == Comparison::Same { ", but the backed-up login is refused" } else { "" };
-                (uid, format!("which the backup does not know; {}{refusal}", oids.text()))
+                    if *oids == Comparison::Same { ", but the backup's password fails" } else { "" };
+                (uid, format!("which is not in the backup; {}{refusal}", oids.text()))
             }
         };
         // The command comes before the alternatives, which are cut off if the message has to fit into another.
@@ -79,9 +80,10 @@ impl Ownership {
             )
         };
         Some(format!(
-            "the comment on the role {name} names the PostgreSQLDatabase with the UID {uid}, {finding}. Another team or cluster \
-             may use these names: check whose data the database has.{} If the data is for this one, an administrator takes over \
-             its roles (needs the verb reopen): kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={}{otherwise}",
+            "the comment on the role {name} names the PostgreSQLDatabase with UID {uid}, {finding}. Another team or \
+             cluster may use the role: check whose data the database has.{} If the data belongs here, ask a resource \
+             administrator to take over the roles (RBAC verb reopen): kubectl annotate --overwrite pgdb {} \
+             {FORMER_UID_ANNOTATION}={}{otherwise}",
             self.password_warning(claimant),
             claimant.name,
             shell::quote(uid),
@@ -92,7 +94,7 @@ impl Ownership {
     /// twin counts as a re-opening.
     const fn password_warning(&self, claimant: &Claimant<'_>) -> &'static str {
         if claimant.is_free && self.twin.is_disputed() {
-            " A take-over closes both logins and sets a new password, because any team may bind it next."
+            " A take-over revokes both old passwords and sets a new one, as any team may bind it next."
         } else {
             " After a take-over, the former team's password stays valid until it is revoked."
         }
@@ -124,8 +126,9 @@ pub fn reassigned(name: &str, role: &str, database: &CatalogDatabase) -> String 
     let name = identifier(name);
     let role = identifier(role);
     format!(
-        "the database {name} now belongs to the role {}. REASSIGN OWNED does that, even if it is run in another database. If it \
-         has the data of this PostgreSQLDatabase, an administrator of the server runs: ALTER DATABASE {name} OWNER TO {role};",
+        "the database {name} now belongs to the role {}. REASSIGN OWNED in any database can cause this. If the data \
+         belongs to this PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: ALTER DATABASE {name} \
+         OWNER TO {role};",
         identifier(&database.owner)
     )
 }

@@ -81,8 +81,8 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
     unmanaged.sort_unstable();
     if !unmanaged.is_empty() {
         notes.push(format!(
-            "the role {:?} may not manage {}, which must first leave any group that restricts logins, such as rds_iam. Then a \
-             superuser or the former admin role runs GRANT {} TO {} WITH ADMIN OPTION",
+            "the role {:?} may not manage {}. Remove each from any group that restricts logins, such as rds_iam. Then, as \
+             a superuser or the former admin role, run: GRANT {} TO {} WITH ADMIN OPTION",
             server.user,
             text::first_of(unmanaged.iter().copied().map(identifier), NAMES),
             unmanaged.iter().take(NAMES).map(|name| identifier(name)).collect::<Vec<_>>().join(", "),

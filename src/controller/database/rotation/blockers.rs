@@ -16,8 +16,8 @@ pub fn name_blocker(owner: &str) -> Option<String> {
         return None;
     }
     Some(format!(
-        "The name of the role {owner:?} has {LONGEST_NAME} bytes, which leaves no room for that of a second login: remove \
-         spec.rotation, or move to a Tenant with a shorter loginRole."
+        "The name of the role {owner:?} has {LONGEST_NAME} bytes, the most that PostgreSQL allows, but rotation needs a \
+         second role whose name is one byte longer: remove spec.rotation, or move to a Tenant with a shorter loginRole."
     ))
 }
 
@@ -35,8 +35,8 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
         let renamed = identifier(&format!("old{twin}"));
         let twin = identifier(&twin);
         blockers.push(format!(
-            "The second login needs the name {twin}, which another role has. An administrator of the server drops that role, \
-             or renames it: ALTER ROLE {twin} RENAME TO {renamed};"
+            "Rotation needs to create the role {twin}, but another role has that name. Ask an administrator of the \
+             PostgreSQL server to drop or rename it: ALTER ROLE {twin} RENAME TO {renamed};"
         ));
     }
     blockers
@@ -49,8 +49,8 @@ pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
         return None;
     }
     Some(format!(
-        "The user name changes with each rotation, and Pods take the password without it: {}. Give them the key username \
-         or uri too, or ${{username}} in spec.delivery.keys. Then replace them, even those that have finished.",
+        "The user name changes with each rotation, but these Pods read only the password: {}. Give them the key username \
+         or uri too, or use ${{username}} in spec.delivery.keys. Then replace the Pods, even finished ones.",
         listed(lacking.into_iter(), MAX_LISTED)
     ))
 }
@@ -63,8 +63,8 @@ fn replication_blocker(logins: &Logins<'_>) -> Option<String> {
         return None;
     }
     Some(format!(
-        "Before PostgreSQL 16, Covenant may not change the password of a role with REPLICATION. Give replication clients a \
-         role of their own. Then a superuser runs: {}",
+        "Before PostgreSQL 16, Covenant cannot change the password of a role with REPLICATION. Give replication clients \
+         their own role. Then ask a superuser to run: {}",
         statements.join(" ")
     ))
 }

@@ -126,7 +126,7 @@ impl Logins<'_> {
         // of parameters.
         let mut texts = (1..=differences.len().min(room / 30)).rev().filter_map(text);
         let fitting = texts.find(|text| text.len() <= room);
-        Some(fitting.unwrap_or_else(|| format!("{head} The statements follow once the rest is fixed.")))
+        Some(fitting.unwrap_or_else(|| format!("{head} Fix the other problems to see the SQL here.")))
     }
 
     /// The names of the settings that differ, without quotes.
@@ -243,22 +243,22 @@ fn fixes(differences: &[Difference]) -> String {
     let mut sentences = Vec::new();
     if differences.iter().any(|difference| difference.name == VALID_UNTIL) {
         sentences.push(format!(
-            " No rotation extends {VALID_UNTIL}, so remove the date. If logins must end then, give both roles that date \
+            " Rotation never extends {VALID_UNTIL}, so remove the date. If it is intended, give both roles that date \
              instead of 'infinity'."
         ));
     }
     if !by_team.is_empty() {
-        sentences.push(format!(" In a new session of the delivered login, run: {by_team};"));
+        sentences.push(format!(" In a new session as the Secret's user, run: {by_team};"));
     }
     if !by_administrator.is_empty() {
         let needs_superuser = differences.iter().any(|difference| difference.needs_superuser);
         let who = match (by_team.is_empty(), needs_superuser) {
-            (true, true) => "A superuser",
-            (true, false) => "An administrator",
-            (false, true) => "Then a superuser",
-            (false, false) => "Then an administrator",
+            (true, true) => "Ask a superuser",
+            (true, false) => "Ask an administrator of the PostgreSQL server",
+            (false, true) => "Then ask a superuser",
+            (false, false) => "Then ask an administrator of the PostgreSQL server",
         };
-        sentences.push(format!(" {who} runs: {by_administrator};"));
+        sentences.push(format!(" {who} to run: {by_administrator};"));
     }
     if by_administrator.contains(HIDDEN) {
         sentences.push(format!(" For {HIDDEN}, use the other role's value, which psql shows with \\drds."));

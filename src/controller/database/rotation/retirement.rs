@@ -40,28 +40,28 @@ impl Retirement<'_> {
         let outdated: Vec<&str> = outdated.map(|pod| pod.name.as_str()).collect();
         let earliest = after(delivered_at, self.limits.min);
         let limit = self.deadline().map_or_else(
-            || "Set spec.rotation.maxOverlap to close it after a time in any case.".to_owned(),
-            |deadline| format!("It is closed at {} in any case.", time(deadline)),
+            || "Set spec.rotation.maxOverlap to disable the old role after a fixed time.".to_owned(),
+            |deadline| format!("The old role is disabled at {} in any case.", time(deadline)),
         );
         let polled = next_check(delivered_at, now);
         // If Pods may still use the old login, report that before any other reason. The team can restart those Pods now,
         // while `minOverlap` is still running.
         let (reason, message, until) = if !outdated.is_empty() {
             let message = format!(
-                "The old login {previous:?} stays open for Pods older than the new Secret: {}. Restart them, unless a \
+                "The old role {previous:?} stays enabled for Pods older than the new Secret: {}. Restart them, unless a \
                  SecretContract with restartOnChange does that. {limit}",
                 listed(outdated.into_iter(), MAX_LISTED)
             );
             (RotationReason::PodsOutdated, message, polled)
         } else if now < earliest {
             let message = format!(
-                "No Pod is older than the new Secret. The old login {previous:?} stays open for minOverlap, until {}.",
+                "No Pod is older than the new Secret. The old role {previous:?} stays enabled until minOverlap ends at {}.",
                 time(earliest)
             );
             (RotationReason::OverlapRunning, message, earliest)
         } else if !clients.is_empty() {
             let message = format!(
-                "The old login {previous:?} has sessions from {}. Give these clients the new login. {limit}",
+                "The old role {previous:?} still has sessions from {}. Give these clients the new credentials. {limit}",
                 listed(clients.iter().map(String::as_str), MAX_LISTED)
             );
             (RotationReason::SessionsOpen, message, polled)

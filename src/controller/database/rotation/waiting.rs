@@ -21,9 +21,9 @@ pub struct Waiting {
 
 impl Waiting {
     /// The message of the reason DeliveryPending.
-    pub const UNDELIVERED: &str = "The new login is not in the Secret yet. The old one stays open.";
+    pub const UNDELIVERED: &str = "The new credentials are not in the Secret yet. The old ones stay valid.";
 
-    const BLOCKED: &str = "The rotation waits, and the delivered login keeps working.";
+    const BLOCKED: &str = "Rotation is blocked; the Secret still works.";
 
     /// How many bytes remain for one more cause in a [`Self::blocked`] message that already has `causes`.
     pub(super) fn room_after(causes: &[String]) -> usize {
@@ -40,14 +40,14 @@ impl Waiting {
     /// Reports that the old login stays open, because the new one fails in the delivered database.
     pub(crate) fn unproven(cause: &str, now: Timestamp) -> Self {
         let message =
-            format!("The old login stays open until the new one works, or maxOverlap is over. {cause}");
+            format!("The old role stays enabled until the new one works, or maxOverlap ends. {cause}");
         Self { message, ..Self::blocked(&[], now) }
     }
 
     /// Reports that the old login stays open, because the Secret cannot be read and may have it again.
     pub(crate) fn unread(cause: &str, delivered_at: Timestamp, now: Timestamp) -> Self {
         let message =
-            format!("The old login stays open until the Secret can be read, or maxOverlap is over. {cause}");
+            format!("The old role stays enabled until the Secret can be read, or maxOverlap ends. {cause}");
         Self { reason: RotationReason::RotationBlocked, message, until: next_check(delivered_at, now) }
     }
 

@@ -30,9 +30,9 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
     // is resolved before that, so it names its schema. Tables come before sequences, because altering a table also transfers
     // the sequences that it owns.
     Some(format!(
-        "{} To hand them over, a superuser runs in the database: DO $$DECLARE t pg_catalog.regclass; BEGIN SET LOCAL \
-         search_path = ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', t, \
-         {}); END LOOP; END$$;",
+        "{} To fix it, ask a superuser to run in the database: DO $$DECLARE t pg_catalog.regclass; BEGIN SET LOCAL \
+         search_path = ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', \
+         t, {}); END LOOP; END$$;",
         summary(count, &names),
         foreign_relations(role),
         literal(role)
@@ -47,13 +47,14 @@ pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option
     let twin = identifier(&twin);
     let role = identifier(role);
     Some(format!(
-        "{} To hand them over, an administrator of the server runs in the database: REASSIGN OWNED BY {twin} TO {role};",
+        "{} To fix it, ask an administrator of the PostgreSQL server to run in the database: REASSIGN OWNED BY {twin} TO \
+         {role};",
         summary(*count, &twin)
     ))
 }
 
 fn summary(count: usize, owners: &str) -> String {
     format!(
-        "The application may be denied access to tables, views or sequences of {owners} ({count} in all)."
+        "The application may lack access to tables, views or sequences owned by {owners} ({count} in all)."
     )
 }

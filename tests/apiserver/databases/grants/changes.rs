@@ -67,7 +67,7 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     );
     recheck(world);
     let follow = |message: String| {
-        assert!(message.contains(r#"The role "administrator" or"#), "{message}");
+        assert!(message.contains(r#"As "administrator" or a superuser"#), "{message}");
         world.sql_as(&world.administrator(), advice::sql(&message, "REVOKE"));
         recheck(world);
     };
@@ -92,7 +92,11 @@ fn a_guests_own_setting_needs_no_superuser_to_survive_a_rotation() {
         let (_, reader) = owner_and_reader(world);
         world.sql_as(&reader, "ALTER ROLE CURRENT_USER IN DATABASE orders SET search_path = app");
         world.annotate(TENANT, "reports", "rotate", "1");
-        let blocked = rotation(&world.until_rotation("reports", "RotationBlocked", "An administrator runs"));
+        let blocked = rotation(&world.until_rotation(
+            "reports",
+            "RotationBlocked",
+            "Ask an administrator of the PostgreSQL server to run",
+        ));
         world
             .sql_as(&world.administrator(), advice::sql(blocked["message"].as_str().unwrap(), "search_path"));
         recheck(world);

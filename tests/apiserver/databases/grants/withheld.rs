@@ -46,7 +46,7 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         }
         world.sql_as(&owner, "CREATE TABLE newer ()");
         recheck(world);
-        let note = until_entry_says(world, "no new schemas or sequences or tables");
+        let note = until_entry_says(world, "cannot use future schemas or sequences or tables");
         assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
 
         world.sql_as(&owner, advice::sql(&note, "ALTER DEFAULT PRIVILEGES"));
@@ -54,7 +54,7 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         assert!(may_run(world, &reader, "SELECT FROM later.items, later.items_id_seq"));
         recheck(world);
         until_entry(world, "reports", "one note is left", |entry| {
-            !entry["message"].to_string().contains("no new")
+            !entry["message"].to_string().contains("cannot use future")
         });
         assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
     });

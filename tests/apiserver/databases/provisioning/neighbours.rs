@@ -76,7 +76,7 @@ fn a_blocked_drop_names_the_prepared_transaction_or_the_slot() {
         world.sql("postgres", "SELECT active FROM pg_replication_slots") == "t"
     });
     let database = world.drop_tenant("cdc");
-    world.until_message(DATABASE, &database, "stop the reader of the replication slot 'reader'");
+    world.until_message(DATABASE, &database, "stop the consumer of the replication slot 'reader'");
     reader.kill().unwrap();
     reader.wait().unwrap();
     world.lab.until_gone(DATABASE, &database);

@@ -60,7 +60,7 @@ fn roles_can_be_rotated_and_dropped_after_pg_upgrade() {
 
     // The upgrade has made the superuser the grantor of every membership.
     grant("ReadOnly");
-    query(harness::advice::sql(&world.until_message(TENANT, "shop", r#"The role "postgres" or"#), "REVOKE"));
+    query(harness::advice::sql(&world.until_message(TENANT, "shop", r#"As "postgres" or"#), "REVOKE"));
     world.restart_controllers();
     until_granted("ReadOnly");
 

@@ -161,7 +161,7 @@ fn a_second_restore_takes_no_foreign_or_outdated_credential() {
     hand_back(&world, &tenants);
     lab.until_reason(TENANT, "shop", "Ready");
     for (tenant, database, finding) in
-        [("changed", changed, "the backed-up login is refused"), ("edited", edited, "no stored OIDs")]
+        [("changed", changed, "the backup's password fails"), ("edited", edited, "no stored OIDs")]
     {
         lab.follow(&world.until_message(DATABASE, &database, finding), "former-uid");
         lab.follow(&message(&lab.until_reason(DATABASE, &database, "CredentialLost")), "covenant rotate");

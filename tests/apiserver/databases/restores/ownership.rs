@@ -154,7 +154,7 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
     backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
     replace_cluster(&world, &backup, Statuses::Lost);
     lab.create(DATABASE, "orders", &spec);
-    let advice = world.until_message(DATABASE, "orders", "closes both logins and sets a new password");
+    let advice = world.until_message(DATABASE, "orders", "revokes both old passwords and sets a new one");
     assert!(world.logs_in(&before));
 
     lab.follow(&advice, "former-uid");

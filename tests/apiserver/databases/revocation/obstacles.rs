@@ -85,7 +85,7 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     let leaked = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop REPLICATION");
     world.annotate(TENANT, "shop", "revoke", "1");
-    let note = world.until_message(TENANT, "shop", "a superuser runs: ");
+    let note = world.until_message(TENANT, "shop", "a superuser to run: ");
     assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
     world.follow_sql("postgres", &note, "NOREPLICATION");
     assert_eq!(world.status_of_shop_within("2m").code, 0);

@@ -24,7 +24,7 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
 
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
-        let taken = request_blocked_rotation(world, "1", "which another role has");
+        let taken = request_blocked_rotation(world, "1", "another role has that name");
         assert!(world.logs_in(&json!({"username": "_shop", "password": "theirs", "database": "postgres"})));
         // Add the next blocker before removing this one, or a retry in between would rotate.
         world.create_pod("chart", &["password"]);
@@ -79,9 +79,9 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
 
 /// Runs the SQL that a status message suggests: first the part for the team's login, then the rest as the role that it names.
 fn follow_advice(world: &World, message: &str) {
-    let (first, rest) = message.split_once(" runs: ").unwrap_or((message, ""));
-    if let Some((_, by_team)) = first.split_once("delivered login, run: ") {
-        world.sql_as(&world.secret("shop"), by_team.split(" Then a").next().unwrap());
+    let (first, rest) = message.split_once(" to run: ").unwrap_or((message, ""));
+    if let Some((_, by_team)) = first.split_once("Secret's user, run: ") {
+        world.sql_as(&world.secret("shop"), by_team.split(" Then ask ").next().unwrap());
     }
     if first.ends_with("superuser") {
         world.sql("postgres", rest);

@@ -156,7 +156,7 @@ fn every_message_about_a_pending_drop_opens_with_the_warning() {
     assert!(wrong.is_empty(), "{wrong:#?}");
     for part in [
         "its Secret is removed first",
-        "a step of that was refused",
+        "needed to delete the tenant was refused",
         "CustomResourceDefinitions",
         "the drop begins once it is gone",
         "deleting this PostgreSQLDatabase was refused",
@@ -164,10 +164,10 @@ fn every_message_about_a_pending_drop_opens_with_the_warning() {
         "will not get another",
         "has not been contacted",
         "no connection to the server yet",
-        "finishes it for good: no answer",
+        "dropped for good once this is solved: no answer",
         "The drop has started",
-        "finishes it for good. A superuser runs: SELECT 1;",
-        "the data then stays, and perhaps the password",
+        "deletes the data for good. A superuser runs: SELECT 1;",
+        "which keeps the data and maybe the password",
         "and starts empty.",
         "so it cannot be bound",
     ] {
@@ -198,7 +198,7 @@ fn the_warning_ends_with_the_data() {
     all.extend(recreated().iter().flat_map(|tenant| messages(&tenant_plan(tenant, &database, &context))));
     assert_eq!(all.len(), 4);
     assert!(
-        all.iter().all(|message| !message.contains(DROP_PENDING) && !message.contains("stays")),
+        all.iter().all(|message| !message.contains(DROP_PENDING) && !message.contains("keeps")),
         "{all:#?}"
     );
 }
@@ -226,7 +226,7 @@ fn the_statement_fits_after_the_warning_with_the_longest_names() {
         DropBlocker::OwnedDatabase(name("x")),
     ] {
         let (_, report) = remains.report(&DropBlockers { user: name("u"), all: vec![blocker] }, "");
-        let (_, statement) = report.split_once("runs: ").unwrap();
+        let (_, statement) = report.split_once(" run: ").unwrap();
         let context = blocked(&report);
         let (database, step) = reconciled(&database, None, &context, &Duties::default());
         for message in [message(&step), message(&tenant_plan(&recreated()[0], &database, &context))] {

@@ -12,9 +12,10 @@ use crate::controller::database::objects::Tenant;
 use crate::controller::database::rotation::Waiting;
 
 const TYPE: &str = "RotationComplete";
-const COMPLETE: &str = "Complete: Only the delivered login is open.";
-const OVERLAP: &str = "OverlapRunning: The new login is delivered. The old one is still open.";
-const UNDELIVERED: &str = "DeliveryPending: The new login is not in the Secret yet. The old one stays open.";
+const COMPLETE: &str = "Complete: Of this tenant's roles, only the one in the Secret can log in.";
+const OVERLAP: &str = "OverlapRunning: The Secret has the new credentials. The old credentials still work.";
+const UNDELIVERED: &str =
+    "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid.";
 /// The condition that `reporting_a_wait` stores.
 const STORED: &str = "PodsOutdated: m";
 
@@ -149,6 +150,6 @@ fn a_rotation_is_complete_only_after_a_check_without_a_wait() {
     assert_eq!(outcome(&bound(at_rest(), verified())), COMPLETE);
     assert_eq!(
         outcome(&bound(at_rest(), failed(DatabaseReason::CredentialRefused))),
-        "RotationBlocked: The logins are not verified: why"
+        "RotationBlocked: The roles are not verified: why"
     );
 }

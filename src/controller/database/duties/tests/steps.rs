@@ -211,7 +211,7 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
     case.database.status.conditions.push(started);
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
     (case.catalog.role, case.database.is_abandoned) = (role(false), true);
-    let left = r#"Done: its logins are closed. Left: the database "shop", the role "shop"."#;
+    let left = r#"Done: logins are disabled. Left: the database "shop", the role "shop"."#;
     assert_eq!(case.duties().cause(Duty::Drop), Some(&Cause::Abandoned(left.to_owned())));
 }
 

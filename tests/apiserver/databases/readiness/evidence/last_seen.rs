@@ -76,7 +76,7 @@ fn revoke_a_superuser(world: &World) {
     let found = world.lab.until(TENANT, "shop", "blocked", |found| {
         message(found)
             .split_once("the revocation is not done")
-            .is_some_and(|(_, cause)| cause.contains("runs: "))
+            .is_some_and(|(_, cause)| cause.contains("to run: "))
     });
     let advice = message(&found);
     let (_, cause) = advice.split_once("the revocation is not done").unwrap();

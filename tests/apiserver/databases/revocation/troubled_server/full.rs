@@ -216,7 +216,7 @@ fn rotate_on_a_full_server_says_that_it_waits_for_the_instance() {
 
     world.annotate(DATABASE, &database, "rotate", "1");
 
-    world.until_message(DATABASE, &database, "rotate waits until the Instance is Ready");
+    world.until_message(DATABASE, &database, "rotate request waits until the Instance is Ready");
     drop(sessions);
     world.until_answered(DATABASE, &database, "rotation", "1");
 }

@@ -37,7 +37,7 @@ fn a_drop_takes_the_membership_back_unless_that_brings_a_foreign_group() {
     let database = world.drop_tenant("shop");
 
     world.lab.until_reason(DATABASE, &database, "DropBlocked");
-    world.until_message(DATABASE, &database, "must first leave any group");
+    world.until_message(DATABASE, &database, "Remove the latter from any group");
     assert_eq!(world.session_count(), "0");
     assert!(!is_member(&world));
 

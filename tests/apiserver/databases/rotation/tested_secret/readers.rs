@@ -45,7 +45,7 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     admit(&world, &BY_NAME);
     world.delete_pod("old");
     world.start();
-    until_blocked(&world, "The old login stays open");
+    until_blocked(&world, "The old role stays enabled");
     assert!(world.logs_in(&first));
     admit(&world, &advised);
     check_now(&world);

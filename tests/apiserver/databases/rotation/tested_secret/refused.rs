@@ -15,7 +15,7 @@ fn lose_switch(world: &World, request: &str) -> Value {
     world.annotate(TENANT, "shop", "rotate", request);
     world.until_rotation("shop", "OverlapRunning", "minOverlap");
     standby.promote(&world.server);
-    world.until_message(TENANT, "shop", "even if no other works");
+    world.until_message(TENANT, "shop", "even if the new role fails");
     assert!(world.logs_in(&old));
     old
 }
