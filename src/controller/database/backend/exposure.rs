@@ -10,7 +10,7 @@ use crate::process::clock;
 impl Worker<'_> {
     /// Records the database's exposure in the journal. Uses the admin role's open session, so call this before a login test
     /// gives that back. A failure only becomes a note.
-    pub(super) async fn read_exposure(
+    pub(super) async fn record_exposure(
         &self,
         connection: &Connection<'_>,
         credential: &Credential,

@@ -17,7 +17,7 @@ use crate::rules::facts::Lookup;
 
 impl Worker<'_> {
     /// Takes one step in creating the database, and gives the connection back. Returns the credential if it has changed.
-    pub(super) async fn create(
+    pub(super) async fn execute_creation_step(
         &self,
         step: Creation,
         mut connection: Connection<'_>,

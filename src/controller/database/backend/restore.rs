@@ -95,7 +95,7 @@ impl Worker<'_> {
         let name = &self.database.database;
         let found = ownership.database.ours().ok_or(Stop::Outdated)?;
         connection.session().ok_or(Stop::Outdated)?.record_tenant(name, found, tenant).await?;
-        let recorded = self.find(connection).await?.database.and_then(|found| found.tenant);
+        let recorded = self.read_catalog(connection).await?.database.and_then(|found| found.tenant);
         if recorded.as_deref() != Some(tenant) {
             let message = format!(
                 "cannot record the tenant in the comment on database {name:?}: shorten that comment to less than 60 KiB"

@@ -72,7 +72,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     }
     // Once it has started, the drop of a provisioned database closes logins and renames, so it cannot end as with Retain.
     if database.is_import() || !database.has_started_drop() {
-        match &server.results.drop_verdict {
+        match server.results.safeguards.drop_verdict() {
             None => return State::Runnable(Action::FindDuplicate),
             Some(DropVerdict::Spared(spared)) => return State::Blocked(Cause::Spared(spared.clone())),
             Some(DropVerdict::Allowed) => {}
@@ -99,7 +99,7 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
         if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
             return State::Runnable(Action::DropGroup(*access));
         }
-        let is_credential_gone = server.results.is_credential_removed
+        let is_credential_gone = server.results.safeguards.is_credential_removed()
             || (database.is_abandoned && matches!(server.stored, Ok(None)));
         return if is_credential_gone { State::Done } else { State::Runnable(Action::Drop(step)) };
     }
@@ -107,7 +107,7 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
         return State::Runnable(Action::Drop(step));
     }
     // Logins may be under way, and an earlier attempt may have failed to end the sessions.
-    if !server.results.has_ended_access {
+    if !server.results.safeguards.has_ended_access() {
         return State::Runnable(Action::EndSessions);
     }
     // A renamed role would no longer be recognized as a guest.

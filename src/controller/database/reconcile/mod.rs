@@ -3,7 +3,7 @@
 //! The planners in `binding` make all decisions. Every step is idempotent, so a reconcile can stop anywhere and the next one
 //! continues.
 
-mod act;
+mod call_backend;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -116,11 +116,12 @@ impl<'a> Reconcile<'a> {
                     return Ok(next);
                 }
                 Step::Wait => return self.back_off(),
-                Step::Act(Act::ReadCrds) => self.read_crds().await,
+                Step::Act(Act::ReadCrds) => self.refresh_crds().await,
                 Step::Act(act) => {
                     let limit = &self.shared.backend_requests;
                     let namespace = self.namespace();
-                    if limit.scope(namespace, Box::pin(self.act(act, snapshot))).await.is_break() {
+                    let call = Box::pin(self.call_backend(act, snapshot));
+                    if limit.scope(namespace, call).await.is_break() {
                         return self.back_off();
                     }
                 }
@@ -178,25 +179,22 @@ impl<'a> Reconcile<'a> {
     /// Before a write, re-reads the objects that it depends on from the API server. The caller plans again after each read,
     /// because the result may change the plan.
     async fn read_or_write(&mut self, write: &Write) -> Result<(), RequestError> {
-        match self.next_read().await {
-            Some(read) => self.read(read).await?,
+        self.acquire_permit().await;
+        let next_read = self.reads.next(self.shared.store.lock().graph());
+        match next_read {
+            Some(read) => self.refresh_store(read).await?,
             None => self.write(write).await,
         }
         Ok(())
     }
 
-    async fn next_read(&mut self) -> Option<Read> {
-        self.acquire_permit().await;
-        self.reads.next(self.shared.store.lock().graph())
-    }
-
-    async fn read(&mut self, read: Read) -> Result<(), RequestError> {
+    async fn refresh_store(&mut self, read: Read) -> Result<(), RequestError> {
         self.api.read(&read, &mut self.context).await?;
         self.reads.done(read, self.shared.store.lock().graph());
         Ok(())
     }
 
-    async fn read_crds(&mut self) {
+    async fn refresh_crds(&mut self) {
         self.acquire_permit().await;
         self.steps += 1;
         self.reads.expire();

@@ -72,7 +72,7 @@ async fn a_login_is_the_same_only_with_its_user_and_its_password() {
 
         let mut state = state(Some(bench.store("d1", &first).await));
         state.results.has_logged_in = true;
-        state.replace(Ok(Some(bench.store("d1", &login(user, password)).await)));
+        state.replace_stored(Ok(Some(bench.store("d1", &login(user, password)).await)));
         assert_eq!(state.results.has_logged_in, is_same, "{case}");
 
         let digest = LoginDigest::of(user, password);

@@ -8,9 +8,9 @@ mod servers;
 use serde_json::{Value, json};
 
 use super::access::Access;
-use super::act::RunState;
 use super::job::{Journal, Worker};
 use super::pool::Connection;
+use super::state::RunState;
 use super::stop::Stop;
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;

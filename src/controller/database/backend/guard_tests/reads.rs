@@ -62,7 +62,9 @@ async fn a_new_database_is_dropped_only_if_its_object_and_its_credential_are_kno
 async fn a_drop_waits_for_every_read_about_its_namesakes() {
     let bench = Bench::new();
     bench.add_unwanted_namesake(&json!({}));
-    let verdict = async || bench.worker().drop_verdict(&mut bench.connection().await, &mut state(None)).await;
+    let verdict = async || {
+        bench.worker().advance_duplicate_search(&mut bench.connection().await, &mut state(None)).await
+    };
     assert_eq!(verdict().await.unwrap(), Some(DropVerdict::Allowed));
     for code in CUSTOM_FAILURES {
         for part in [

@@ -39,7 +39,11 @@ async fn only_the_recorded_or_the_confirmed_server_is_used() {
     {
         bench.job.instance.status.system_identifier = Some(recorded.into());
         bench.job.instance.confirmed_server = confirmed.map(str::to_owned);
-        assert_eq!(bench.worker().inspect().await.is_ok(), is_used, "{recorded}, {confirmed:?}");
+        assert_eq!(
+            bench.worker().connect_and_read_catalog().await.is_ok(),
+            is_used,
+            "{recorded}, {confirmed:?}"
+        );
         let changes = bench.backend.inspect(&bench.job.instance).await.changes;
         assert_eq!(changes.len(), usize::from(recorded == own), "{recorded}, {confirmed:?}");
     }
@@ -60,7 +64,7 @@ async fn with_two_logins() -> (PostgreSql, Bench) {
         "REVOKE ALL ON DATABASE shop FROM PUBLIC; COMMENT ON DATABASE shop IS 'covenant-tenant:team/shop'",
     );
     bench.backend.inspect(&bench.job.instance).await.result.result.unwrap();
-    let evidence = Some(bench.worker().inspect().await.unwrap().1.identity());
+    let evidence = Some(bench.worker().connect_and_read_catalog().await.unwrap().1.identity());
     let verified = merged(&database(), &json!({"status": {"attempt": {}, "identity": evidence}}));
     bench.api.put(DATABASE, &verified);
     bench.job.database = Database::of_object(&verified, &Findings::new()).unwrap();
@@ -132,7 +136,7 @@ async fn a_session_is_used_again_only_with_the_same_settings() {
 async fn a_verification_records_a_change_of_the_server_or_of_either_oid() {
     let (_server, bench) = with_two_logins().await;
     let worker = bench.worker();
-    let (mut connection, catalog) = worker.inspect().await.unwrap();
+    let (mut connection, catalog) = worker.connect_and_read_catalog().await.unwrap();
     for (recorded, writes) in [
         (catalog.identity(), 0),
         (ServerIdentity { system_identifier: "1".into(), ..catalog.identity() }, 1),
@@ -164,7 +168,7 @@ async fn a_login_in_the_secret_counts_only_if_it_is_the_owner_or_acts_as_its_twi
         let failure = Stop::Failed(DatabaseReason::Provisioning, String::new());
         let check = worker.with_delivered_login_checked(failure, false).await;
         assert_eq!(check.is_delivered_login_accepted, counts, "{user}, {change}");
-        let (mut connection, _) = worker.inspect().await.unwrap();
+        let (mut connection, _) = worker.connect_and_read_catalog().await.unwrap();
         let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), true).await;
         assert_eq!(secret.is_other_working, counts, "{user}, {change}");
     }
@@ -181,7 +185,11 @@ async fn the_reading_of_a_namesakes_server_is_void_once_its_instance_has_changed
         [(json!({}), false), (json!({"uid": "recreated"}), true), (json!({"generation": 2}), true)]
     {
         let mut state = state(None);
-        let mut half = async || worker.drop_verdict(&mut worker.inspect().await.unwrap().0, &mut state).await;
+        let mut half = async || {
+            worker
+                .advance_duplicate_search(&mut worker.connect_and_read_catalog().await.unwrap().0, &mut state)
+                .await
+        };
         bench.api.put("postgresqlinstances/alias", &json!({"spec": {}}));
         assert_eq!(half().await.unwrap(), None);
         bench.api.put("postgresqlinstances/alias", &json!({"metadata": metadata, "spec": {}}));

@@ -14,8 +14,8 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 use super::Run;
-use crate::controller::database::backend::act::RunState;
 use crate::controller::database::backend::pool::{Connection, Priority};
+use crate::controller::database::backend::state::RunState;
 use crate::controller::database::backend::stop::Stop;
 use crate::controller::database::duties::{self, Effect, Scope};
 use crate::process::clock;
@@ -59,7 +59,7 @@ impl<'a> Run<'a> {
         }
         let mut connection = self.wait_for_permit(Priority::Urgent).await?;
         connection.require_new_login();
-        self.find(&mut connection, state).await?;
+        self.refresh_catalog(&mut connection, state).await?;
         Ok(connection)
     }
 
@@ -70,7 +70,7 @@ impl<'a> Run<'a> {
             connection = self.wait_for_permit(Priority::Ordinary) => connection?,
             () = self.until_superseded(self.overlap_left(state)) => return Err(Stop::Postponed),
         };
-        self.find(&mut connection, state).await?;
+        self.refresh_catalog(&mut connection, state).await?;
         Ok(connection)
     }
 

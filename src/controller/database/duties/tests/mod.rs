@@ -109,6 +109,8 @@ impl Case {
             tenant: Some("team/shop".to_owned()),
             ..CatalogDatabase::default()
         };
+        let mut results = ActionResults::default();
+        results.safeguards.record_drop_verdict(DropVerdict::Allowed);
         Self {
             database: database(),
             tenant: Some(tenant()),
@@ -118,7 +120,7 @@ impl Case {
             username: "shop",
             has_next: false,
             rotation: Rotation::default(),
-            results: ActionResults { drop_verdict: Some(DropVerdict::Allowed), ..ActionResults::default() },
+            results,
         }
     }
 

@@ -42,7 +42,8 @@ fn revoke_opens_the_owner_only_if_it_has_closed_an_open_login() {
         store_next(&mut case);
         assert_eq!(case.next(), Some(Action::CloseLogins { roles: vec!["shop".to_owned()], was_open }));
         case.rotation.method = Method::Reset { ends_sessions: true, opens_owner: was_open };
-        (case.catalog.role, case.results.has_ended_access) = (role(false), true);
+        case.catalog.role = role(false);
+        case.results.safeguards.record_access_ended();
         assert_eq!(case.next(), Some(set_password(was_open, false)));
         // A second revocation overtakes the first, and keeps its record.
         case.database.requests.revoke = Some("2".to_owned());
@@ -204,9 +205,9 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
     assert_eq!(case.next(), None, "a status alone drops nothing");
     case.database.status.conditions.pop();
     case.database.reclaim_policy = ReclaimPolicy::Delete;
-    case.results.drop_verdict = None;
+    case.results.safeguards.invalidate_drop_verdict();
     assert_eq!(case.next(), Some(Action::FindDuplicate));
-    case.results.drop_verdict = Some(DropVerdict::Allowed);
+    case.results.safeguards.record_drop_verdict(DropVerdict::Allowed);
     assert_eq!(case.next(), Some(Action::StartDrop));
     case.database.status.conditions.push(started);
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
@@ -221,7 +222,7 @@ fn after_its_start_only_the_drop_of_an_import_looks_for_a_duplicate() {
     DROP_STARTED.clone_into(&mut case.database.status.conditions[0].type_);
     case.database.metadata.is_deleting = true;
     case.database.reclaim_policy = ReclaimPolicy::Delete;
-    case.results.drop_verdict = None;
+    case.results.safeguards.invalidate_drop_verdict();
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
     case.database.source = "Import".into();
     assert_eq!(case.next(), Some(Action::FindDuplicate));

@@ -12,9 +12,12 @@ use crate::api::events::ReplicationEvent;
 use crate::api::refs::TenantRef;
 use crate::cluster::events::{self, Importance};
 use crate::cluster::request::RequestError;
-use crate::controller::database::backend::{CacheView, Change, Check, Report};
-use crate::controller::database::binding::{Act, Delivery, Observation, SecretName, Step, StepName};
-use crate::controller::database::objects::{Database, Metadata, Tenant};
+use crate::controller::database::backend::{CacheView, Change, Check, Job, Report};
+use crate::controller::database::binding::{
+    Act, Delivery, Observation, SecretName, Sharing, Step, StepName, WantedSecret,
+};
+use crate::controller::database::duties::{Namesake, Scope};
+use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
 use crate::controller::database::store::{DeliveryResult, Snapshot};
 use crate::rules::facts::ReadFailure;
 
@@ -23,9 +26,11 @@ const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 
 impl Reconcile<'_> {
     /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
-    pub(super) async fn act(&mut self, act: Act, snapshot: Option<Box<Snapshot>>) -> ControlFlow<()> {
-        let shared = self.shared;
-        let backend = &self.shared.controller.backend;
+    pub(super) async fn call_backend(
+        &mut self,
+        act: Act,
+        snapshot: Option<Box<Snapshot>>,
+    ) -> ControlFlow<()> {
         self.steps += 1;
         // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
         // stale.
@@ -33,77 +38,24 @@ impl Reconcile<'_> {
         self.reads.expire();
         match (act, snapshot.map(|snapshot| *snapshot)) {
             (Act::Inspect, Some(Snapshot::Instance(instance))) => {
-                let inspection = self.announce(&instance.metadata, backend.inspect(&instance).await);
-                self.attempts.has_inspected = true;
-                // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
-                if let Ok(server) = &inspection.result {
-                    shared
-                        .controller
-                        .metrics
-                        .objects
-                        .set_ca_expiry(&instance.metadata.name, server.ca_expiry);
-                }
-                let is_full = backend.is_full(&instance);
-                shared
-                    .update(|store| store.record_inspection(&instance, inspection, is_full, Instant::now()));
+                self.inspect_instance(&instance).await;
             }
             (
                 Act::Provision | Act::Drop,
                 Some(Snapshot::Database { job, sharing, scope, epoch, namesakes }),
             ) => {
                 let Some(job) = job else { return Break(()) };
-                let superseded = shared.store.lock().begin_check(&job, sharing.clone());
-                let (listener, changes) = unbounded_channel();
-                let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
-                let call = backend.fulfil_until(&job, sharing.guests.clone(), scope, cache);
-                let check = Check { scope, ..self.announce_during(call, &job.database, changes).await };
-                // Edits during a long wait are no sign of a looping planner.
-                if superseded.is_cancelled() && check.observation == Observation::Due {
-                    self.steps -= 1;
-                }
-                if let Some(warning) = &check.unconfirmed {
-                    self.warn_of_unconfirmed(&job.database, warning);
-                }
-                shared.update(|store| store.record_check(&job, sharing, epoch, check, Instant::now()));
+                self.check_database(&job, sharing, scope, epoch, namesakes).await;
             }
             (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
                 let Some(job) = job else { return Break(()) };
-                shared.store.lock().begin_delivery(&job.database);
-                let delivery = backend.deliver(&tenant, &job, is_verified);
-                let report = tokio::select! {
-                    biased;
-                    report = delivery => report,
-                    never = self.report_during_delivery(&tenant, epoch) => match never {},
-                };
-                self.permit = None;
-                self.reads.expire();
-                let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
-                    self.error = Some(error);
-                    Some(Delivery::Unknown)
-                });
-                let written = backend.take_written_secret(&job.database.metadata.uid);
-                shared.update(|store| store.end_delivery(&job.database, written));
-                let result = DeliveryResult::new(&tenant, epoch, delivery);
-                shared.update(|store| store.record_delivery(&job.database, &result));
-                self.attempts.delivery = Some(result);
+                self.deliver_to_tenant(&tenant, &job, is_verified, epoch).await;
             }
             (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
-                self.acquire_permit().await;
-                self.context.secret_name = match backend.is_secret_name_taken(&wanted).await {
-                    Ok(true) => SecretName::Taken,
-                    Ok(false) => SecretName::Free,
-                    Err(error) => {
-                        self.error = Some(error);
-                        SecretName::Unknown
-                    }
-                };
+                self.check_secret_name(&wanted).await;
             }
             (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
-                let withdrawn = backend.withdraw(&tenant.metadata).await;
-                for result in withdrawn.deletions {
-                    shared.controller.metrics.step(StepName::RemoveDelivery, result);
-                }
-                self.context.withdrawal = withdrawn.state;
+                self.withdraw_delivery(&tenant).await;
             }
             _ => {
                 let bug =
@@ -114,6 +66,97 @@ impl Reconcile<'_> {
         }
         self.planned_at = Instant::now();
         Continue(())
+    }
+
+    /// Inspects the Instance's server, and records the result in the store.
+    async fn inspect_instance(&mut self, instance: &Instance) {
+        let shared = self.shared;
+        let backend = &shared.controller.backend;
+        let inspection = self.announce(&instance.metadata, backend.inspect(instance).await);
+        self.attempts.has_inspected = true;
+        // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
+        if let Ok(server) = &inspection.result {
+            shared.controller.metrics.objects.set_ca_expiry(&instance.metadata.name, server.ca_expiry);
+        }
+        let is_full = backend.is_full(instance);
+        shared.update(|store| store.record_inspection(instance, inspection, is_full, Instant::now()));
+    }
+
+    /// Lets the backend do the work that is due for a Database, as far as `scope` allows, and records the result in the store.
+    /// If the job becomes outdated meanwhile, the store cancels `superseded`, and the backend may return early.
+    async fn check_database(
+        &mut self,
+        job: &Job,
+        sharing: Sharing,
+        scope: Scope,
+        epoch: u64,
+        namesakes: Vec<Namesake>,
+    ) {
+        let shared = self.shared;
+        let backend = &shared.controller.backend;
+        let superseded = shared.store.lock().begin_check(job, sharing.clone());
+        let (listener, changes) = unbounded_channel();
+        let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
+        let call = backend.fulfil_until(job, sharing.guests.clone(), scope, cache);
+        let check = Check { scope, ..self.announce_during(call, &job.database, changes).await };
+        // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
+        if superseded.is_cancelled() && check.observation == Observation::Due {
+            self.steps -= 1;
+        }
+        if let Some(warning) = &check.unconfirmed {
+            self.warn_of_unconfirmed(&job.database, warning);
+        }
+        shared.update(|store| store.record_check(job, sharing, epoch, check, Instant::now()));
+    }
+
+    /// Lets the backend write the Tenant's Secret, and records the result in the store. The Tenant's status is kept up to date
+    /// while that write is slow.
+    async fn deliver_to_tenant(&mut self, tenant: &Tenant, job: &Job, is_verified: bool, epoch: u64) {
+        let shared = self.shared;
+        let backend = &shared.controller.backend;
+        shared.store.lock().begin_delivery(&job.database);
+        let delivery = backend.deliver(tenant, job, is_verified);
+        let report = tokio::select! {
+            biased;
+            report = delivery => report,
+            never = self.report_during_delivery(tenant, epoch) => match never {},
+        };
+        self.permit = None;
+        self.reads.expire();
+        let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
+            self.error = Some(error);
+            Some(Delivery::Unknown)
+        });
+        let written = backend.take_written_secret(&job.database.metadata.uid);
+        shared.update(|store| store.end_delivery(&job.database, written));
+        let result = DeliveryResult::new(tenant, epoch, delivery);
+        shared.update(|store| store.record_delivery(&job.database, &result));
+        self.attempts.delivery = Some(result);
+    }
+
+    /// Tells the planner whether another Secret already has the name that a new Tenant wants for its own.
+    async fn check_secret_name(&mut self, wanted: &WantedSecret) {
+        let backend = &self.shared.controller.backend;
+        self.acquire_permit().await;
+        self.context.secret_name = match backend.is_secret_name_taken(wanted).await {
+            Ok(true) => SecretName::Taken,
+            Ok(false) => SecretName::Free,
+            Err(error) => {
+                self.error = Some(error);
+                SecretName::Unknown
+            }
+        };
+    }
+
+    /// Deletes the Tenant's ExternalSecrets, and tells the planner whether they are gone.
+    async fn withdraw_delivery(&mut self, tenant: &Tenant) {
+        let shared = self.shared;
+        let backend = &shared.controller.backend;
+        let withdrawn = backend.withdraw(&tenant.metadata).await;
+        for result in withdrawn.deletions {
+            shared.controller.metrics.step(StepName::RemoveDelivery, result);
+        }
+        self.context.withdrawal = withdrawn.state;
     }
 
     /// Runs `call`, and announces each of its changes at once, because its next step may take minutes.

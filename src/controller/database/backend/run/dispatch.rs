@@ -1,8 +1,8 @@
-//! Performs one action of a call, and keeps track of what the call has created and ended.
+//! Hands one action to the `Worker`, and records whether it has created a database or invalidated the Tenant's credentials.
 
 use super::Run;
-use crate::controller::database::backend::act::RunState;
 use crate::controller::database::backend::pool::Connection;
+use crate::controller::database::backend::state::RunState;
 use crate::controller::database::backend::stop::Stop;
 use crate::controller::database::duties::{Action, Creation, DropCause, GrantAction};
 
@@ -27,21 +27,34 @@ impl LoginEnding {
         matches!(self, Self::Uncertain | Self::PartlyDone)
     }
 
-    /// The state after one more action that ends the login.
-    const fn after(self, has_succeeded: bool, has_committed: bool) -> Self {
-        if has_succeeded && !self.has_failed() {
-            Self::Done
-        } else if has_succeeded || has_committed || self.has_ended() {
-            Self::PartlyDone
-        } else {
-            Self::Uncertain
+    /// The state after one more action that disables the role or replaces its password. An earlier failure is not forgotten,
+    /// and neither is an earlier commit.
+    const fn after(self, outcome: ActionOutcome) -> Self {
+        match outcome {
+            ActionOutcome::Succeeded if !self.has_failed() => Self::Done,
+            ActionOutcome::Failed if !self.has_ended() => Self::Uncertain,
+            ActionOutcome::Succeeded | ActionOutcome::FailedAfterCommit | ActionOutcome::Failed => {
+                Self::PartlyDone
+            }
         }
     }
 }
 
+/// The outcome of one action that disables a role or replaces its password.
+#[derive(Clone, Copy)]
+enum ActionOutcome {
+    Succeeded,
+    /// The action has failed, but its change is known to be committed on the primary.
+    FailedAfterCommit,
+    /// The action has failed, and its change may or may not be committed.
+    Failed,
+}
+
 impl<'a> Run<'a> {
-    /// Returns the connection for the next action, and the result of this one. Fails if the call cannot go on.
-    pub(super) async fn perform(
+    /// Runs one action, and replaces the connection if that was released. Returns the connection for the next action, and the
+    /// result of this one. The outer error means that the whole call must stop, for example because the leader's Lease is
+    /// lost.
+    pub(super) async fn dispatch_action(
         &mut self,
         action: Action,
         mut connection: Connection<'a>,
@@ -50,7 +63,7 @@ impl<'a> Run<'a> {
         let result = match action {
             Action::Create(step) => {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
-                let result = self.create(step, connection, state).await;
+                let result = self.create_and_record(step, connection, state).await;
                 connection = self.connect(state).await?;
                 if step == Creation::CreateDatabase
                     && result.is_ok()
@@ -62,18 +75,18 @@ impl<'a> Run<'a> {
             }
             Action::Grant(GrantAction::Prepare) => {
                 // Likewise after each batch of tables.
-                let result = self.worker().act(action, &mut connection, state).await;
+                let result = self.worker().execute(action, &mut connection, state).await;
                 connection.release().await;
                 result
             }
             Action::FindDuplicate => {
-                self.unless_superseded(self.worker().act(action, &mut connection, state)).await
+                self.unless_superseded(self.worker().execute(action, &mut connection, state)).await
             }
             _ => {
                 if action.needs_live_objects() {
                     self.worker().check_leadership()?;
                 }
-                self.act(action, &mut connection, state).await
+                self.execute_and_record(action, &mut connection, state).await
             }
         };
         if connection.is_released() {
@@ -82,8 +95,9 @@ impl<'a> Run<'a> {
         Ok((connection, result))
     }
 
-    /// Carries out `action`, and notes what it has done to the login in the Tenant's Secret.
-    async fn act(
+    /// Executes `action`, and records whether it has invalidated the credentials in the Tenant's Secret, by disabling the
+    /// role or replacing its password. The Tenant's Ready condition depends on that, even if the action fails.
+    async fn execute_and_record(
         &mut self,
         action: Action,
         connection: &mut Connection<'_>,
@@ -92,16 +106,22 @@ impl<'a> Run<'a> {
         let ends_login = action.ends_login();
         let sets_password = matches!(action, Action::SetPassword { .. });
         let commits_before = self.journal.lock().unconfirmed.len();
-        let result = self.worker().act(action, connection, state).await;
+        let result = self.worker().execute(action, connection, state).await;
         if matches!(result, Err(Stop::AwaitsLogins(..))) {
             self.awaits_logins = true;
-            // The wait follows the closing of a login, but precedes a new password.
+            // An action that disables a role waits for login attempts after its commit. SetPassword waits before its commit,
+            // so it has changed nothing yet.
             if ends_login && !sets_password {
-                self.login = self.login.after(true, true);
+                self.login = self.login.after(ActionOutcome::Succeeded);
             }
         } else if ends_login {
             let has_committed = self.journal.lock().unconfirmed.len() > commits_before;
-            self.login = self.login.after(result.is_ok(), has_committed);
+            let outcome = match &result {
+                Ok(()) => ActionOutcome::Succeeded,
+                Err(_) if has_committed => ActionOutcome::FailedAfterCommit,
+                Err(_) => ActionOutcome::Failed,
+            };
+            self.login = self.login.after(outcome);
         }
         self.has_set_password |= sets_password && result.is_ok();
         if self.must_deliver() {
@@ -110,19 +130,22 @@ impl<'a> Run<'a> {
         result
     }
 
-    async fn create(
+    /// Executes one step in creating the database, and updates `state`: keeps a newly stored credential and the UID that it
+    /// was inherited from, and discards the results from before the step.
+    async fn create_and_record(
         &self,
         step: Creation,
         connection: Connection<'_>,
         state: &mut RunState,
     ) -> Result<(), Stop> {
         let ownership = self.worker().ownership(state);
-        let created = self.worker().create(step, connection, state.stored(), &ownership).await?;
+        let created =
+            self.worker().execute_creation_step(step, connection, state.stored(), &ownership).await?;
         state.former_uid = ownership.inherits_from.or(state.former_uid.take());
         if created.is_some() {
-            state.replace(Ok(created));
+            state.replace_stored(Ok(created));
         }
-        state.forget();
+        state.reset_results();
         Ok(())
     }
 }

@@ -1,0 +1,94 @@
+//! What one backend call has read and found out about a database.
+
+use super::job::Worker;
+use super::namesakes::Readings;
+use super::stop::Stop;
+use crate::controller::database::binding::Verification;
+use crate::controller::database::credentials::{Credential, Stored};
+use crate::controller::database::duties::{ActionResults, ServerView, StoredLogin};
+use crate::controller::database::grants::GuestList;
+use crate::controller::database::ownership::{Evidence, Ownership, Predecessor, decide};
+use crate::controller::database::server::Catalog;
+
+/// What one backend call knows about a database.
+pub(super) struct RunState {
+    pub(super) catalog: Catalog,
+    /// The stored credential, or why the store cannot be read.
+    pub(super) stored: Result<Option<Stored>, String>,
+    /// The evidence that was gathered about earlier Databases.
+    pub(super) predecessors: Vec<Predecessor>,
+    /// The UID of a predecessor whose credential is deleted once the Database's own works.
+    pub(super) former_uid: Option<String>,
+    /// The newest list of guests that this call has seen.
+    pub(super) guests: GuestList,
+    pub(super) results: ActionResults,
+    /// The result of the last login with the stored credential.
+    pub(super) verification: Option<Verification>,
+    /// An unfinished comparison with the servers of namesakes.
+    pub(super) readings: Option<Readings>,
+}
+
+impl RunState {
+    pub(super) fn stored(&self) -> Option<&Stored> {
+        self.stored.as_ref().ok()?.as_ref()
+    }
+
+    pub(super) fn credential(&self) -> Option<&Credential> {
+        self.stored().map(|stored| &stored.credential)
+    }
+
+    pub(super) fn require_stored(&self) -> Result<&Stored, Stop> {
+        self.stored().ok_or(Stop::Outdated)
+    }
+
+    pub(super) fn login(&self) -> Option<StoredLogin<'_>> {
+        self.credential().map(|credential| StoredLogin {
+            username: &credential.username,
+            has_next: credential.next.is_some(),
+            rotation: &credential.rotation,
+            evidence: credential.evidence.as_ref(),
+            changed_at: credential.changed_at,
+        })
+    }
+
+    pub(super) fn server<'a>(&'a self, ownership: &'a Ownership) -> ServerView<'a> {
+        let stored = self.stored.as_ref().map(|_| self.login()).map_err(String::as_str);
+        ServerView { ownership, stored, guests: &self.guests, results: &self.results }
+    }
+
+    /// Replaces the stored credential. If it has another login, the results about the old one are void.
+    pub(super) fn replace_stored(&mut self, stored: Result<Option<Stored>, String>) {
+        let before = std::mem::replace(&mut self.stored, stored).ok().flatten();
+        let is_same = match (before, self.credential()) {
+            (Some(Stored { credential: before, .. }), Some(now)) => {
+                before.username == now.username && before.password == now.password
+            }
+            (before, now) => before.is_none() && now.is_none(),
+        };
+        if !is_same {
+            self.reset_results();
+        }
+    }
+
+    pub(super) fn reset_results(&mut self) {
+        let ActionResults { failures, is_owner_cleared, .. } = std::mem::take(&mut self.results);
+        self.results = ActionResults { failures, is_owner_cleared, ..ActionResults::default() };
+    }
+
+    pub(super) fn set_stored(&mut self, stored: Stored) {
+        self.replace_stored(Ok(Some(stored)));
+    }
+}
+
+impl Worker<'_> {
+    /// Whose the database and its roles are, by all that this call has read.
+    pub(super) fn ownership(&self, state: &RunState) -> Ownership {
+        let claimant = self.cluster().claimant(state.login());
+        decide(&Evidence { claimant, catalog: &state.catalog, predecessors: &state.predecessors })
+    }
+
+    /// Like [`Self::ownership`], where no stored credential matters.
+    pub(super) fn ownership_in(&self, catalog: &Catalog) -> Ownership {
+        decide(&Evidence { claimant: self.cluster().claimant(None), catalog, predecessors: &[] })
+    }
+}
