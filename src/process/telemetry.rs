@@ -3,21 +3,24 @@
 //! The configured log level applies only to Covenant's own messages. Libraries log only warnings and errors, and `kube` logs
 //! nothing. Library messages would repeat errors that Covenant already reports, and some would include response bodies.
 
+#[cfg(test)]
+mod tests;
+
 use std::fmt;
-use std::io::Write as _;
+use std::io::Write;
 use std::sync::OnceLock;
 
 use parking_lot::Mutex;
 use tracing::{Event, Subscriber};
 use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::fmt::format::{JsonFields, Writer, format};
+use tracing_subscriber::fmt::format::{DefaultFields, JsonFields, Writer, format};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::reload::{self, Handle};
 use tracing_subscriber::util::SubscriberInitExt as _;
-use tracing_subscriber::{Layer as _, Registry};
+use tracing_subscriber::{Layer, Registry};
 
 /// The minimum severity of the messages that are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -28,9 +31,9 @@ pub enum LogLevel {
     Warn,
     /// Normal operation.
     Info,
-    /// Details for troubleshooting.
+    /// What was decided, and why.
     Debug,
-    /// Every step.
+    /// Also the start and the end of each reconcile.
     Trace,
 }
 
@@ -81,19 +84,57 @@ pub fn set_level(level: LogLevel) -> bool {
 /// Starts logging to standard output. Further calls in the same process have no effect.
 pub fn start(level: LogLevel, format: LogFormat) {
     let (filter, handle) = reload::Layer::new(filter(level));
-    let (output, writer) =
-        NonBlockingBuilder::default().buffered_lines_limit(BUFFERED_LINES).finish(std::io::stdout());
-    let layer = tracing_subscriber::fmt::layer().with_ansi(false).with_writer(output);
-    let layer = match format {
-        LogFormat::Json => layer.json().event_format(JsonLine).boxed(),
-        LogFormat::Text => layer.boxed(),
-    };
+    let (layer, writer) = output_layer(format, std::io::stdout());
     // `try_init` fails if logging was already started, as happens when tests share a process. Keep the first subscriber
     // then.
     if tracing_subscriber::registry().with(filter).with(layer).try_init().is_ok() {
         let _ = FILTER.set(handle);
         *WRITER.lock() = Some(writer);
     }
+}
+
+/// Builds the layer that formats each event, and starts the thread that writes the lines to `output`.
+fn output_layer<S: Subscriber + for<'a> LookupSpan<'a>>(
+    format: LogFormat,
+    output: impl Write + Send + 'static,
+) -> (Box<dyn Layer<S> + Send + Sync>, WorkerGuard) {
+    let (buffer, writer) = NonBlockingBuilder::default().buffered_lines_limit(BUFFERED_LINES).finish(output);
+    let layer = tracing_subscriber::fmt::layer().with_ansi(false).with_writer(buffer);
+    let layer = match format {
+        LogFormat::Json => layer.json().event_format(JsonLine).boxed(),
+        LogFormat::Text => layer.event_format(TextLine).boxed(),
+    };
+    (layer, writer)
+}
+
+/// Formats a log event like the text formatter of `tracing_subscriber`, but escapes control characters. Otherwise a line break
+/// in a name or in a server's error could forge a log line.
+struct TextLine;
+
+impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, DefaultFields> for TextLine {
+    fn format_event(
+        &self,
+        context: &FmtContext<'_, S, DefaultFields>,
+        mut writer: Writer<'_>,
+        event: &Event<'_>,
+    ) -> fmt::Result {
+        let mut line = String::with_capacity(512);
+        format().format_event(context, Writer::new(&mut line), event)?;
+        for character in line.strip_suffix('\n').unwrap_or(&line).chars() {
+            if character.is_control() {
+                write!(writer, "{}", character.escape_default())?;
+            } else {
+                writer.write_char(character)?;
+            }
+        }
+        writeln!(writer)
+    }
+}
+
+/// Converts a duration for a log field. JSON would show the `u128` of `as_millis` as a string.
+#[cfg(feature = "controller")]
+pub(crate) fn milliseconds(duration: std::time::Duration) -> u64 {
+    duration.as_millis().try_into().unwrap_or(u64::MAX)
 }
 
 /// Formats a log event like the JSON formatter of `tracing_subscriber`, but names the timestamp field `time`, which log
