@@ -19,6 +19,7 @@ use crate::cluster::request::{FailureClass, RequestError};
 use crate::cluster::slow::SlowWrites;
 use crate::controller::ObjectName;
 use crate::controller::metrics::Metrics;
+use crate::process::telemetry::milliseconds;
 use crate::rules::facts::ReadFailure;
 
 /// An object to enqueue, with its priority.
@@ -114,6 +115,8 @@ async fn reconcile(
     object: ObjectName,
     metrics: &Metrics,
 ) -> (ObjectName, Result<Next, RequestError>) {
+    let ObjectName { namespace, name } = &object;
+    tracing::trace!(kind = kind.as_str(), namespace, name, "reconcile started");
     let begun = Instant::now();
     // Catch panics, so that a bug triggered by one object does not affect the others.
     let outcome = AssertUnwindSafe(reconciler.reconcile(&object)).catch_unwind().await;
@@ -122,6 +125,14 @@ async fn reconcile(
     if let Err(error) = &outcome {
         metrics.failed(kind, error.class());
     }
+    tracing::trace!(
+        kind = kind.as_str(),
+        namespace,
+        name,
+        outcome = if outcome.is_ok() { "succeeded" } else { "failed" },
+        duration_ms = milliseconds(begun.elapsed()),
+        "reconcile finished"
+    );
     (object, outcome)
 }
 

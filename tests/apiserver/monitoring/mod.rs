@@ -1,5 +1,6 @@
 //! Tests of Events, metrics and alerts.
 
 mod databases;
+mod log;
 mod nightly;
 mod problems;

@@ -15,7 +15,8 @@ use serde_json::{Value, json};
 fn lines(controller: &TracedController) -> Vec<String> {
     let mut found = Vec::new();
     for line in controller.output().lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
-        if line["kind"] == INSTANCE && line["name"] == "main" && line["level"] != "DEBUG" {
+        let is_shown = line["level"] != "DEBUG" && line["level"] != "TRACE";
+        if line["kind"] == INSTANCE && line["name"] == "main" && is_shown {
             found.push(format!("{} {}", line["level"], line["reason"]).replace('"', ""));
         }
     }

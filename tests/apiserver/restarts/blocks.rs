@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use covenant::api::names::{CONTRACTS_ANNOTATION, INJECT_LABEL, REVOKED_AT_ANNOTATION};
 use harness::controller::Controller;
+use harness::log::until_line;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
@@ -59,16 +60,26 @@ pub(super) fn revocation(data: &Value) -> Value {
 #[test]
 fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair() {
     let app = Application::with_mail();
-    let _controller = app.start_controller(&app.flags());
+    let controller = app.start_controller(&app.flags());
     app.set_mail("");
-    app.set_key("password", "second");
+    app.set_key("password", "marked-password");
     let blocked = app.until_message("SecretContract \"mail\" blocks the restart");
     assert_eq!((&blocked["reason"], app.generation()), (&json!("RestartBlocked"), json!(2)));
 
-    app.set_mail("second");
+    app.set_mail("marked-token");
     app.start_pod(FUTURE);
     app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m").success();
     assert_eq!(app.generation(), 3);
+
+    let block = json!({"level": "DEBUG", "message": "restart blocked", "kind": "SecretContract",
+        "namespace": app.namespace, "name": "web", "workload": "Deployment/web", "cause": blocked["message"]});
+    until_line(|| controller.log(), &block);
+    until_line(
+        || controller.log(),
+        &json!({"message": "restarting workload", "cause": "the Secret changed"}),
+    );
+    // The second text is the first in base64.
+    assert!(!controller.log().contains("marked") && !controller.log().contains("bWFya2Vk"));
 }
 
 #[test]
@@ -103,7 +114,7 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     std::thread::sleep(Duration::from_secs(1));
     app.set_mail("first");
     let _second = app.start_controller(&flags);
-    app.until_message("after the repair of SecretContract \"mail\"");
+    app.until_message("follow the repair of SecretContract \"mail\"");
 
     app.set_mail("");
     app.until_message("blocks the restart");

@@ -117,7 +117,7 @@ impl Tail {
         SUBSCRIBER.call_once(|| {
             // The messages of libraries can quote a response's body.
             let own =
-                ["covenant::controller", "covenant::cluster"].map(|target| (target, LevelFilter::TRACE));
+                ["covenant::controller", "covenant::cluster"].map(|target| (target, LevelFilter::DEBUG));
             let layer =
                 tracing_subscriber::fmt::layer().without_time().with_target(false).with_writer(|| Sink);
             let _ =
@@ -227,7 +227,8 @@ pub fn text() -> String {
 
 fn end_of_file(path: &Path) -> String {
     let text = String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();
-    let lines: Vec<_> = text.lines().collect();
+    // The start and the end of each reconcile would displace the decisions.
+    let lines: Vec<_> = text.lines().filter(|line| !line.contains(r#""level":"TRACE""#)).collect();
     lines[lines.len().saturating_sub(LINES)..].join("\n")
 }
 

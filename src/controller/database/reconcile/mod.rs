@@ -4,6 +4,7 @@
 //! continues.
 
 mod call_backend;
+mod log;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -50,7 +51,9 @@ impl Reconciler for KindReconciler {
         if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
         }
-        Reconcile::new(&self.shared, self.kind, key).run().await
+        let result = Reconcile::new(&self.shared, self.kind, key.clone()).run().await;
+        self.log_unresolved_conditions(&key);
+        result
     }
 
     fn retry_after(&self, name: &ObjectName) -> Option<Duration> {

@@ -1,10 +1,11 @@
 //! Hands one action to the `Worker`, and records whether it has created a database or invalidated the Tenant's credentials.
 
 use super::Run;
+use super::log::ActionLog;
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::state::RunState;
 use crate::controller::database::backend::stop::Stop;
-use crate::controller::database::duties::{Action, Creation, DropCause, GrantAction};
+use crate::controller::database::duties::{Action, Creation, DropCause, Duty, GrantAction};
 
 /// How far a call has got in ending the login in the Tenant's Secret.
 #[derive(Clone, Copy)]
@@ -56,14 +57,16 @@ impl<'a> Run<'a> {
     /// lost.
     pub(super) async fn dispatch_action(
         &mut self,
+        duty: Duty,
         action: Action,
         mut connection: Connection<'a>,
         state: &mut RunState,
     ) -> Result<(Connection<'a>, Result<(), Stop>), Stop> {
+        let log = ActionLog::start(&self.job.database, duty, &action);
         let result = match action {
             Action::Create(step) => {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
-                let result = self.create_and_record(step, connection, state).await;
+                let result = log.finish(self.create_and_record(step, connection, state).await);
                 connection = self.connect(state).await?;
                 if step == Creation::CreateDatabase
                     && result.is_ok()
@@ -75,18 +78,17 @@ impl<'a> Run<'a> {
             }
             Action::Grant(GrantAction::Prepare) => {
                 // Likewise after each batch of tables.
-                let result = self.worker().execute(action, &mut connection, state).await;
+                let result = log.finish(self.worker().execute(action, &mut connection, state).await);
                 connection.release().await;
                 result
             }
-            Action::FindDuplicate => {
-                self.unless_superseded(self.worker().execute(action, &mut connection, state)).await
-            }
+            Action::FindDuplicate => log
+                .finish(self.unless_superseded(self.worker().execute(action, &mut connection, state)).await),
             _ => {
                 if action.needs_live_objects() {
                     self.worker().check_leadership()?;
                 }
-                self.execute_and_record(action, &mut connection, state).await
+                log.finish(self.execute_and_record(action, &mut connection, state).await)
             }
         };
         if connection.is_released() {
