@@ -60,6 +60,7 @@ impl Access {
         }
     }
 
+    /// Builds the settings from the Instance's spec and its admin `secret`. `description` names that Secret in errors.
     fn of(instance: &Instance, secret: &StoredSecret, description: &str) -> Result<Self, Unusable> {
         let endpoint = &instance.spec.endpoint;
         let keys = &instance.spec.admin_credential_ref;
@@ -78,7 +79,8 @@ impl Access {
             Some(key) => Some(text(key)),
             None => secret.value(DEFAULT_CA_KEY).map(|value| String::from_utf8_lossy(value).into_owned()),
         };
-        // Teams get the comments of a bundle too. Going line by line spares a certificate that `passwordKey` names.
+        // Teams get the CA bundle with its comments, so remove the admin password from it. Redacting each line separately
+        // keeps the bundle intact if `passwordKey` names the bundle itself by mistake.
         let authorities = authorities
             .map(|ca| ca.split_inclusive('\n').map(|line| redact(line, password.expose())).collect());
         if !missing.is_empty() {
@@ -111,7 +113,7 @@ impl Access {
     }
 
     /// The parameters for logging in to `database` as the administrator.
-    pub(super) fn administrator<'a>(&'a self, database: &'a str) -> Login<'a> {
+    pub(super) fn admin_login<'a>(&'a self, database: &'a str) -> Login<'a> {
         Login { user: &self.user, password: self.password.expose(), database }
     }
 }

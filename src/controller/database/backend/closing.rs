@@ -28,9 +28,9 @@ use crate::controller::database::postgres::{PgError, Session, Signal, Unfinished
 use crate::rules::text::first_of;
 
 /// How long the call that starts a closing usually waits for it, before it reports the wait.
-pub(super) const PATIENCE: Duration = Duration::from_secs(2);
+pub(super) const LOGIN_WAIT: Duration = Duration::from_secs(2);
 /// The pause between two rounds. Other calls have the connection meanwhile.
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that a login gets beyond `authentication_timeout`, for its other steps.
 const MARGIN: Duration = Duration::from_secs(3);
 const MAX_NAMED: usize = 5;
@@ -76,7 +76,7 @@ struct Round {
 pub(super) struct Closings(Mutex<HashMap<String, Closing>>);
 
 impl Closings {
-    /// The roles of the Database's closing, if that is unfinished.
+    /// The disabled roles of the Database `uid` for which Covenant is still waiting for earlier login attempts to finish.
     pub(super) fn waiting_roles(&self, uid: &str) -> Vec<String> {
         match self.0.lock().get(uid) {
             Some(Closing { roles, progress: Progress::Waiting, .. }) => roles.clone(),
@@ -84,25 +84,27 @@ impl Closings {
         }
     }
 
-    /// Forgets the closing of `role`, which has got LOGIN or a password since. Returns whether there was one.
+    /// Discards the wait for the login attempts of `role`, because the role has been given LOGIN or a password since, so new
+    /// attempts may have begun. Returns whether such a wait was recorded.
     pub(super) fn forget_role(&self, uid: &str, role: &str) -> bool {
         let mut closings = self.0.lock();
-        let is_void = closings.get(uid).is_some_and(|closing| closing.covers(&[role]));
-        if is_void {
+        let has_role = closings.get(uid).is_some_and(|closing| closing.covers(&[role]));
+        if has_role {
             closings.remove(uid);
         }
-        is_void
+        has_role
     }
 
     pub(super) fn forget(&self, uid: &str) {
         self.0.lock().remove(uid);
     }
 
+    /// The saved wait for login attempts of the Database `uid`, if it includes all of `roles`.
     fn find(&self, uid: &str, roles: &[&str]) -> Option<Closing> {
         self.0.lock().get(uid).filter(|closing| closing.covers(roles)).cloned()
     }
 
-    fn keep(&self, uid: &str, closing: &Closing) {
+    fn save(&self, uid: &str, closing: &Closing) {
         self.0.lock().insert(uid.to_owned(), closing.clone());
     }
 }
@@ -117,7 +119,11 @@ impl Closing {
         roles.iter().all(|role| self.roles.iter().any(|own| own == role))
     }
 
-    /// Removes finished logins and those of other roles from the list, and signals the rest.
+    /// Polls once for login attempts in progress that may belong to the disabled roles, and tries to terminate them.
+    ///
+    /// The first round takes a list and sets a deadline. Later rounds only shrink the list, so that new clients cannot
+    /// prolong the wait. Only an attempt that has reached a database can be signalled. A refused signal means that it belongs
+    /// to another role.
     async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
         let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
         let started_at = Instant::now();
@@ -149,7 +155,7 @@ impl Closing {
 }
 
 impl Worker<'_> {
-    /// Whether an earlier attempt has closed `roles`, and has left only the wait.
+    /// Whether an earlier call has already disabled `roles`, and only the wait for their login attempts in progress is left.
     pub(super) fn is_closing(&self, roles: &[&str]) -> bool {
         self.backend
             .closings
@@ -157,35 +163,43 @@ impl Worker<'_> {
             .is_some_and(|closing| closing.progress == Progress::Waiting)
     }
 
-    /// Starts or continues the closing of `roles`, whose NOLOGIN has committed. Only the call that starts it waits, for up to
-    /// `patience`.
+    /// Waits for the login attempts that were in progress when `roles` got NOLOGIN, because those could still become
+    /// sessions.
+    ///
+    /// The first call polls for up to `max_wait`, and saves its progress (a `Closing`). Each later call polls once. If the
+    /// server has restarted, the wait starts again.
     pub(super) async fn await_logins(
         &self,
         connection: &mut Connection<'_>,
         roles: &[&str],
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<Progress, Stop> {
         let closings = &self.backend.closings;
         let server_start = connection.session().ok_or(Stop::Outdated)?.server_start().await?.started_at;
         let (mut closing, give_up_at) = match closings.find(self.uid(), roles) {
             Some(closing) if closing.server_start == server_start => (closing, Instant::now()),
-            _ => (Closing::new(roles, server_start), Instant::now() + patience),
+            _ => (Closing::new(roles, server_start), Instant::now() + max_wait),
         };
         loop {
             let result = Box::pin(self.advance(connection, &mut closing)).await;
-            closings.keep(self.uid(), &closing);
+            closings.save(self.uid(), &closing);
             result?;
             if closing.progress != Progress::Waiting || Instant::now() >= give_up_at {
                 return Ok(closing.progress);
             }
-            connection.lend_during(self.database.tenant_namespace(), tokio::time::sleep(PAUSE)).await;
-            if connection.administrator().await?.server_start().await?.started_at != closing.server_start {
+            connection
+                .release_during(self.database.tenant_namespace(), tokio::time::sleep(POLL_INTERVAL))
+                .await;
+            if connection.admin_session().await?.server_start().await?.started_at != closing.server_start {
                 return Err(Stop::Outdated);
             }
         }
     }
 
-    /// Takes all steps of `closing` that need no waiting.
+    /// Advances the wait for the login attempts of disabled roles as far as possible without sleeping.
+    ///
+    /// Once every attempt that has reached a database is terminated, removes the passwords again, because a session may have
+    /// set its own, and takes a new list of attempts. The wait is finished when the list is empty or its deadline has passed.
     async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
         while closing.progress == Progress::Waiting {
             let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
@@ -194,7 +208,8 @@ impl Worker<'_> {
                 closing.has_removed_passwords = true;
                 closing.list = None;
             } else if round.is_last {
-                closing.progress = Progress::Finished { warning: self.warn_of(&round.unsignalled) };
+                closing.progress =
+                    Progress::Finished { warning: self.warn_of_surviving_logins(&round.unsignalled) };
             } else {
                 break;
             }
@@ -202,6 +217,8 @@ impl Worker<'_> {
         Ok(())
     }
 
+    /// Removes the passwords of the disabled `roles`. Fails with `Outdated` if a role has LOGIN again, or this process is no
+    /// longer the leader.
     async fn remove_passwords(&self, connection: &Connection<'_>, roles: &[String]) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
         let session = connection.session().ok_or(Stop::Outdated)?;
@@ -214,8 +231,9 @@ impl Worker<'_> {
         }
     }
 
-    /// Announces the logins that may survive, and returns the warning. `None` if there are none.
-    fn warn_of(&self, pids: &[i32]) -> Option<String> {
+    /// Reports the login attempts `pids`, which could not be terminated and may still become sessions. Returns the warning,
+    /// or `None` if there are none.
+    fn warn_of_surviving_logins(&self, pids: &[i32]) -> Option<String> {
         if pids.is_empty() {
             return None;
         }
@@ -226,7 +244,7 @@ impl Worker<'_> {
             "It may be waiting for a lock. Revoke again once it has finished, if the old password has leaked."
         };
         let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
-        self.changed_with_advice(
+        self.report_change_with_advice(
             ChangeKind::LoginClosed,
             "Stopped waiting for logins",
             &format!(" {warning}"),

@@ -26,7 +26,9 @@ impl Worker<'_> {
         match action {
             Action::Inspect | Action::Create(_) => {}
             Action::StoreState(rotation) => self.store_rotation_state(state, rotation).await?,
-            Action::Inquire(inquiry) => state.predecessors.push(self.inquire(connection, inquiry).await?),
+            Action::Inquire(inquiry) => {
+                state.predecessors.push(self.read_predecessor(connection, inquiry).await?)
+            }
             Action::InheritCredential => state.replace_stored(Ok(self.inherit_credential(ownership).await?)),
             Action::Verify => self.test_stored_login(connection, state, ownership).await?,
             Action::RecordTenant(tenant) => self.record_tenant(connection, ownership, &tenant).await?,
@@ -35,8 +37,8 @@ impl Worker<'_> {
                     Some(self.read_secret(connection, state.credential(), tries_other).await);
             }
             Action::FindUsers(role) => {
-                let clients = connection.administrator().await?.clients_of(&role).await?;
-                state.results.users = Some(Users { pods: self.consumers().await?, clients });
+                let clients = connection.admin_session().await?.clients_of(&role).await?;
+                state.results.users = Some(Users { pods: self.list_consumer_pods().await?, clients });
             }
             Action::TryDelivery => {
                 self.try_delivery(connection, state.credential()).await?;
@@ -65,7 +67,8 @@ impl Worker<'_> {
             }
             Action::CloseLastLogin => {
                 let owner = self.database.login_role.as_str();
-                self.close(connection, &[owner], state.stored(), ownership, Record::LastLogin).await?;
+                self.disable_roles(connection, &[owner], state.stored(), ownership, Record::LastLogin)
+                    .await?;
             }
             Action::Retire(role) => {
                 self.retire_and_record(connection, state, ownership, role.as_deref()).await?;
@@ -93,6 +96,8 @@ impl Worker<'_> {
         Ok(())
     }
 
+    /// Logs in with the stored credential: to the Tenant's own database, and then to the shared database if its Secret names
+    /// one. Records the findings in `state`, including any reason to keep a rotation's previous role enabled.
     async fn test_stored_login(
         &self,
         connection: &mut Connection<'_>,
@@ -103,10 +108,9 @@ impl Worker<'_> {
         let former_uid = state.former_uid.as_deref();
         let verification = self.verify(connection, stored, ownership, former_uid).await?;
         let credential = &stored.credential;
-        let trial = self.try_as_delivered(connection, &credential.username, &credential.password).await;
-        state.results.handover_blocker = self.handover_blocker(connection, credential, &trial).await?;
-        state.verification =
-            Some(Verification { shared_database: self.shared_access(trial), ..verification });
+        let test = self.test_delivered_database(connection, &credential.username, &credential.password).await;
+        state.results.handover_blocker = self.handover_blocker(connection, credential, &test).await?;
+        state.verification = Some(Verification { shared_database: self.shared_access(test), ..verification });
         state.results.has_logged_in = true;
         Ok(())
     }
@@ -114,7 +118,9 @@ impl Worker<'_> {
     /// Replaces the rotation state in the credential store. No password changes.
     async fn store_rotation_state(&self, state: &mut RunState, rotation: Rotation) -> Result<(), Stop> {
         let stored = state.require_stored()?;
-        state.set_stored(self.store(stored, Credential { rotation, ..stored.credential.clone() }).await?);
+        state.set_stored(
+            self.update_credential(stored, Credential { rotation, ..stored.credential.clone() }).await?,
+        );
         Ok(())
     }
 
@@ -128,7 +134,7 @@ impl Worker<'_> {
         roles: &[String],
         was_open: bool,
     ) -> Result<(), Stop> {
-        self.close_logins(connection, state.stored(), ownership, roles, was_open).await?;
+        self.disable_for_revocation(connection, state.stored(), ownership, roles, was_open).await?;
         self.await_revoked_logins(connection, ownership, roles).await?;
         state.results.safeguards.record_access_ended();
         Ok(())
@@ -192,10 +198,12 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Moves the credential to the store that `--credential-store` selects. This precedes the password change, so that the
-    /// pending change repeats an interrupted move.
+    /// Moves the credential to the store that `--credential-store` selects, if it is in the other one. Call this before
+    /// changing the password: if the move is interrupted, the password change is still pending, and its retry repeats the
+    /// move.
     async fn relocate(&self, state: &mut RunState) -> Result<(), Stop> {
-        if let Some(moved) = self.backend.credentials.relocate(&self.owner(), state.require_stored()?).await?
+        if let Some(moved) =
+            self.backend.credentials.relocate(&self.credential_owner(), state.require_stored()?).await?
         {
             state.set_stored(moved);
         }

@@ -8,8 +8,10 @@ use crate::controller::database::server::{Exposure, ExposureFacts};
 use crate::process::clock;
 
 impl Worker<'_> {
-    /// Records the database's exposure in the journal. Uses the admin role's open session, so call this before a login test
-    /// gives that back. A failure only becomes a note.
+    /// Finds out who can connect to the database without Covenant having granted it, such as PUBLIC or roles added by hand,
+    /// and records that for a note in the status. A failed query also becomes a note.
+    ///
+    /// Call this before testing a login, which returns the admin role's session to the pool.
     pub(super) async fn record_exposure(
         &self,
         connection: &Connection<'_>,

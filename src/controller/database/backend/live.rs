@@ -31,8 +31,8 @@ impl Worker<'_> {
         Ok(Job { database, tenant, instance: self.instance.clone() })
     }
 
-    /// Returns the list of guests from their current Tenants and Databases. `known` has the names of the Databases to read,
-    /// besides those that the Tenants name.
+    /// Reads the guests, which are the Tenants in `spec.grants`, and their Databases from the API server. For each guest,
+    /// reads the Databases that its Tenant names, and those that the earlier list `known` has for it.
     pub(super) async fn read_guests(&self, known: &GuestList) -> Result<GuestList, Stop> {
         let mut found = BTreeMap::new();
         let guests: Vec<_> = self.tenant.iter().flat_map(|owner| owner.grants.keys()).collect();
@@ -60,8 +60,9 @@ impl Worker<'_> {
         }))
     }
 
-    /// Fails if the Database or its Tenant was edited, deleted or abandoned since the action was decided. A request for a
-    /// new password cannot be withdrawn by its annotation, so other annotations do not count.
+    /// Reads the Database and its Tenant again, and fails if a spec was edited, an object deleted, or the annotation
+    /// `abandon` changed since the action was decided. Other annotations do not matter: removing `rotate` or `revoke` cancels
+    /// nothing.
     pub(super) async fn check_objects(&self) -> Result<(), Stop> {
         let version = |database: &Database, tenant: Option<&Tenant>| {
             let tenant = tenant.filter(|tenant| !database.has_released(tenant));

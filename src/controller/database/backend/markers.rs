@@ -7,7 +7,8 @@ use super::job::Worker;
 use crate::controller::database::credentials::{StoreError, Stored};
 
 impl Worker<'_> {
-    /// The name of the PostgreSQLDatabase with this UID, or `None` if there is none. `credential` is its stored credential.
+    /// The name of the PostgreSQLDatabase with this UID, or `None` if there is none. Its stored `credential` allows a lookup
+    /// by name. Without one, all Databases are listed, and the pool caches which UIDs are gone.
     pub(super) async fn database_with(
         &self,
         uid: &str,
@@ -20,8 +21,8 @@ impl Worker<'_> {
         if self.pool.is_orphaned(uid) {
             return Ok(None);
         }
-        // Take the markers before the list. A Database is older than its marker and no UID is used twice, so one that the
-        // list lacks is gone for good.
+        // Take the UIDs from the roles' comments before listing. A Database exists before its role, and UIDs are never
+        // reused, so a UID that is missing from the list is gone for good.
         let mut orphaned = self.pool.marked_uids();
         let mut existing = store.database_names().await?;
         orphaned.retain(|marked| !existing.contains_key(marked));

@@ -7,7 +7,8 @@ use crate::controller::database::server::twin_name;
 use crate::format::sql::{identifier, literal};
 
 impl Worker<'_> {
-    /// Returns `error` with the prepared transaction that causes it. `None` if none is found.
+    /// If `error` is a lock timeout and a prepared transaction has changed a role, returns the error with advice on rolling
+    /// that transaction back. Otherwise returns `None`.
     pub(super) async fn with_prepared_transaction(
         &self,
         connection: &Connection<'_>,

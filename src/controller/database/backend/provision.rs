@@ -35,19 +35,22 @@ impl Worker<'_> {
             Creation::TakeOver => return self.take_over(&mut connection, ownership).await,
             Creation::CreateRole => {
                 let password = stored.ok_or(Stop::Outdated)?.credential.password.expose();
-                connection.administrator().await?.create_role(role, password, &marker(self.uid())).await?;
-                self.changed(ChangeKind::RoleCreated, format!("Created role {role:?}"));
+                connection.admin_session().await?.create_role(role, password, &marker(self.uid())).await?;
+                self.report_change(ChangeKind::RoleCreated, format!("Created role {role:?}"));
             }
             Creation::CreateDatabase => {
-                connection.administrator().await?.create_database(name, role, locale).await?;
-                self.changed(
+                connection.admin_session().await?.create_database(name, role, locale).await?;
+                self.report_change(
                     ChangeKind::DatabaseCreated,
                     format!("Created database {name:?} for role {role:?}"),
                 );
             }
             Creation::Open => {
-                connection.administrator().await?.open_database(name, role).await?;
-                self.changed(ChangeKind::DatabaseOpened, format!("Opened database {name:?} to its owner"));
+                connection.admin_session().await?.open_database(name, role).await?;
+                self.report_change(
+                    ChangeKind::DatabaseOpened,
+                    format!("Opened database {name:?} to its owner"),
+                );
             }
         }
         Ok(None)
@@ -57,7 +60,7 @@ impl Worker<'_> {
     /// so that it is not orphaned, and returns an error.
     async fn store_first(&self, credential: &Credential) -> Result<Stored, Stop> {
         let store = &self.backend.credentials;
-        let stored = store.create(&self.owner(), credential).await?;
+        let stored = store.create(&self.credential_owner(), credential).await?;
         if !self.is_deleted().await {
             return Ok(stored);
         }

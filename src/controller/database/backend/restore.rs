@@ -18,8 +18,9 @@ use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::ownership::{FormerCredential, Inquiry, Ownership, Predecessor};
 
 impl Worker<'_> {
-    /// Reads what the credential store and the cluster have under a predecessor's UID.
-    pub(super) async fn inquire(
+    /// Gathers the facts about an earlier Database, such as this one before a restore changed its UID: whether it still
+    /// exists, what credential is stored for it, and, with `tries_login`, whether that credential works.
+    pub(super) async fn read_predecessor(
         &self,
         connection: &mut Connection<'_>,
         inquiry: Inquiry,
@@ -40,23 +41,24 @@ impl Worker<'_> {
         Ok(Predecessor { uid, existing, credential: Some(credential) })
     }
 
-    /// Gives a predecessor's credential and roles to this Database. Returns the credential if it is new.
+    /// Adopts the credential and roles of an earlier Database, for example after a restore, by writing this Database's UID
+    /// into the roles' comments. Returns the credential if one was copied.
     pub(super) async fn take_over(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,
     ) -> Result<Option<Stored>, Stop> {
-        // Copy the credential first, because the old marker is what leads to it.
+        // Copy the credential first, because it is found through the old UID in the role's comment.
         let stored = self.inherit_credential(ownership).await?;
         let roles: Vec<_> = ownership
             .roles_to_take_over()
             .filter_map(|role| Some((&*role.name, role.found.as_ref()?)))
             .collect();
-        let session = connection.administrator().await?;
+        let session = connection.admin_session().await?;
         self.check_leadership()?;
         session.take_over(&roles, self.uid(), &ownership.identity).await?;
         for (role, _) in roles {
-            self.changed(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
+            self.report_change(ChangeKind::RoleAdopted, format!("Adopted role {role:?}"));
         }
         Ok(stored)
     }
@@ -66,7 +68,7 @@ impl Worker<'_> {
         let Some(uid) = &ownership.inherits_from else { return Ok(None) };
         let store = &self.backend.credentials;
         let former = store.read(uid).await?.ok_or(Stop::Outdated)?;
-        Ok(Some(store.create(&self.owner(), &former.credential).await?))
+        Ok(Some(store.create(&self.credential_owner(), &former.credential).await?))
     }
 
     /// Whether the server accepts the login. Fails if the server gives no verdict on it.
@@ -85,7 +87,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Records on the server that `tenant` has the database, so that an older backup cannot hand it back to another.
+    /// Writes the name of `tenant` into the database's comment, and checks that it is there. This keeps a restore of an older
+    /// cluster backup from giving the database back to a previous Tenant.
     pub(super) async fn record_tenant(
         &self,
         connection: &mut Connection<'_>,
@@ -102,15 +105,16 @@ impl Worker<'_> {
             );
             return Err(Stop::Failed(DatabaseReason::Provisioning, message));
         }
-        self.changed(
+        self.report_change(
             ChangeKind::TenantRecorded,
             format!("Recorded {tenant} as the tenant of database {name:?}"),
         );
         Ok(())
     }
 
-    /// Prepares a verified Database for its next restore, by pointing `credential-uid` at its own credential. Deletes the
-    /// restored credential that the annotation led to before.
+    /// Sets the annotation `credential-uid` to the Database's own UID. A restore from backup changes the UID, and the
+    /// annotation then leads to the stored credential. If this Database was itself restored, first deletes the credential
+    /// under the old UID.
     ///
     /// A failure is only logged. The database works without the annotation, and the next verification tries again.
     pub(super) async fn record_credential_uid(&self) {
@@ -126,13 +130,14 @@ impl Worker<'_> {
         {
             tracing::warn!(name = database.metadata.name, %error, "cannot delete the restored credential");
         }
-        if let Err(error) = self.annotate().await {
+        if let Err(error) = self.set_credential_uid_annotation().await {
             let annotation = names::CREDENTIAL_UID_ANNOTATION;
             tracing::warn!(name = database.metadata.name, %error, "cannot set the annotation {annotation}");
         }
     }
 
-    async fn annotate(&self) -> Result<(), RequestError> {
+    /// Sets `credential-uid` on the live Database to its UID, unless it has that value already or the object was recreated.
+    async fn set_credential_uid_annotation(&self) -> Result<(), RequestError> {
         let client = &self.backend.client;
         let path = objects::collection(Kind::PostgreSQLDatabase, None);
         let name = &self.database.metadata.name;

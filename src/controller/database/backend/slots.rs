@@ -39,6 +39,7 @@ pub(super) struct Slot {
 }
 
 impl Slots {
+    /// Counts one more connection to the server, for a login that is about to begin. Dropping the returned slot ends that.
     pub(super) fn take(self: &Arc<Self>) -> Slot {
         let mut state = self.state.lock();
         state.last_id += 1;

@@ -37,10 +37,12 @@ impl RunState {
         self.stored().map(|stored| &stored.credential)
     }
 
+    /// Returns the stored credential for an action that needs one. Without it, fails so that the action is decided again.
     pub(super) fn require_stored(&self) -> Result<&Stored, Stop> {
         self.stored().ok_or(Stop::Outdated)
     }
 
+    /// The stored credential without its passwords, as input for deciding what is due.
     pub(super) fn login(&self) -> Option<StoredLogin<'_>> {
         self.credential().map(|credential| StoredLogin {
             username: &credential.username,
@@ -51,12 +53,14 @@ impl RunState {
         })
     }
 
+    /// Everything that this call has read and found out, as input for `duties::list`.
     pub(super) fn server<'a>(&'a self, ownership: &'a Ownership) -> ServerView<'a> {
         let stored = self.stored.as_ref().map(|_| self.login()).map_err(String::as_str);
         ServerView { ownership, stored, guests: &self.guests, results: &self.results }
     }
 
-    /// Replaces the stored credential. If it has another login, the results about the old one are void.
+    /// Replaces this call's copy of the stored credential. If the user or password differs, discards the results of earlier
+    /// actions.
     pub(super) fn replace_stored(&mut self, stored: Result<Option<Stored>, String>) {
         let before = std::mem::replace(&mut self.stored, stored).ok().flatten();
         let is_same = match (before, self.credential()) {
@@ -70,24 +74,28 @@ impl RunState {
         }
     }
 
+    /// Discards the results of earlier actions, so that they are repeated. Keeps the failures, which are not retried in this
+    /// call, and the fact that the unused owner role's password was removed.
     pub(super) fn reset_results(&mut self) {
         let ActionResults { failures, is_owner_cleared, .. } = std::mem::take(&mut self.results);
         self.results = ActionResults { failures, is_owner_cleared, ..ActionResults::default() };
     }
 
+    /// Keeps a credential that was just written to the credential store.
     pub(super) fn set_stored(&mut self, stored: Stored) {
         self.replace_stored(Ok(Some(stored)));
     }
 }
 
 impl Worker<'_> {
-    /// Whose the database and its roles are, by all that this call has read.
+    /// Decides whether the database and its roles on the server belong to this Database, from everything that this call has
+    /// read.
     pub(super) fn ownership(&self, state: &RunState) -> Ownership {
         let claimant = self.cluster().claimant(state.login());
         decide(&Evidence { claimant, catalog: &state.catalog, predecessors: &state.predecessors })
     }
 
-    /// Like [`Self::ownership`], where no stored credential matters.
+    /// Decides whether the database and roles in `catalog` belong to this Database, without consulting stored credentials.
     pub(super) fn ownership_in(&self, catalog: &Catalog) -> Ownership {
         decide(&Evidence { claimant: self.cluster().claimant(None), catalog, predecessors: &[] })
     }

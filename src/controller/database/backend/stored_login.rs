@@ -8,14 +8,15 @@ use crate::controller::database::objects::Database;
 use crate::controller::database::postgres::{Login, PgError, Session};
 use crate::controller::database::server::twin_name;
 
-/// Whether `credential` names the owner of `database`, or its twin.
+/// Whether `credential` names the owner role of `database`, or its twin, the second login role for rotations.
 pub(super) fn is_login_of(database: &Database, credential: &Credential) -> bool {
     let is_twin = !database.is_import() && credential.username == twin_name(&database.login_role);
     is_twin || credential.username == database.login_role
 }
 
 impl Worker<'_> {
-    /// Opens a session in `database` with a credential from the store.
+    /// Opens a session in `database` with a stored credential. If its user is not a role of this Database, the user is
+    /// removed from the error, because with swapped keys it could be a password.
     pub(super) async fn log_in_with<'c>(
         &self,
         connection: &'c mut Connection<'_>,

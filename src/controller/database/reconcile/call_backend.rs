@@ -72,7 +72,7 @@ impl Reconcile<'_> {
     async fn inspect_instance(&mut self, instance: &Instance) {
         let shared = self.shared;
         let backend = &shared.controller.backend;
-        let inspection = self.announce(&instance.metadata, backend.inspect(instance).await);
+        let inspection = self.publish_changes(&instance.metadata, backend.inspect(instance).await);
         self.attempts.has_inspected = true;
         // After a failed inspection the last known expiry stays, so that an expired CA keeps its alert.
         if let Ok(server) = &inspection.result {
@@ -98,7 +98,7 @@ impl Reconcile<'_> {
         let (listener, changes) = unbounded_channel();
         let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
         let call = backend.fulfil_until(job, sharing.guests.clone(), scope, cache);
-        let check = Check { scope, ..self.announce_during(call, &job.database, changes).await };
+        let check = Check { scope, ..self.publish_changes_during(call, &job.database, changes).await };
         // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
         if superseded.is_cancelled() && check.observation == Observation::Due {
             self.steps -= 1;
@@ -119,11 +119,11 @@ impl Reconcile<'_> {
         let report = tokio::select! {
             biased;
             report = delivery => report,
-            never = self.report_during_delivery(tenant, epoch) => match never {},
+            never = self.update_status_during_delivery(tenant, epoch) => match never {},
         };
         self.permit = None;
         self.reads.expire();
-        let delivery = self.announce(&tenant.metadata, report).unwrap_or_else(|error| {
+        let delivery = self.publish_changes(&tenant.metadata, report).unwrap_or_else(|error| {
             self.error = Some(error);
             Some(Delivery::Unknown)
         });
@@ -159,37 +159,40 @@ impl Reconcile<'_> {
         self.context.withdrawal = withdrawn.state;
     }
 
-    /// Runs `call`, and announces each of its changes at once, because its next step may take minutes.
-    async fn announce_during(
+    /// Awaits `call`, and logs and publishes each change as soon as the call reports it, because the whole call may take
+    /// minutes.
+    async fn publish_changes_during(
         &self,
         mut call: impl Future<Output = Report<Check>> + Unpin,
         database: &Database,
         mut changes: UnboundedReceiver<Change>,
     ) -> Check {
-        let announce = |changes: Vec<Change>| {
+        let publish = |changes: Vec<Change>| {
             if let Some(tenant) = &database.tenant_ref {
-                self.tell_team(tenant, &changes);
+                self.publish_to_tenant(tenant, &changes);
             }
-            self.announce(&database.metadata, Report { result: (), changes });
+            self.publish_changes(&database.metadata, Report { result: (), changes });
         };
         let report = loop {
             tokio::select! {
-                Some(change) = changes.recv() => announce(vec![change]),
+                Some(change) = changes.recv() => publish(vec![change]),
                 report = &mut call => break report,
             }
         };
         while let Ok(change) = changes.try_recv() {
-            announce(vec![change]);
+            publish(vec![change]);
         }
-        announce(report.changes);
+        publish(report.changes);
         report.result
     }
 
-    /// Keeps the status true while another admission webhook holds the write to the Secret, whose password may have ended.
-    async fn report_during_delivery(&mut self, tenant: &Tenant, epoch: u64) -> Infallible {
+    /// Updates the Tenant's status periodically while the write to its Secret is slow, for example because of an admission
+    /// webhook. The password that is still in the Secret may have been revoked, and Ready must show that. Runs until the
+    /// caller drops it.
+    async fn update_status_during_delivery(&mut self, tenant: &Tenant, epoch: u64) -> Infallible {
         loop {
             tokio::time::sleep(SLOW_DELIVERY).await;
-            // Without a Secret, there is no Ready to take back.
+            // A Tenant that has no Secret yet is not Ready, so its status needs no correction.
             if tenant.status.binding.is_none() {
                 continue;
             }
@@ -204,8 +207,9 @@ impl Reconcile<'_> {
         }
     }
 
-    /// Repeats a Database's Events in its team's namespace. After a drop, the Tenant itself is gone.
-    fn tell_team(&self, tenant: &TenantRef, changes: &[Change]) {
+    /// Publishes those of a Database's changes that concern the team as Events on its Tenant, even if that Tenant is already
+    /// deleted.
+    fn publish_to_tenant(&self, tenant: &TenantRef, changes: &[Change]) {
         for Change { kind, message } in changes.iter().filter(|change| change.kind.concerns_team()) {
             let regarding =
                 events::reference(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name, &tenant.uid);
@@ -219,7 +223,8 @@ impl Reconcile<'_> {
         }
     }
 
-    /// Tells the administrators and the team that a failover could undo a change.
+    /// Warns that no standby has confirmed a change, so that a failover could undo it: in the log, and with Events on the
+    /// Database and its Tenant.
     fn warn_of_unconfirmed(&self, database: &Database, warning: &str) {
         let Metadata { name, uid, .. } = &database.metadata;
         tracing::warn!(kind = self.kind.as_str(), name, "{warning}");
@@ -246,7 +251,7 @@ impl Reconcile<'_> {
 
     /// Reports the changes that a backend call made, and returns the call's result. Each change is logged and counted in a
     /// metric. Some kinds of change also get a Kubernetes Event.
-    fn announce<T>(&self, object: &Metadata, report: Report<T>) -> T {
+    fn publish_changes<T>(&self, object: &Metadata, report: Report<T>) -> T {
         let controller = &self.shared.controller;
         let Metadata { namespace, name, .. } = object;
         for Change { kind, message } in report.changes {

@@ -105,6 +105,8 @@ impl<'a> Reconcile<'a> {
         }
     }
 
+    /// Plans and executes one step after another, until the object needs nothing more or has to wait. Returns when to requeue
+    /// it.
     async fn run(mut self) -> Result<Next, RequestError> {
         while self.steps < MAX_STEPS {
             if self.conflicts > MAX_CONFLICTS {
@@ -142,6 +144,7 @@ impl<'a> Reconcile<'a> {
         self.back_off()
     }
 
+    /// Asks the object's planner for the next step.
     fn plan(&mut self) -> Decision {
         self.shared.store.lock().plan(&self.key, &mut self.context, &self.attempts, self.planned_at)
     }
@@ -191,12 +194,15 @@ impl<'a> Reconcile<'a> {
         Ok(())
     }
 
+    /// Reads objects from the API server into the store, and records that this reconcile has seen their current versions.
     async fn refresh_store(&mut self, read: Read) -> Result<(), RequestError> {
         self.api.read(&read, &mut self.context).await?;
         self.reads.done(read, self.shared.store.lock().graph());
         Ok(())
     }
 
+    /// Reads whether Covenant's CRDs are being deleted, and passes the answer to the planner. An uninstall must not drop
+    /// data.
     async fn refresh_crds(&mut self) {
         self.acquire_permit().await;
         self.steps += 1;
@@ -207,6 +213,8 @@ impl<'a> Reconcile<'a> {
         });
     }
 
+    /// Sends a planned write to the API server, and records its outcome for the planner. A slow write loses its concurrency
+    /// permit.
     async fn write(&mut self, write: &Write) {
         self.steps += 1;
         let request = Box::pin(self.api.write(write));
@@ -228,6 +236,7 @@ impl<'a> Reconcile<'a> {
         }
     }
 
+    /// Counts and logs a successful write, and clears the record of an earlier failure.
     fn write_succeeded(&mut self, write: &Write) {
         self.reads.written(write, self.shared.store.lock().graph());
         // Forget an earlier write failure, but remember a successful dry run. Otherwise the planner would repeat the dry run
@@ -243,6 +252,8 @@ impl<'a> Reconcile<'a> {
         tracing::debug!(kind = self.kind.as_str(), namespace, name, "{} done", write.name);
     }
 
+    /// Records a failed write. After a conflict, the reconcile plans again at once. After any other error, it does not repeat
+    /// the write, and the planner gets the outcome to show in the status.
     fn write_failed(&mut self, write: &Write, error: RequestError) {
         self.reads.invalidate();
         let failures = self.shared.store.lock().failures(&self.key);

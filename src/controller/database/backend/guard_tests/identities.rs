@@ -130,7 +130,7 @@ async fn a_namesake_is_found_by_either_name_and_is_wanted_by_either_side_of_its_
 #[tokio::test]
 async fn a_recreated_instance_gets_no_connection_to_the_former_server() {
     let Bench { pool, job: Job { mut instance, .. }, .. } = Bench::new();
-    pool.inspected(&instance, Some(Arc::new(access())), &Ok(ServerInfo::default()), false);
+    pool.record_inspection(&instance, Some(Arc::new(access())), &Ok(ServerInfo::default()), false);
     for uid in ["i1", "recreated"] {
         instance.metadata.uid = uid.into();
         assert_eq!(pool.connection(&instance, "team", Priority::Ordinary).await.is_ok(), uid == "i1");
@@ -159,7 +159,7 @@ async fn a_removed_password_counts_only_for_its_database_and_until_the_server_re
     assert!(!pool.has_cleared_owner("d2"));
     for started_at in ["", "later"] {
         let server = ServerInfo { started_at: started_at.into(), ..ServerInfo::default() };
-        pool.inspected(&job.instance, None, &Ok(server), false);
+        pool.record_inspection(&job.instance, None, &Ok(server), false);
         assert_eq!(pool.has_cleared_owner("d1"), started_at.is_empty());
     }
 }

@@ -91,10 +91,10 @@ async fn a_predecessor_that_cannot_be_read_is_not_gone() {
         let roles =
             ["former", "gone"].map(|uid| MarkedRole { comment: marker(uid), ..MarkedRole::default() });
         let server = ServerInfo { roles: roles.into(), ..ServerInfo::default() };
-        bench.pool.inspected(&bench.job.instance, None, &Ok(server), false);
+        bench.pool.record_inspection(&bench.job.instance, None, &Ok(server), false);
         let inquire = async |uid: &str| {
             let inquiry = Inquiry { uid: uid.into(), tries_login: false };
-            bench.worker().inquire(&mut bench.connection().await, inquiry).await
+            bench.worker().read_predecessor(&mut bench.connection().await, inquiry).await
         };
         for code in FAILURES {
             for part in ["postgresqldatabases", "secrets/former"] {
@@ -126,12 +126,12 @@ async fn pods_and_secrets_that_cannot_be_read_are_not_absent() {
     let bench = Bench::new();
     let worker = bench.worker();
     let mut connection = bench.connection().await;
-    assert!(worker.consumers().await.unwrap().is_empty());
+    assert!(worker.list_consumer_pods().await.unwrap().is_empty());
     assert_eq!(worker.read_secret(&mut connection, None, false).await.unread, None);
     worker.try_delivery(&mut connection, None).await.unwrap();
     for code in FAILURES {
         bench.api.fail("/namespaces/team/", code);
-        assert!(worker.consumers().await.is_err(), "{code}");
+        assert!(worker.list_consumer_pods().await.is_err(), "{code}");
         let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), false).await;
         assert!(!secret.is_current && secret.unread.unwrap().contains(&code.to_string()), "{code}");
         assert!(worker.try_delivery(&mut connection, None).await.is_err(), "{code}");

@@ -117,7 +117,7 @@ async fn a_session_is_used_again_only_with_the_same_settings() {
         let pool = Pool::default();
         let run = async |access: Access, sql: &str| {
             let mut connection = pool.connection_to_inspect(Arc::new(access)).await;
-            connection.administrator().await?.run(std::time::Duration::from_mins(1), "test", sql).await
+            connection.admin_session().await?.run(std::time::Duration::from_mins(1), "test", sql).await
         };
         let read = async || Access::read(&bench.api.client(), "own", &bench.job.instance).await.unwrap();
         run(read().await, "PREPARE known AS SELECT").await.unwrap();
@@ -166,7 +166,7 @@ async fn a_login_in_the_secret_counts_only_if_it_is_the_owner_or_acts_as_its_twi
         sql(&server, change);
         bench.api.put(SECRET, &json!({"stringData": {"username": user, "password": "two"}}));
         let failure = Stop::Failed(DatabaseReason::Provisioning, String::new());
-        let check = worker.with_delivered_login_checked(failure, false).await;
+        let check = worker.test_secret_after_failure(failure, false).await;
         assert_eq!(check.is_delivered_login_accepted, counts, "{user}, {change}");
         let (mut connection, _) = worker.connect_and_read_catalog().await.unwrap();
         let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), true).await;

@@ -9,7 +9,7 @@ use crate::controller::database::duties::{Action, Creation, DropCause, Duty, Gra
 
 /// How far a call has got in ending the login in the Tenant's Secret.
 #[derive(Clone, Copy)]
-pub(super) enum LoginEnding {
+pub(super) enum LoginInvalidation {
     NotTried,
     /// The login is closed, or its password is replaced.
     Done,
@@ -19,11 +19,13 @@ pub(super) enum LoginEnding {
     PartlyDone,
 }
 
-impl LoginEnding {
+impl LoginInvalidation {
+    /// Whether the credentials in the Tenant's Secret are known to have stopped working.
     pub(super) const fn has_ended(self) -> bool {
         matches!(self, Self::Done | Self::PartlyDone)
     }
 
+    /// Whether an action that disables the role or replaces its password has failed.
     pub(super) const fn has_failed(self) -> bool {
         matches!(self, Self::Uncertain | Self::PartlyDone)
     }
@@ -83,7 +85,7 @@ impl<'a> Run<'a> {
                 result
             }
             Action::FindDuplicate => log
-                .finish(self.unless_superseded(self.worker().execute(action, &mut connection, state)).await),
+                .finish(self.cancel_if_outdated(self.worker().execute(action, &mut connection, state)).await),
             _ => {
                 if action.needs_live_objects() {
                     self.worker().check_leadership()?;

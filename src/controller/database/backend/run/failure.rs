@@ -8,7 +8,8 @@ use crate::controller::database::grants::Obstacle;
 use crate::controller::database::rotation::Waiting;
 use crate::process::clock;
 
-/// Blocks `duty` for the rest of the call. Returns `stop` instead if the other duties cannot go on either.
+/// Records that `action` has failed with `stop`, so that its duty is not tried again in this call while the other duties go
+/// on. Returns `stop` as an error if it affects all duties, as an unreachable server does.
 pub(super) fn record(
     results: &mut ActionResults,
     duty: Duty,
@@ -21,7 +22,7 @@ pub(super) fn record(
         return Ok(());
     }
     let cause = match stop {
-        Stop::Failed(reason, message) => failure(duty, reason, message),
+        Stop::Failed(reason, message) => blocking_cause(duty, reason, message),
         Stop::AwaitsLogins(_, message) if duty == Duty::Retire => {
             Cause::Waiting(Waiting::closing(message, clock::now()))
         }
@@ -34,7 +35,8 @@ pub(super) fn record(
     Ok(())
 }
 
-/// Blocks `duty`, because its action may not run on a full server.
+/// Blocks `duty` for the rest of this call, because the server has no free connections, and Covenant keeps its last session
+/// for revoking access.
 pub(super) fn record_refusal(results: &mut ActionResults, duty: Duty, message: String) {
     let cause = if duty == Duty::Admit { grant_failure(&message) } else { Cause::Server(message) };
     results.failures.push((duty, cause));
@@ -45,8 +47,9 @@ fn grant_failure(cause: &str) -> Cause {
     Cause::Grant(Obstacle::new(GrantReason::GrantFailed, message))
 }
 
-/// A failed step of a rotation with overlap blocks the rotation, but the database still counts as verified.
-fn failure(duty: Duty, reason: DatabaseReason, mut message: String) -> Cause {
+/// Converts an action's error into the cause that blocks `duty`. A failed step of a two-login rotation is only reported as a
+/// wait, because the current credentials still work.
+fn blocking_cause(duty: Duty, reason: DatabaseReason, mut message: String) -> Cause {
     if !matches!(duty, Duty::Retire | Duty::Switch) {
         return Cause::Failed(reason, message);
     }

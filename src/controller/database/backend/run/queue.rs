@@ -1,11 +1,12 @@
-//! Who gets a connection, and what a call may do with it. An *ending* is a revocation, or the end of a grant or of
-//! `maxOverlap`. It must not wait for the work of other databases, so:
+//! Decides when a call gets a connection, and what it may do with it. A call *ends access* if it revokes a password, ends a
+//! grant, or disables the old role after `maxOverlap`. That must not wait for the work of other databases, so:
 //!
-//! - A call with an ending takes an ordinary permit or the reserve, whichever is free first. So does an inspection.
-//! - On the reserve, a call only looks, tests a login or ends access. For anything else it queues as usual.
-//! - A call in the ordinary queue gives up when its inputs change or `maxOverlap` passes, because the next one may have an
-//!   ending.
-//! - Once it has set a password, a call only looks and then returns, because the application is locked out until then.
+//! - A call that ends access takes an ordinary permit or the reserved one, whichever is free first. So does an inspection.
+//! - With the reserved permit, a call only reads, tests a login or ends access. For anything else it queues as usual.
+//! - A call in the ordinary queue returns when its inputs change or `maxOverlap` passes, because the next call may have to end
+//!   access.
+//! - Once it has set a password, a call only reads and then returns, because the application is locked out until the password is
+//!   in its Secret.
 //! - Nothing is created or dropped with the last session of a full server, because a timeout would close that session.
 
 use std::future::pending;
@@ -21,9 +22,9 @@ use crate::controller::database::duties::{self, Effect, Scope};
 use crate::process::clock;
 
 /// When an action may run.
-pub(super) enum Turn {
+pub(super) enum Scheduling {
     Now,
-    /// After [`Run::connect_in_turn`].
+    /// After [`Run::connect_without_priority`].
     InOrdinaryQueue,
     InNextCall,
     /// Not while the server is full, which this message reports.
@@ -31,31 +32,36 @@ pub(super) enum Turn {
 }
 
 impl<'a> Run<'a> {
-    pub(super) fn turn(&self, effect: Effect, connection: &Connection<'_>) -> Turn {
+    /// Decides when an action with this `effect` may run. While a new password awaits delivery, only reads run. Slow work
+    /// such as creating or dropping (`Builds`) must use neither the last session of a full server nor the connection reserved
+    /// for urgent work.
+    pub(super) fn schedule(&self, effect: Effect, connection: &Connection<'_>) -> Scheduling {
         if effect != Effect::Looks && self.must_deliver() {
-            return Turn::InNextCall;
+            return Scheduling::InNextCall;
         }
         if effect != Effect::Builds {
-            return Turn::Now;
+            return Scheduling::Now;
         }
         if let Some(message) = self.pool.full_server() {
-            return Turn::Refused(message);
+            return Scheduling::Refused(message);
         }
-        if connection.is_reserve() { Turn::InOrdinaryQueue } else { Turn::Now }
+        if connection.is_reserve() { Scheduling::InOrdinaryQueue } else { Scheduling::Now }
     }
 
-    /// Whether the call must return soon, so that its new password reaches the Tenant's Secret.
+    /// Whether the call must return soon, so that the password that it has set reaches the Tenant's Secret. It returns early
+    /// only to the controller, which passes `superseded` and calls again, and never after creating a database.
     pub(super) const fn must_deliver(&self) -> bool {
         self.has_set_password && self.superseded.is_some() && self.created.is_none()
     }
 
-    /// Waits for a connection, and reads the catalog.
+    /// Waits for a connection, and reads the catalog. A call that must end access gets priority, and a new session in case
+    /// the endpoint now leads to another server. A call that has a new password to deliver returns instead of waiting.
     pub(super) async fn connect(&self, state: &mut RunState) -> Result<Connection<'a>, Stop> {
         if self.must_deliver() {
             return Err(Stop::Postponed);
         }
-        if !self.has_ending(state) {
-            return self.connect_in_turn(state).await;
+        if !self.must_end_access(state) {
+            return self.connect_without_priority(state).await;
         }
         let mut connection = self.wait_for_permit(Priority::Urgent).await?;
         connection.require_new_login();
@@ -63,31 +69,36 @@ impl<'a> Run<'a> {
         Ok(connection)
     }
 
-    /// Like [`Self::connect`], but never takes the reserve.
-    pub(super) async fn connect_in_turn(&self, state: &mut RunState) -> Result<Connection<'a>, Stop> {
+    /// Waits for a connection in the ordinary queue, and reads the catalog. Gives up if the call's inputs change or
+    /// `maxOverlap` passes, so that the next call can end access with priority.
+    pub(super) async fn connect_without_priority(
+        &self,
+        state: &mut RunState,
+    ) -> Result<Connection<'a>, Stop> {
         let mut connection = tokio::select! {
             biased;
             connection = self.wait_for_permit(Priority::Ordinary) => connection?,
-            () = self.until_superseded(self.overlap_left(state)) => return Err(Stop::Postponed),
+            () = self.wait_until_outdated(self.overlap_left(state)) => return Err(Stop::Postponed),
         };
         self.refresh_catalog(&mut connection, state).await?;
         Ok(connection)
     }
 
-    /// Gives up `read`, which may wait for another server, when the call's inputs change.
-    pub(super) async fn unless_superseded(
+    /// Awaits `read`, which may be slow, but cancels it and postpones the work if the call's inputs change first.
+    pub(super) async fn cancel_if_outdated(
         &self,
         read: impl Future<Output = Result<(), Stop>>,
     ) -> Result<(), Stop> {
         tokio::select! {
             biased;
             result = Box::pin(read) => result,
-            () = self.until_superseded(None) => Err(Stop::Postponed),
+            () = self.wait_until_outdated(None) => Err(Stop::Postponed),
         }
     }
 
-    pub(super) fn has_ending(&self, state: &RunState) -> bool {
-        // A new database has no access to end. One that was restored without its status has.
+    /// Whether a password must be revoked, a grant must end, or a rotation's `maxOverlap` has passed. Such work is urgent.
+    pub(super) fn must_end_access(&self, state: &RunState) -> bool {
+        // A database that was never verified has no users yet. After a restore without status, `credential_uid` shows that it was.
         let database = &self.job.database;
         let was_verified = database.status.identity.is_some() || database.credential_uid.is_some();
         was_verified
@@ -95,7 +106,8 @@ impl<'a> Run<'a> {
                 || self.overlap_left(state) == Some(Duration::ZERO))
     }
 
-    /// Such a call never gives up, because no other would know what this one has created.
+    /// Whether this call may create the database, or has done so. Such a call is never interrupted: if the Database is
+    /// deleted meanwhile, only this call knows that there is a new database to drop.
     fn may_create(&self) -> bool {
         (self.scope == Scope::Provision && self.job.database.status.identity.is_none())
             || self.created.is_some()
@@ -106,7 +118,11 @@ impl<'a> Run<'a> {
         self.pool.connection(&self.job.instance, namespace, priority).await.map_err(Stop::Unreachable)
     }
 
-    async fn until_superseded(&self, overlap_left: Option<Duration>) {
+    /// Completes when a waiting call should give up and be planned again: when the controller has newer objects, or when
+    /// `overlap_left`, the rest of a rotation's `maxOverlap`, has passed.
+    ///
+    /// Never completes if the caller passed no cancellation token, or if the call may create a database.
+    async fn wait_until_outdated(&self, overlap_left: Option<Duration>) {
         let Some(superseded) = &self.superseded else { return pending().await };
         if self.may_create() {
             return pending().await;
@@ -118,7 +134,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// What is left of `maxOverlap`.
+    /// The time until `maxOverlap` forces a rotation to disable the previous role: zero if it has passed, `None` without a
+    /// deadline.
     fn overlap_left(&self, state: &RunState) -> Option<Duration> {
         let deadline = duties::overlap_deadline(&self.worker().cluster(), state.login())?;
         Some(deadline.duration_since(clock::now()).try_into().unwrap_or_default())

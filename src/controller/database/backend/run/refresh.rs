@@ -85,7 +85,7 @@ impl Run<'_> {
         }
         self.job = Cow::Owned(live);
         // A request to end access may have just appeared. It needs a new session, in case the endpoint has moved.
-        if self.has_ending(state) && !connection.requires_new_login() {
+        if self.must_end_access(state) && !connection.requires_new_login() {
             connection.require_new_login();
             return Box::pin(self.refresh_inputs(connection, state)).await;
         }

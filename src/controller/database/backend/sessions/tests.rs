@@ -39,7 +39,7 @@ async fn an_old_session_is_used_only_if_its_own_server_is_full() {
     let (promoted, access) = server();
     let sessions = Sessions::default();
     let renew =
-        async |own, access| sessions.administrator(own, access, sessions.new_epoch(), IfRefused::Wait).await;
+        async |own, access| sessions.admin_session(own, access, sessions.new_epoch(), IfRefused::Wait).await;
     let (old, _) = renew(None, &former_access).await.unwrap();
     let _clients = [fill(&former, &former_access).await, fill(&promoted, &access).await];
 
@@ -50,7 +50,7 @@ async fn an_old_session_is_used_only_if_its_own_server_is_full() {
     old.access = access.clone();
     assert!(renew(None, &access).await.is_err(), "another caller's session");
     assert!(renew(Some(old), &access).await.is_err(), "the caller's own session");
-    assert!(sessions.administrator(None, &access, 0, IfRefused::Wait).await.is_err(), "an idle session");
+    assert!(sessions.admin_session(None, &access, 0, IfRefused::Wait).await.is_err(), "an idle session");
 }
 
 #[tokio::test]
@@ -59,9 +59,9 @@ async fn the_last_session_stays_open_and_goes_to_the_caller_that_waits() {
     let (server, access) = server();
     let sessions = Sessions::default();
     let take =
-        async |if_refused| sessions.administrator(None, &access, 0, if_refused).await.map(|taken| taken.0);
+        async |if_refused| sessions.admin_session(None, &access, 0, if_refused).await.map(|taken| taken.0);
     for admin in [take(IfRefused::Wait).await, take(IfRefused::Wait).await] {
-        sessions.give_back(Some(admin.unwrap()));
+        sessions.return_to_pool(Some(admin.unwrap()));
     }
     let surplus = sessions.take_surplus(&mut sessions.state.lock()).unwrap();
     assert!(sessions.take_surplus(&mut sessions.state.lock()).is_none());
@@ -74,14 +74,14 @@ async fn the_last_session_stays_open_and_goes_to_the_caller_that_waits() {
         while sessions.refused.try_lock().is_ok() {
             tokio::task::yield_now().await;
         }
-        sessions.give_back(Some(last));
+        sessions.return_to_pool(Some(last));
         assert!(sessions.take_idle(&mut sessions.state.lock()).is_none());
         std::future::pending::<()>().await;
     };
     tokio::select! {
-        taken = take(IfRefused::Wait) => sessions.give_back(Some(taken.unwrap())),
+        taken = take(IfRefused::Wait) => sessions.return_to_pool(Some(taken.unwrap())),
         () = give_back => {}
     }
-    assert!(sessions.new_administrator(&access).await.is_err());
+    assert!(sessions.new_admin_session(&access).await.is_err());
     assert_eq!(sessions.slots.pooled(), 1);
 }

@@ -20,7 +20,7 @@ impl Worker<'_> {
         // The dry run may wait for a slow admission webhook in the Tenant's namespace.
         let access = connection.access.clone();
         let check = Box::pin(self.check_delivery(&access.endpoint));
-        let Err(stop) = connection.lend_during(self.database.tenant_namespace(), check).await else {
+        let Err(stop) = connection.release_during(self.database.tenant_namespace(), check).await else {
             return Ok(());
         };
         match current.filter(|current| current.next.is_some()) {
@@ -31,6 +31,8 @@ impl Worker<'_> {
         }
     }
 
+    /// Checks that a new password could reach the Tenant's Secret: the credential store can deliver, the Tenant is valid, and
+    /// a dry run of the write succeeds. With OpenBao there is no dry run, because Covenant does not write the Secret itself.
     async fn check_delivery(&self, endpoint: &Endpoint) -> Result<(), Stop> {
         let Some(tenant) = self.tenant else { return Ok(()) };
         let backend = self.backend;

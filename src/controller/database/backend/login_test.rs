@@ -13,14 +13,14 @@ use crate::controller::database::postgres::{Login, PgError, PgErrorKind};
 use crate::format::sql::identifier;
 
 /// The server's answer to a login to the delivered database. The texts are for the status.
-pub(super) enum Trial {
+pub(super) enum LoginTest {
     Accepted,
     Refused(String),
     /// The attempt says nothing about access to the database.
     Inconclusive(String),
 }
 
-impl Trial {
+impl LoginTest {
     fn failure(&self) -> Option<&str> {
         match self {
             Self::Accepted => None,
@@ -30,35 +30,38 @@ impl Trial {
 }
 
 impl Worker<'_> {
+    /// The database that the Tenant's Secret names instead of its own, if `spec.delivery.database` asks for that.
     pub(super) fn shared_database(&self) -> Option<&str> {
         self.tenant?.shared_database(self.database)
     }
 
-    /// Completes the test of a login that the Tenant's own database has just accepted. Only a success lets the connection's
-    /// endpoint into the Secret.
-    pub(super) async fn try_as_delivered(
+    /// Tests credentials in the shared database, if the Tenant's Secret names one. The caller has already tested them in the
+    /// Tenant's own database. On success, records the endpoint as tested, which allows writing it to the Secret.
+    pub(super) async fn test_delivered_database(
         &self,
         connection: &mut Connection<'_>,
         user: &str,
         password: &Password,
-    ) -> Trial {
+    ) -> LoginTest {
         if let Some(database) = self.shared_database() {
             let result =
                 connection.log_in(&Login { user, password: password.expose(), database }).await.map(drop);
             connection.log_out().await;
             // The server checks the privilege to connect before a database's connection limit.
             if let Some(error) = result.err().filter(|error| !error.is_connection_limit()) {
-                return refusal(&error, database, &self.database.login_role)
-                    .map_or(Trial::Inconclusive(error.message), Trial::Refused);
+                return refusal_message(&error, database, &self.database.login_role)
+                    .map_or(LoginTest::Inconclusive(error.message), LoginTest::Refused);
             }
         }
         let endpoint = connection.access.endpoint.clone();
         self.backend.tested.lock().entry(self.uid().to_owned()).or_default().endpoint = Some(endpoint);
-        Trial::Accepted
+        LoginTest::Accepted
     }
 
-    /// Fails if a switch from `current` to the next login could cost the application its access. Returns true if neither login
-    /// has access, so that a reader still rotates while it waits for a grant.
+    /// Before a rotation switches to `user`, tests that role in the shared database that the Tenant's Secret may name.
+    ///
+    /// Returns false if the test passes. Returns true if it does not, but the `current` role is refused too: the application
+    /// has no access to lose, so the rotation may go on. Otherwise fails, because the switch could lock the application out.
     pub(super) async fn check_next_login(
         &self,
         connection: &mut Connection<'_>,
@@ -66,46 +69,48 @@ impl Worker<'_> {
         user: &str,
         password: &Password,
     ) -> Result<bool, Stop> {
-        let next = self.try_as_delivered(connection, user, password).await;
+        let next = self.test_delivered_database(connection, user, password).await;
         let Some(cause) = next.failure() else { return Ok(false) };
-        match self.try_as_delivered(connection, &current.username, &current.password).await {
-            Trial::Refused(_) => Ok(true),
-            Trial::Accepted | Trial::Inconclusive(_) => Err(Stop::Failed(
+        match self.test_delivered_database(connection, &current.username, &current.password).await {
+            LoginTest::Refused(_) => Ok(true),
+            LoginTest::Accepted | LoginTest::Inconclusive(_) => Err(Stop::Failed(
                 DatabaseReason::Provisioning,
                 format!("The next login, {user:?}, was tried. {cause}"),
             )),
         }
     }
 
-    /// Why the previous login of a reader must stay open: the shared database has not accepted the current one in `trial`, but
-    /// may still accept the previous one. `None` if closing that login takes nothing from the application.
+    /// Returns why a rotation must keep the previous role enabled: the new role has failed its `test` in the shared database,
+    /// while the previous role may still connect there. `None` if disabling the previous role costs the application no
+    /// access.
     pub(super) async fn handover_blocker(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
-        trial: &Trial,
+        test: &LoginTest,
     ) -> Result<Option<String>, Stop> {
-        let Some(cause) = trial.failure() else { return Ok(None) };
-        // Only a trial in a shared database can fail.
+        let Some(cause) = test.failure() else { return Ok(None) };
+        // Only a test in a shared database can fail.
         let Some(database) = self.shared_database() else { return Ok(None) };
         // Outside an overlap, there is no previous login.
         let Some(overlap) = &credential.rotation.overlap else { return Ok(None) };
         if credential.rotation.is_previous_unused {
             return Ok(None);
         }
-        // The previous password is not kept, so that login cannot be tried. The catalog has to answer for it.
-        if connection.administrator().await?.may_connect(&overlap.previous, database).await? {
+        // The previous password is not kept, so that login cannot be tried. Check its CONNECT privilege instead.
+        if connection.admin_session().await?.may_connect(&overlap.previous, database).await? {
             return Ok(Some(cause.to_owned()));
         }
         Ok(None)
     }
 
-    /// What `trial` says about the shared database, if anything.
-    pub(super) fn shared_access(&self, trial: Trial) -> Option<SharedDatabase> {
-        let refusal = match trial {
-            Trial::Accepted => None,
-            Trial::Refused(text) => Some(text),
-            Trial::Inconclusive(_) => return None,
+    /// Converts a test login to the shared database into a result for the status. `None` if the test was inconclusive, or the
+    /// Tenant uses no shared database.
+    pub(super) fn shared_access(&self, test: LoginTest) -> Option<SharedDatabase> {
+        let refusal = match test {
+            LoginTest::Accepted => None,
+            LoginTest::Refused(text) => Some(text),
+            LoginTest::Inconclusive(_) => return None,
         };
         Some(SharedDatabase { name: self.shared_database()?.to_owned(), refusal })
     }
@@ -113,7 +118,7 @@ impl Worker<'_> {
 
 /// The message for a login that the database `name` has refused, or `None` if the error is not about that database. The message
 /// has nothing but what the server told this login.
-fn refusal(error: &PgError, name: &str, owner: &str) -> Option<String> {
+fn refusal_message(error: &PgError, name: &str, owner: &str) -> Option<String> {
     let database = identifier(name);
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
