@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::Platform;
 
-const HALF_DONE: &str = "closed the logins and ended their sessions. The new password is still to come";
+const HALF_DONE: &str = "closed the logins and ended their sessions. The new password is not set yet";
 
 #[test]
 #[ignore = "slow"]

@@ -53,7 +53,8 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
     wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());
     world.start();
     assert!(
-        world.until_message(TENANT, "shop", "refuses the login").contains("sealed") && !world.logs_in(&first)
+        world.until_message(TENANT, "shop", "refuses the credentials").contains("sealed")
+            && !world.logs_in(&first)
     );
     platform.vault.unseal();
     world.lab.until_reason(TENANT, "shop", "Ready");

@@ -239,9 +239,9 @@ impl Worker<'_> {
         }
         let pids = first_of(pids.iter().map(i32::to_string), MAX_NAMED);
         let remedy = if self.database.has_started_drop() {
-            "A superuser of the server can end it."
+            "Ask a superuser to end it."
         } else {
-            "It may be waiting for a lock. Revoke again once it has finished, if the old password has leaked."
+            "It may be waiting for a lock. If the old password has leaked, revoke again once it has finished."
         };
         let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
         self.report_change_with_advice(

@@ -39,7 +39,7 @@ impl Worker<'_> {
         backend.credentials.check_delivery().await?;
         let waits = |cause: String| {
             let text = format!(
-                "The rotation waits, and the old password stays valid, because nothing can be delivered: {cause}"
+                "The rotation waits, and the old password stays valid, as the Secret cannot be written: {cause}"
             );
             Stop::Failed(DatabaseReason::CredentialStoreFailed, text)
         };

@@ -130,7 +130,9 @@ impl Worker<'_> {
             Lookup::Absent => Ok(None),
             Lookup::Failed(failure) => Err(unreadable(failure.to_string())),
             Lookup::Forbidden => Err(unreadable("the controller may not get it".to_owned())),
-            Lookup::NotServed | Lookup::NotInInput => Err(unreadable("its kind is not served".to_owned())),
+            Lookup::NotServed | Lookup::NotInInput => {
+                Err(unreadable("the API server does not serve this kind".to_owned()))
+            }
         }
     }
 

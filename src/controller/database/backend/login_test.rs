@@ -75,7 +75,7 @@ impl Worker<'_> {
             LoginTest::Refused(_) => Ok(true),
             LoginTest::Accepted | LoginTest::Inconclusive(_) => Err(Stop::Failed(
                 DatabaseReason::Provisioning,
-                format!("The next login, {user:?}, was tried. {cause}"),
+                format!("The new role {user:?} failed its test. {cause}"),
             )),
         }
     }
@@ -122,22 +122,23 @@ fn refusal_message(error: &PgError, name: &str, owner: &str) -> Option<String> {
     let database = identifier(name);
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
-            "The login may not connect to the database {database} of spec.delivery.database. Its owner adds this Tenant to \
-             spec.grants of its own Tenant. Where grants are not possible, as for an import, it gives the access by hand, \
-             starting with: GRANT CONNECT ON DATABASE {database} TO {};",
+            "The role may not connect to the database {database} of spec.delivery.database. Ask the team that owns the \
+             database to add this Tenant to spec.grants of their Tenant. Where that is not possible, as for an import, ask \
+             them to give access by hand, starting with: GRANT CONNECT ON DATABASE {database} TO {};",
             identifier(owner)
         ),
         PgErrorKind::Missing => format!(
-            "The database {database} of spec.delivery.database does not exist on this server. Use its name in PostgreSQL, which \
-             is the key database of its owner's Secret, or wait until it is created."
+            "The database {database} of spec.delivery.database does not exist on this server. Use its name in PostgreSQL, \
+             which is under the key \"database\" in the owning team's Secret, or wait until it is created."
         ),
         PgErrorKind::LoginNotAllowed => format!(
-            "The database {database} of spec.delivery.database refuses the login ({}). An administrator of the server admits \
-             it in pg_hba.conf, with the user +{owner} in a line for that database.",
+            "The database {database} of spec.delivery.database refuses the login ({}). Ask an administrator of the PostgreSQL \
+             server to allow it in pg_hba.conf, with the user +{owner} in a line for that database.",
             error.message
         ),
         PgErrorKind::DatabaseClosed | PgErrorKind::NotAvailable => format!(
-            "The database {database} of spec.delivery.database refuses the login. Ask an administrator of the server: {}",
+            "The database {database} of spec.delivery.database refuses the login. Ask an administrator of the PostgreSQL \
+             server about this error: {}",
             error.message
         ),
         _ => return None,

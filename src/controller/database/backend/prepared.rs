@@ -22,8 +22,8 @@ impl Worker<'_> {
         let session = connection.session()?;
         let found = session.prepared_role_change(&self.database.database, &[owner, &twin]).await.ok()??;
         let message = format!(
-            "{error}. A prepared transaction has changed a role, probably this one. Unless it is to be committed, a superuser \
-             runs in the database {}: ROLLBACK PREPARED {};",
+            "{error}. A prepared transaction changed a role, probably this one. Unless it must be committed, ask a superuser \
+             to run in database {}: ROLLBACK PREPARED {};",
             identifier(&found.database),
             literal(&found.gid)
         );

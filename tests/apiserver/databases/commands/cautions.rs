@@ -48,10 +48,10 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
     lab.tenant_for("shop", &database);
     let dry_run = format!("hand-back pgdb/{database} --dry-run");
     let alone = admin.output(&dry_run);
-    assert!(alone.code == 0 && !alone.out.contains("Also waiting"), "{}{}", alone.out, alone.err);
+    assert!(alone.code == 0 && !alone.out.contains("also waiting"), "{}{}", alone.out, alone.err);
 
     lab.tenant_for("moved", &database);
-    let named = format!("left without it: PostgreSQLTenant {}/moved. If", lab.namespace);
+    let named = format!("will not get it: PostgreSQLTenant {}/moved. If", lab.namespace);
     admin.run(&dry_run, 0, &named);
     admin.run("hand-back --all --dry-run", 0, &named);
     admin.run(&format!("hand-back pgdb/{database}"), 2, &named);
@@ -79,7 +79,7 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     lab.delete(TENANT, "shop");
     let warns = |user: &User| {
         let report = user.output(&format!("status pgt/shop -n {}", lab.namespace)).out;
-        assert!(report.contains("the deletion waits for the controller"), "{report}");
+        assert!(report.contains("the deletion has been waiting for the controller"), "{report}");
         assert!(report.contains(DROP) || !report.contains("drops the data"), "{report}");
         report.contains(DROP)
     };
@@ -170,8 +170,11 @@ mod nightly {
         let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}});
         world.lab.create(DATABASE, "old", &spec);
-        let message =
-            world.until_message(DATABASE, "old", "Put the right one into Secret covenant-credentials/old");
+        let message = world.until_message(
+            DATABASE,
+            "old",
+            "Put the right password into Secret covenant-credentials/old",
+        );
         assert!(
             message.contains("look for a trailing line break") && !message.contains("CANARY"),
             "{message}"

@@ -99,7 +99,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     let lock = world.open_session(&owner, "orders", "BEGIN; ALTER DATABASE orders CONNECTION LIMIT 50");
     world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
     let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
-        let note = world.until_message(TENANT, tenant, "is not admitted yet");
+        let note = world.until_message(TENANT, tenant, "has no CONNECT yet");
         assert_eq!(ready(&world.lab.get(TENANT, tenant)).unwrap().1, "Ready");
         assert!(!may_connect(world, ODD, tenant));
         note

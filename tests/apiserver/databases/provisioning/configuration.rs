@@ -73,7 +73,7 @@ fn a_server_that_cannot_be_used_says_why() {
             "ALTER ROLE administrator CONNECTION LIMIT 0;",
             Some("ALTER ROLE administrator CONNECTION LIMIT -1;"),
             "ServerUnreachable",
-            "three are needed",
+            "Covenant needs three connections",
         ),
     ] {
         world.sql("postgres", wrong);

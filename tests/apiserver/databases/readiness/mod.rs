@@ -65,7 +65,7 @@ fn a_password_that_is_set_and_cannot_be_stored_ends_readiness() {
     };
     world.lab.proxy.on_writes(usize::MAX, Fault::Answer(503), stores_current_password);
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
-    world.until_message(TENANT, "shop", "refuses the login in the delivered Secret");
+    world.until_message(TENANT, "shop", "refuses the credentials in the Secret");
     world.lab.proxy.clear();
     world.until_usable("shop");
 }

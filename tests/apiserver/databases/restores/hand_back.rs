@@ -301,7 +301,7 @@ fn an_import_that_was_restored_from_a_dump_is_confirmed_with_one_command() {
     world.sql("postgres", "DROP DATABASE dumped WITH (FORCE)");
     world.start();
     let lost = message(&lab.until_reason(TENANT, "dumped", "DatabaseLost"));
-    assert!(lost.contains("does not exist any more. If an administrator restores it"), "{lost}");
+    assert!(lost.contains("does not exist any more. If it is restored"), "{lost}");
     world.sql("postgres", "CREATE DATABASE dumped OWNER dumped");
     lab.follow(&world.until_message(TENANT, "dumped", "was dropped and created again"), "annotate");
     lab.until_reason(DATABASE, "dumped", "Bound");

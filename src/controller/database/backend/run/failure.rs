@@ -43,7 +43,7 @@ pub(super) fn record_refusal(results: &mut ActionResults, duty: Duty, message: S
 }
 
 fn grant_failure(cause: &str) -> Cause {
-    let message = format!("The last attempt has failed, and is repeated: {cause}");
+    let message = format!("The last attempt failed, and is retried: {cause}");
     Cause::Grant(Obstacle::new(GrantReason::GrantFailed, message))
 }
 

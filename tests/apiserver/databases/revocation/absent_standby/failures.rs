@@ -93,6 +93,6 @@ fn the_old_login_of_a_rotation_is_closed() {
 
         world.until_rotated("shop", "1");
         world.assert_login_replaced("shop", &old);
-        until_unconfirmed(world, "shop", r#"the end of the login of "shop""#);
+        until_unconfirmed(world, "shop", r#"disabling login for "shop""#);
     });
 }

@@ -56,7 +56,7 @@ fn a_revocation_finishes_on_the_primary_and_warns() {
         world.assert_login_replaced("shop", &leaked);
         assert_eq!(world.session_count(), "0");
         assert!(output.contains(WARNING), "{output}");
-        until_unconfirmed(world, "shop", r#"the end of the login of "shop"; the new password of "shop""#);
+        until_unconfirmed(world, "shop", r#"disabling login for "shop"; the new password of "shop""#);
 
         require_standby(&world.server, "");
         let output = revoke(world);

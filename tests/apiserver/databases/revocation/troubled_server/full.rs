@@ -34,7 +34,7 @@ fn the_last_session_of_a_full_server_is_kept_for_a_revocation() {
         let instance = inspect(&world);
 
         assert_eq!(ready(&instance).unwrap().0, "False");
-        assert!(message(&instance).contains("can still end access"), "{}", message(&instance));
+        assert!(message(&instance).contains("can still revoke access"), "{}", message(&instance));
         world.check_again("neighbour");
         assert_eq!(processes(&world, ADMINISTRATOR), kept);
 
