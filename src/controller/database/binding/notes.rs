@@ -26,6 +26,13 @@ impl From<String> for Note {
     }
 }
 
+/// Adds a missing full stop to a message that a note will follow. A message with a command gets none, because the reader
+/// might copy it with the command.
+pub(super) fn end_sentence(message: &str) -> String {
+    let lacks_stop = message.ends_with(|last: char| last.is_alphanumeric() || matches!(last, '"' | ')'));
+    if lacks_stop && commands::split(message).is_none() { format!("{message}.") } else { message.to_owned() }
+}
+
 /// Joins `message` and its notes. A reader should have one thing to run, so advice is left out after another command.
 pub(super) fn render(message: &str, notes: &[Note]) -> String {
     let mut rendered = message.to_owned();

@@ -8,8 +8,8 @@ use super::observation::Observation;
 use super::step::{EventReason, Operation, Status, Step, StepName};
 use super::texts;
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, InstanceReason, READY, ReachabilityReason,
-    TenantReason,
+    Condition, ConditionStatus, DatabaseCondition, DatabaseReason, InstanceReason, MAX_MESSAGE_BYTES, READY,
+    ReachabilityReason, TenantReason,
 };
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
@@ -50,7 +50,12 @@ impl<R: Copy> Ready<R> {
 
     /// The message with its notes.
     pub(super) fn text(&self) -> String {
-        notes::render(&self.message, &self.notes)
+        let text = notes::render(&self.message, &self.notes);
+        // The full stop before the first note must not push the last one over the limit.
+        if self.notes.is_empty() || text.len() >= MAX_MESSAGE_BYTES {
+            return text;
+        }
+        notes::render(&notes::end_sentence(&self.message), &self.notes)
     }
 }
 

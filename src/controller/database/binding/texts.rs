@@ -85,8 +85,8 @@ fn tenant(tenant: &TenantRef) -> String {
 const IF_DELETED: &str = "If you have deleted a Tenant with the policy Delete and need its data, tell the platform team at \
     once.";
 
-pub(super) const STATUS_WAS_RESTORED: &str = "The status came from a former PostgreSQLTenant of this name, and was discarded. \
-    The next step appears here in a moment.";
+pub(super) const STATUS_WAS_RESTORED: &str = "Covenant discarded this tenant's status, because it was restored from a \
+    former PostgreSQLTenant of this name. Check the status again in a moment.";
 
 pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
     let WantedSecret { namespace, name, .. } = wanted;
@@ -99,8 +99,8 @@ pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
 
 pub(super) fn superseded(unused: &str) -> String {
     format!(
-        "The PostgreSQLDatabase of a former PostgreSQLTenant of this name exists, so the unprovisioned {} is being deleted. The \
-         next step appears here in a moment.",
+        "A former PostgreSQLTenant of this name already has a PostgreSQLDatabase. Covenant is therefore deleting {}, which \
+         it had created for this tenant but never provisioned. Check the status again in a moment.",
         database(unused)
     )
 }
@@ -111,10 +111,10 @@ pub(super) fn not_bindable(name: &str) -> String {
         target: &database(name),
         step: "bind",
         sure: "it does not exist, is not verified, is not free, or its Instance is not Ready",
-        unsure: "from this namespace which of these applies",
+        unsure: "which applies, because tenants are not shown the cause",
         check: &format!(
-            "{IF_DELETED} Check that spec.databaseRef has the object's name and not the name in PostgreSQL, or ask the \
-             platform's administrators. The tenant is bound automatically once possible"
+            "{IF_DELETED} Check that spec.databaseRef has the name of the Kubernetes object, not the database's name in \
+             PostgreSQL, or ask the platform team. The tenant is bound automatically as soon as that is possible"
         ),
     }
     .text()
@@ -122,19 +122,23 @@ pub(super) fn not_bindable(name: &str) -> String {
 
 pub(super) fn instance_not_found(name: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{name}\" does not exist. Correct spec.provision.instanceRef.name, or ask the platform's \
-         administrators for the name of an Instance."
+        "PostgreSQLInstance \"{name}\" does not exist. Correct spec.provision.instanceRef.name, or ask the platform team \
+         for the name of an Instance."
     )
 }
 
 pub(super) fn instance_gone(name: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{name}\" of the database does not exist any more; ask the platform's administrators."
+        "PostgreSQLInstance \"{name}\", which this tenant's database is on, does not exist any more. Ask the platform team \
+         for help."
     )
 }
 
 pub(super) fn instance_deleting(name: &str) -> String {
-    format!("PostgreSQLInstance \"{name}\" is being deleted and takes no new tenants; name another one.")
+    format!(
+        "PostgreSQLInstance \"{name}\" is being deleted and accepts no new tenants. Set \
+        spec.provision.instanceRef.name to another Instance."
+    )
 }
 
 /// The message for a Tenant whose database or role name is reserved by another Database.
@@ -145,14 +149,14 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let choose = match (target, claim.kind) {
         (Target::Existing { .. } | Target::Invalid, _) => "",
         (_, ClaimKind::Database) => {
-            ". If you do not need its data, choose another name in spec.provision.database"
+            ". If you do not need that data, choose another name in spec.provision.database"
         }
         (_, ClaimKind::Role) => {
-            ". If you do not need its data, choose another name in spec.provision.loginRole"
+            ". If you do not need that data, choose another name in spec.provision.loginRole"
         }
     };
     let question = if matches!(claim.state, ClaimState::Taken(Holder::Rival(_))) {
-        "which PostgreSQLDatabase has it. If its data is yours, they can move it; see \
+        "which PostgreSQLDatabase reserves it. If its data is yours, they can move it; see \
          docs/postgresql-change.md#move-it-to-another-namespace"
             .to_owned()
     } else {
@@ -162,10 +166,8 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
         target: &claimed(claim),
         step: "reserve",
         sure: "this name is taken",
-        unsure: "whether it is in use, or was kept after its tenant's deletion",
-        check: &format!(
-            "{IF_DELETED} To check which it is, ask the platform's administrators {question}{choose}"
-        ),
+        unsure: "whether the name is in use, or belongs to data that was kept from a deleted tenant",
+        check: &format!("{IF_DELETED} To check who has the name, ask the platform team {question}{choose}"),
     }
     .text()
 }
@@ -177,11 +179,8 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
         target: &claimed(claim),
         step: "reserve",
         sure: "another PostgreSQLDatabase holds the name now. The tenant stays bound and keeps its Secret",
-        unsure: "which of the two the data belongs to",
-        check: &format!(
-            "Ask the platform's administrators to check the message of {}",
-            database(&lost.metadata.name)
-        ),
+        unsure: "which PostgreSQLDatabase owns the data",
+        check: &format!("Ask the platform team to check the message of {}", database(&lost.metadata.name)),
     }
     .text()
 }
@@ -202,10 +201,10 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> 
             "status.databaseRef of this tenant names {recorded}, and spec.tenantRef of {carrying} names this tenant. Nothing \
              is delivered or created"
         ),
-        unsure: "which record is right",
-        check: "Ask the platform's administrators to check which database is yours, and to put the tenant back into its \
-                spec.tenantRef. If there is none, delete this tenant and make a new one, which starts empty. With \
-                reclaimPolicy Delete, that can drop a database that names this one",
+        unsure: "which field is right",
+        check: "Ask the platform team to check which database is yours, and to put the tenant back into its \
+            spec.tenantRef. If there is none, delete this tenant and make a new one, which starts empty. With \
+            reclaimPolicy Delete, deleting it can drop a database that names this tenant",
     }
     .text()
 }
@@ -217,17 +216,17 @@ pub(super) fn differs(name: &str, fields: &[&str]) -> String {
         step: "use",
         sure: &format!("it is meant for this tenant, but differs in {}", fields.join(", ")),
         unsure: "whether the tenant's spec was changed, or the PostgreSQLDatabase was created by hand",
-        check: "Undo any change of the tenant's spec; a new tenant would not get the data. If it never had this \
-                database, ask the platform's administrators to check the PostgreSQLDatabase",
+        check: "If you changed the spec, revert it; a new tenant would not get the data. If this tenant never had this \
+            database, ask the platform team to check the PostgreSQLDatabase",
     }
     .text()
 }
 
 pub(super) fn lost(name: &str) -> String {
     format!(
-        "This tenant was bound to {}, which is gone. It is not created again, and the Secret was left as it is. If the \
-         PostgreSQLDatabase is restored from a backup, this message shows how to get it back. Otherwise, ask the platform's \
-         administrators, because the data may still be on the server. Deleting this tenant deletes its Secret, and a new \
+        "This tenant was bound to {}, which is gone. Covenant will not recreate it, and the Secret was left as it is. If \
+         the PostgreSQLDatabase is restored from a backup, this status will say how to get it back. Otherwise, ask the \
+         platform team, because the data may still be on the server. Deleting this tenant deletes its Secret, and a new \
          tenant gets the data only with their help.",
         database(name)
     )
@@ -235,8 +234,9 @@ pub(super) fn lost(name: &str) -> String {
 
 pub(super) fn identity_changed(instance: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{instance}\" is not the one that the database was on: it was deleted and created again, or another \
-         server answers at its endpoint. Nothing on it is trusted or changed until an administrator has decided."
+        "PostgreSQLInstance \"{instance}\" was deleted and created again, or a different PostgreSQL server now answers at \
+         its endpoint. Covenant does not trust or change anything on that server until it is confirmed. Ask a resource \
+         administrator to check whether it is the right one."
     )
 }
 
@@ -250,21 +250,21 @@ pub(super) fn for_team(message: &str, tenant: &Tenant) -> String {
     }
     // A Tenant that has never had its Secret cannot revoke the password.
     if commands::has_shell_command(message) {
-        return format!("Tell the platform's administrators: {message}");
+        return format!("Tell the platform team: {message}");
     }
     message.to_owned()
 }
 
 /// The message for a write that the API server refused. `what` names the step, and `message` is the API server's error.
 pub(super) fn refused(what: &str, message: &str) -> String {
-    format!("{what} was refused: {}. It is tried again.", foreign(message))
+    format!("{what} was refused: {}. Covenant retries.", foreign(message))
 }
 
-pub(super) const TIMED_OUT: &str = "A write timed out, probably because an admission webhook is slow or down. It is retried \
-    automatically.";
+pub(super) const TIMED_OUT: &str = "A write to the API server timed out, probably because an admission webhook is slow or \
+    down. It is retried automatically.";
 
-pub(super) const UNAVAILABLE: &str = "Admission is unavailable: could not determine whether the binding is allowed. It is \
-    retried automatically.";
+pub(super) const UNAVAILABLE: &str = "Admission is unavailable, so Covenant could not determine whether this tenant may be \
+    bound to its PostgreSQLDatabase. Covenant retries automatically.";
 
 pub(super) fn binding(name: &str) -> String {
     format!(
@@ -274,7 +274,10 @@ pub(super) fn binding(name: &str) -> String {
 }
 
 pub(super) fn binding_complete(name: &str) -> String {
-    format!("Bound to {}. The database is being created or checked; the Secret follows.", database(name))
+    format!(
+        "Bound to {}. The database is being created or checked; the Secret follows when that is done.",
+        database(name)
+    )
 }
 
 /// The message for a Tenant that is bound to a Database whose PostgreSQL server cannot be used yet. `message` gives the
@@ -289,37 +292,39 @@ pub(super) fn waits_for_server(message: &str) -> String {
 /// The message for a Tenant whose Instance is not Ready. `reason` and `message` are the Instance's.
 pub(super) fn instance_not_ready(name: &str, reason: &str, message: &str) -> String {
     format!(
-        "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the Secret follows as soon as it is. Tell the platform's \
-         administrators: {}",
+        "PostgreSQLInstance \"{name}\" is not Ready ({reason}), and the Secret follows as soon as it is. Tell the platform \
+         team: {}",
         from_server(message)
     )
 }
 
 pub(super) fn shared_database_untried(name: &str) -> String {
     format!(
-        "The Secret is delivered. Its login is still to be tried in the database \"{name}\" of spec.delivery.database."
+        "The Secret is delivered, but is not yet tested against the database \"{name}\" in spec.delivery.database."
     )
 }
 
-pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint and CA until its login works with those of the PostgreSQLInstance.";
+pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint and CA until its credentials work with \
+    the Instance's new ones.";
 
-pub(super) const UNTESTED: &str = "The password in the Secret or the stored one has changed. The Secret stays as it is \
-    until Covenant has logged in with the stored one.";
+pub(super) const UNTESTED: &str = "The password has changed, either in the Secret or in Covenant's credential store. \
+    Covenant leaves the Secret as it is until it has logged in with the password from the store.";
 
 pub(super) fn extension_to_come(name: &str) -> String {
     format!("The Secret is delivered. The extension \"{name}\" is still to be installed.")
 }
 
 pub(super) fn delivered(secret: &str) -> String {
-    format!("The credential was tried and is delivered in Secret \"{secret}\".")
+    format!("The credentials were tested, and are in Secret \"{secret}\".")
 }
 
 pub(super) const PASSWORD_NOT_DELIVERED: &str =
-    "The password was replaced on the server, and the new one is not in the Secret yet. It is tried again.";
+    "The password was replaced on the server, and the new one is not in the Secret yet. Covenant retries.";
 
 /// `cause` says why the last attempt has failed, if there was one.
 pub(super) fn login_ended(cause: Option<&str>) -> String {
-    let text = "Covenant has ended the former password, and has not logged in with a new one yet. It is tried again.";
+    let text =
+        "Covenant has disabled the old password, and has not logged in with a new one yet. Covenant retries.";
     match cause {
         Some(cause) => format!("{text} The last attempt failed: {}", foreign(cause)),
         None => text.to_owned(),
@@ -329,17 +334,18 @@ pub(super) fn login_ended(cause: Option<&str>) -> String {
 /// The message for a Tenant that was not Ready, and whose login or Secret cannot be checked now.
 pub(super) fn not_verified(cause: &str) -> String {
     from_server(&format!(
-        "The Tenant is Ready once its login and its Secret are verified, which has to wait: {cause}"
+        "The Tenant is not Ready, because its credentials and Secret cannot be checked now: {cause}"
     ))
 }
 
 pub(super) fn grant_has_ended(name: &str) -> String {
     format!(
-        "The grant for the database \"{name}\" of spec.delivery.database has ended. Its owner can add it to spec.grants again."
+        "Access to the database \"{name}\" in spec.delivery.database has ended. Ask the team that owns the database to add \
+         this Tenant to spec.grants again."
     )
 }
 
 pub(super) const REVOCATION_UNCONFIRMED: &str =
     "A revocation was requested, and the Secret has no new password yet.";
 
-pub(super) const SERVER_REACHED: &str = "The server of the database answers.";
+pub(super) const SERVER_REACHED: &str = "The PostgreSQL server is reachable.";

@@ -39,7 +39,7 @@ fn ending(planner: &Planner<'_>) -> Option<Condition> {
         None if planner.graph.bound_tenant(database).is_some() => return None,
         None => GrantReason::GrantPending,
     };
-    let message = format!("A guest may still have its access. {}", cause.message());
+    let message = format!("Other tenants may retain access. {}", cause.message());
     let wanted = Wanted { type_: ENDING, status: ConditionStatus::True, reason: reason.as_str(), message };
     merged(&database.status.conditions, [wanted], database.metadata.generation, planner.now)
         .into_iter()

@@ -85,7 +85,7 @@ fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let phase = planner.tenant.phase().unwrap_or(TenantPhase::Pending);
-            let text = texts::refused("A step of the binding", message);
+            let text = texts::refused("A write that is needed to bind the tenant to its database", message);
             Break(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
         Some(Outcome::TimedOut) => Break(planner.timed_out()),

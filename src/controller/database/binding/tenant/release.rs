@@ -37,7 +37,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return report_releasing(planner, &texts::held_by_finalizers(&tenant.metadata.finalizers));
     }
     if let Some(message) = REQUIRED_STEPS.into_iter().find_map(|step| context.failure(step)) {
-        let message = texts::refused("The tenant is being deleted, and a step of that", message);
+        let message = texts::refused("A write that is needed to delete the tenant", message);
         return report_releasing(planner, &message).or_wait();
     }
     if context.crds == Crds::NotRead {

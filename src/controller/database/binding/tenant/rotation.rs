@@ -11,6 +11,7 @@ use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
+use crate::controller::database::binding::notes::end_sentence;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
@@ -21,15 +22,16 @@ use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
 
-const IMPORT: &str = "Covenant never changes the password of an imported database. Ask the platform team to set it on \
-    the server and where the PostgreSQLDatabase points.";
+const IMPORT: &str = "Covenant never changes an imported database's password. Ask the platform team to set it on the \
+    server and where the Database's credentialRef points.";
 
 const NOT_ROTATED: &str = "the requested rotation is not done.";
 
 const NOT_DELIVERED: &str = "the revocation is complete once the new password is delivered.";
 
-const NOT_CONFIRMED: &str = "the requested revocation is confirmed only once the Secret is delivered. After a restore, \
-    it may be an old request that needs nothing. To end access before that, an administrator revokes the password of the PostgreSQLDatabase.";
+const NOT_CONFIRMED: &str = "the requested revocation cannot be confirmed until the Secret is delivered. After a restore, \
+    the request may be old and already done. To end access now, ask a resource administrator to revoke the \
+    PostgreSQLDatabase's password.";
 
 /// The Database of a Tenant that has had a Secret, if the two name each other.
 fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
@@ -70,7 +72,7 @@ pub(super) fn with_requests(
         status.conditions = conditions(planner, database, &status);
     }
     if let Some(change) = pending_change(planner, &status, &ready) {
-        ready.message = ready.text();
+        ready.message = end_sentence(&ready.text());
         ready.notes.clear();
         change.append_to(&mut ready.message);
         change.record(
@@ -207,7 +209,7 @@ fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
     let observation = &planner.context.observation;
     // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
     if let Observation::Failed { reason: DatabaseReason::CredentialRefused, message } = observation {
-        let message = format!("The logins are not verified: {}", texts::from_server(message));
+        let message = format!("The roles are not verified: {}", texts::from_server(message));
         return Some((RotationReason::RotationBlocked, message));
     }
     // The server may be unusable for new databases, and still have carried the request out.
@@ -215,13 +217,19 @@ fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
     if verification.rotation_waits.is_some() {
         return None;
     }
-    Some((RotationReason::Complete, "Only the delivered login is open.".to_owned()))
+    Some((
+        RotationReason::Complete,
+        "Of this tenant's roles, only the one in the Secret can log in.".to_owned(),
+    ))
 }
 
 /// Says whether the new login of a rotation that has begun is in the Secret.
 fn progress_of_delivery(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> Progress {
     if has_overlap(status) && !tenant.requests.wants_rotation(&status.answered()) {
-        (RotationReason::OverlapRunning, "The new login is delivered. The old one is still open.".to_owned())
+        (
+            RotationReason::OverlapRunning,
+            "The Secret has the new credentials. The old credentials still work.".to_owned(),
+        )
     } else {
         (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned())
     }
@@ -246,8 +254,8 @@ pub(super) fn note(
     }
     if tenant.rotation.is_none() && tenant.requests.wants_rotation(&answered) {
         return Some(format!(
-            "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} for a \
-             rotation without failed logins. Or an administrator replaces the password at once: {}",
+            "the annotation {ROTATE_ANNOTATION} has no effect on a tenant without spec.rotation. Add spec.rotation: {{}} \
+             to rotate without failed logins, or ask a resource administrator to reset the password now: {}",
             Request::Rotate.on_database(&database.metadata.name)
         ));
     }

@@ -91,5 +91,5 @@ fn a_check_that_finds_the_fault_gives_its_advice() {
 #[test]
 fn a_check_that_passes_leaves_no_earlier_cause() {
     let step = plan(&guest(), LoginResult::of(&verified()), verified());
-    assert!(message(&step).contains("is still to be tried"), "{}", message(&step));
+    assert!(message(&step).contains("is not yet tested against"), "{}", message(&step));
 }

@@ -126,7 +126,7 @@ fn conflict_is_reported_once_and_names_no_other_tenant() {
     assert!(!text.contains("d5") && text.contains("spec.provision.loginRole"), "{text}");
     let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
     let text = message(&plan_tenant(&role_taken(existing, ClaimState::Free), now()));
-    assert!(!text.contains("spec.provision") && text.contains("ask the platform's administrators"), "{text}");
+    assert!(!text.contains("spec.provision") && text.contains("ask the platform team"), "{text}");
     let pending = done(world, &step).tenant;
     assert_eq!(
         tenant_step(&role_taken(alone(pending), ClaimState::Free)),
@@ -214,7 +214,11 @@ fn refused_release_step_is_reported_once() {
     assert_eq!(tenant_step(&after(StepName::RemoveTenantFinalizer, Outcome::Unavailable, world())), "Wait");
     let refused = after(StepName::RemoveTenantFinalizer, refused(), world());
     let step = plan_tenant(&refused, now());
-    assert!(message(&step).contains("a step of that was refused: exceeded quota"), "{}", message(&step));
+    assert!(
+        message(&step).contains("needed to delete the tenant was refused: exceeded quota"),
+        "{}",
+        message(&step)
+    );
     assert_eq!(tenant_step(&done(refused, &step)), "Wait", "it is said once");
 }
 

@@ -12,13 +12,14 @@ use crate::controller::database::objects::Database;
 use crate::format::sql::identifier;
 use crate::rules::{commands, text};
 
-pub(crate) const DROP_QUEUED: &str = "it has no connection to the server yet";
+pub(crate) const DROP_QUEUED: &str = "Covenant has no connection to the server yet";
 
-pub(crate) const CRDS_UNREADABLE: &str = "The database is dropped only if Covenant's CustomResourceDefinitions are not being \
-    deleted, and they cannot be read. This is retried. If it persists, check that the controller may get customresourcedefinitions.";
+pub(crate) const CRDS_UNREADABLE: &str = "The drop is waiting, because Covenant cannot read its CustomResourceDefinitions \
+    to check that they are not being deleted. Covenant retries. If this persists, ask a cluster administrator to check \
+    that the controller may get customresourcedefinitions.";
 
-pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Secret is removed first. If that takes long, see \
-    whether the ExternalSecrets of its namespace can be listed and deleted.";
+pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Secret is removed first. If that takes long, \
+    check whether the ExternalSecrets of its namespace can be listed and deleted by the controller.";
 
 /// Opens `message` with the warning if a drop is pending.
 pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
@@ -29,7 +30,7 @@ pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
 /// the cause, that stays the only one.
 pub(super) fn with_abandon_command(message: &str, database: &Database) -> String {
     let command = format!(
-        "{message} That needs the verb reopen: kubectl annotate pgdb {} {}=true",
+        "{message} That needs RBAC verb reopen: kubectl annotate pgdb {} {}=true",
         database.metadata.name,
         names::ABANDON_ANNOTATION
     );
@@ -39,7 +40,7 @@ pub(super) fn with_abandon_command(message: &str, database: &Database) -> String
 /// Ends the advice to abandon a drop. One that has started may have got further than Covenant has seen.
 fn what_stays(database: &Database) -> String {
     let data = if database.has_started_drop() { "any remaining data" } else { "the data" };
-    format!("set the annotation abandon; {data} then stays, and perhaps the password.")
+    format!("set the annotation abandon, which keeps {data} and maybe the password.")
 }
 
 /// Ends `message` as a sentence. It may end in an SQL statement, so no full stop is added after a semicolon.
@@ -51,8 +52,8 @@ fn sentence(message: &str) -> String {
 /// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
 pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     let message = format!(
-        "{DROP_PENDING} The drop of the database \"{}\" waits, and its password may still work. Removing the cause finishes it \
-         for good: {} To stop it, or if its PostgreSQL server will not come back, {}",
+        "{DROP_PENDING} The drop is waiting; the password may still work. Database \"{}\" will be dropped for good once \
+         this is solved: {} To cancel, or if the PostgreSQL server will not come back, {}",
         database.database,
         sentence(cause),
         what_stays(database)
@@ -64,10 +65,10 @@ pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
 pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) -> String {
     let cause = sentence(cause);
     let message = if is_data_gone {
-        format!("The drop is not complete. {cause} To leave the rest, set the annotation abandon.")
+        format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
         format!(
-            "{DROP_PENDING} The drop is blocked; whatever unblocks it finishes it for good. {cause} To stop it instead, {}",
+            "{DROP_PENDING} The drop is blocked; unblocking it deletes the data for good. {cause} To cancel the drop, {}",
             what_stays(database)
         )
     };
@@ -79,13 +80,13 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
     let Database { database: name, login_role, .. } = own;
     let outcome = if is_data_gone { "Nothing was dropped" } else { "The data was kept" };
     let password = if spared.import_needs_password {
-        "The import needs the new password, because Covenant did not find the current one in its credential \
+        "The import needs the new password, because Covenant did not find the current one in the import's credentials \
          (docs/postgresql-duplicates.md#give-an-import-a-new-password)."
     } else {
         "The password stays valid."
     };
     let message = format!(
-        "{outcome}, despite reclaimPolicy Delete: a PostgreSQLDatabase on PostgreSQLInstance \"{}\", which leads to the same \
+        "{outcome}, despite reclaimPolicy Delete: a PostgreSQLDatabase on PostgreSQLInstance \"{}\", which is the same \
          server, also names the database \"{name}\" or its role \"{login_role}\". {password}",
         spared.instance
     );
@@ -93,15 +94,15 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
         return message;
     }
     format!(
-        "{message} The database refuses connections. To open it, an administrator of the server runs: ALTER DATABASE {} \
-         ALLOW_CONNECTIONS true;",
+        "{message} The database refuses connections. To allow them, ask an administrator of the PostgreSQL server to run: \
+         ALTER DATABASE {} ALLOW_CONNECTIONS true;",
         identifier(name)
     )
 }
 
 /// The administrators' version of [`spared`].
 pub(crate) fn spared_event(message: &str, spared: &Spared) -> String {
-    format!("The drop was spared for {}. {message}", database(&spared.other))
+    format!("{} prevented the drop. {message}", database(&spared.other))
 }
 
 /// The message of a spared Database whose deletion waits. Each attempt decides again whether to spare it.
@@ -126,16 +127,17 @@ pub(crate) fn cannot_drop(undropped: &Database) -> String {
         target: &database(&undropped.metadata.name),
         step: "drop the data of",
         sure: "provisioning had begun, but the server has not been contacted. Nothing was dropped",
-        unsure: "what exists on the server and in the credential store",
-        check: "Check both. To let the object go, set the annotation abandon; the data then stays, and perhaps the password",
+        unsure: "what exists on the PostgreSQL server and in the credential store",
+        check: "Check both. To finish the deletion without a drop, set the annotation abandon, which keeps the data and \
+            maybe the password",
     };
     with_drop_warning(true, &conflict.text())
 }
 
 pub(crate) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message: &str) -> String {
     let text = format!(
-        "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. It is tried again; \
-         an administrator can also delete it. Either drops the data for good, unless the annotation abandon is set first.",
+        "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. Covenant retries, or \
+         you can delete it yourself. Either drops the data for good, unless the annotation abandon is set first.",
         tenant(bound),
         foreign(message)
     );
@@ -165,9 +167,9 @@ pub(crate) fn releasing(bound: &TenantRef, awaits_drop: bool) -> String {
 /// The message of a Tenant whose own Database is being deleted.
 pub(crate) fn database_deleting(own: &Database) -> String {
     let text = format!(
-        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform's \
-         administrators first. Otherwise, create the tenant again. It does not get the old data, and reclaimPolicy Delete \
-         drops that for good.",
+        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform team first. \
+         Otherwise, recreate the tenant. The new tenant will not get the old data, which reclaimPolicy Delete drops for \
+         good.",
         database(&own.metadata.name)
     );
     with_drop_warning(own.awaits_drop(), &text)
@@ -184,21 +186,21 @@ pub(crate) fn former_is_being_deleted(former: &Database) -> String {
     // Only the Database's planner knows whether a drop that has started is past the data.
     from_server(&match stored.strip_prefix(DROP_PENDING) {
         Some(progress) if former.awaits_drop() => {
-            format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform's administrators:{progress}")
+            format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform team:{progress}")
         }
         // The stored message is from before the annotation abandon, or from before the deletion.
         Some(_) => format!("{waits}."),
         None if former.awaits_drop() && !former.has_started_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty.")
         }
-        None => format!("{waits}. If that takes long, tell the platform's administrators: {stored}"),
+        None => format!("{waits}. If that takes long, tell the platform team: {stored}"),
     })
 }
 
 /// The message for a recreated Tenant whose `spec.databaseRef` names its predecessor's Database, which awaits its drop.
 pub(crate) fn former_is_dropped(former: &Database) -> String {
     let text = format!(
-        "{} of a former tenant of this name is being deleted, so it cannot be bound. Tell the platform's administrators.",
+        "{} of a former tenant of this name is being deleted, so it cannot be bound. Tell the platform team.",
         database(&former.metadata.name)
     );
     let is_warned = former.message().is_some_and(|stored| stored.starts_with(DROP_PENDING));

@@ -24,7 +24,7 @@ pub(in super::super) fn blocked_duty(
         }
         PasswordChangeReason::RevocationPending => NOT_REVOKED,
         PasswordChangeReason::NewPasswordPending => "the new password is not verified yet",
-        PasswordChangeReason::RetirementPending => "an old login is still open",
+        PasswordChangeReason::RetirementPending => "an old role stays enabled",
     };
     let cause = foreign_within(cause, CAUSE_BYTES);
     let is_repeated = message.contains(cause.trim_end_matches(['.', '…']));
@@ -36,7 +36,7 @@ pub(in super::super) fn blocked_duty(
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits for the revocation. Giving that up can leave the password valid, or the login closed. To do so, \
+        "The deletion waits for the revocation. Skipping it may leave the password valid or the role disabled. To skip it, \
          set the annotation abandon.",
         database,
     )
@@ -44,8 +44,8 @@ pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits until the grants have ended; the condition GrantsEnding says why they have not. To give that \
-         up and leave the access, set the annotation abandon.",
+        "The deletion waits until the grants have ended; see the condition GrantsEnding. To stop waiting and leave other \
+         tenants their access, set the annotation abandon.",
         database,
     )
 }
@@ -53,10 +53,10 @@ pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
 /// The Event for a Database that is gone with an unfinished revocation. `kept` says what became of its data.
 pub(crate) fn revocation_given_up(kept: Option<&str>, has_closed_logins: bool) -> String {
     let revocation = if has_closed_logins {
-        "The revocation has closed the logins, but set no new password."
+        "The revocation disabled the roles, but set no new password."
     } else {
-        "The revocation was not completed: unless the logins were closed already, the password stays valid until an \
-         administrator of the server changes it."
+        "The revocation did not finish: unless login was disabled, the password stays valid until an administrator of the \
+         PostgreSQL server changes it."
     };
     kept.map_or_else(|| revocation.to_owned(), |kept| format!("{kept} {revocation}"))
 }
@@ -71,6 +71,6 @@ pub(crate) fn lock_out_given_up(kept: Option<&str>) -> String {
 
 /// The Event for a Database that is gone although its grants have not ended. `kept` says what else was left.
 pub(crate) fn grants_given_up(kept: Option<&str>) -> String {
-    let grants = "Its grants were not ended: a guest may keep its access until an administrator of the server revokes it.";
+    let grants = "Other tenants may keep their granted access until an administrator of the PostgreSQL server revokes it.";
     kept.map_or_else(|| grants.to_owned(), |kept| format!("{kept} {grants}"))
 }

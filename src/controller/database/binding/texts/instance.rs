@@ -7,7 +7,7 @@ use crate::rules::text;
 pub(crate) const SERVER_UNOBSERVED: &str = "The server has not been contacted.";
 
 pub(crate) const SERVER_READY: &str =
-    "The server was reached, identified, and grants the rights that are needed.";
+    "The server is reachable and identified. The admin role has enough rights.";
 
 pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> String {
     let mut parts = Vec::new();
@@ -28,9 +28,9 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
 /// sanitized.
 pub(crate) fn another_server(name: &str, known: &str, found: &str) -> String {
     format!(
-        "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another server, \
-         or its data went through pg_upgrade or was restored. Nothing on it is trusted or changed. Check which server it \
-         is. If it is the right one: kubectl annotate --overwrite pgi {name} {}={found}",
+        "The server at the endpoint has the system identifier \"{found}\", not \"{known}\" as recorded: it is another \
+         server, or its data went through pg_upgrade or was restored. Covenant does not trust or change anything on it. \
+         Check which server it is. If it is the right one, confirm it: kubectl annotate --overwrite pgi {name} {}={found}",
         names::CONFIRMED_SERVER_ANNOTATION
     )
 }

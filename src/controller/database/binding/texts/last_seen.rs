@@ -16,13 +16,11 @@ pub(crate) fn last_seen(reason: TenantReason, cause: &str) -> String {
             "an extension of spec.extensions was not installed"
         }
         TenantReason::DatabaseNotAccessible => {
-            "the login had no verified access to the database of spec.delivery.database"
+            "the role had no verified access to the database in spec.delivery.database"
         }
         TenantReason::ConnectionNotSecure => "the server's certificate could not be verified",
-        TenantReason::SecretNameTaken => "a foreign Secret had the name of this tenant's",
+        TenantReason::SecretNameTaken => "an unrelated Secret had the requested name",
         _ => "the Secret was not up to date",
     };
-    from_server(&format!(
-        "{LAST_SEEN} {fault}. That may have changed, but the last check has failed: {cause}"
-    ))
+    from_server(&format!("{LAST_SEEN} {fault}. Covenant could not check whether that is still true: {cause}"))
 }

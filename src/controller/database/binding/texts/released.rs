@@ -46,44 +46,47 @@ pub(crate) fn released(
     };
     if is_awaited {
         return format!(
-            "{former} is gone, and {state} A new tenant of this name waits for a hand-back. If it belongs to the same team: \
+            "{former} is gone, and {state} A new tenant of this name wants the database. If it is the same team's, run: \
              covenant hand-back pgdb/{name}"
         );
     }
     format!("{former} is gone, and {state}{next_step}")
 }
 
-const SAME_TEAM: &str = "whether both belong to the same team";
+const SAME_TEAM: &str = "whether the same team owns both tenants";
 
 pub(crate) fn kept_from_former_tenant(name: &str) -> String {
     let check = format!(
-        "An administrator checks that, and gives it to this tenant with its data and password: covenant hand-back pgdb/{name}. \
-         To start empty instead, see docs/postgresql-change.md#start-empty"
+        "Ask a resource administrator to check that and, if so, to hand it back with its data and password: covenant \
+         hand-back pgdb/{name}. To start empty instead, see docs/postgresql-change.md#start-empty"
     );
     kept(name, "", SAME_TEAM, &check)
 }
 
 pub(crate) fn not_released_yet(name: &str) -> String {
-    let check = "An administrator checks that, and can hand it back once it is Released. If that takes long, its status says why";
+    let check = "Ask a resource administrator to check that. They can hand it back once it is Released. If that takes \
+        long, the PostgreSQLDatabase's status says why";
     kept(name, "", SAME_TEAM, check)
 }
 
 pub(crate) fn kept_with_other_settings(name: &str) -> String {
     kept(
         name,
-        ", which had another spec.provision or spec.databaseRef",
+        ", which had a different spec.provision or spec.databaseRef",
         "whether this tenant needs that data",
-        "If it does, ask for the same database, role, locale and encoding. For an empty database, choose other names",
+        "If it does, ask for the same database, role, locale and encoding as the former tenant. For an empty database, \
+         choose other names",
     )
 }
 
 pub(crate) fn left_by_former_tenant(name: &str) -> String {
     kept(
         name,
-        ". It never became ready, but still reserves the names",
+        ". It never became ready, but still reserves the database and role names",
         "whether anyone still needs them",
         &format!(
-            "An administrator checks that, and frees them, which drops nothing on the server: kubectl delete pgdb {name}"
+            "Ask a resource administrator to check that and, if nobody does, to free the names, which drops nothing on the \
+             server: kubectl delete pgdb {name}"
         ),
     )
 }

@@ -262,7 +262,7 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
             world,
             "CREATE INDEX ON items USING gin (item gin_trgm_ops); GRANT SELECT ON items TO analyst",
         );
-        let preview = create(world, manifest, &lab.namespace, "is delivered in");
+        let preview = create(world, manifest, &lab.namespace, "and are in Secret");
         for tenant in ["orders", &preview] {
             rotate(world, tenant, "1");
         }

@@ -82,7 +82,7 @@ impl Orders<'_> {
         self.people.follow(&create);
         let advice = world.until_message(TENANT, "orders", "pg_terminate_backend");
         let (before, _) = advice.split_once("to run: ").unwrap();
-        assert!(before.starts_with(WARNING) && before.contains("finishes it for good"), "{advice}");
+        assert!(before.starts_with(WARNING) && before.contains("deletes the data for good"), "{advice}");
         for reason in ["LoginClosed", "DropBlockedBySessions", "Conflict"] {
             eventually(reason, || lab.events().into_iter().find(|event| event["reason"] == reason));
         }
