@@ -79,31 +79,31 @@ pub enum Command {
     Status(status::Flags),
     /// Give a database a new password, and wait until its Secret has it.
     ///
-    /// On a Tenant, which needs spec.rotation, the old login keeps working during the overlap. On a Database, the old
-    /// password stops working at once, so the command asks first.
+    /// On a Tenant, which needs spec.rotation, the old credentials keep working for an overlap period. On a Database,
+    /// the old password stops working at once, so the command asks for confirmation.
     ///
     /// Example: covenant rotate pgt/orders --namespace shop
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     Rotate(request::PasswordFlags),
     /// Replace a leaked password at once, and end its sessions.
     ///
-    /// Asks first, then waits until the old password fails and the Secret has the new one. Pods cannot log in until they
-    /// are restarted.
+    /// Asks for confirmation, then waits until the old password fails and the Secret has the new one. Pods cannot log in
+    /// until they are restarted.
     ///
     /// Example: covenant revoke pgt/orders --namespace shop
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     Revoke(request::PasswordFlags),
     /// Offer a Released Database, with its data, to any Tenant.
     ///
-    /// Asks first, then waits until the Database is Available, or with --for until it is bound. You need the RBAC verb
-    /// reopen, and with --for the permission to list the Tenants of all namespaces.
+    /// Asks for confirmation, then waits until the Database is Available, or with --for until it is bound. You need the
+    /// RBAC verb reopen, and with --for the permission to list the Tenants of all namespaces.
     ///
     /// Example: covenant reopen pgdb/NAME --for sales/orders
     #[command(after_long_help = REQUEST_EXIT_CODES)]
     Reopen(request::ReopenFlags),
     /// Give a Released Database back to its recreated or restored Tenant.
     ///
-    /// Asks first, then waits until the Tenant has its Secret. You need the RBAC verb reopen.
+    /// Asks for confirmation, then waits until the Tenant has its Secret. You need the RBAC verb reopen.
     ///
     /// Examples:
     ///
@@ -240,6 +240,17 @@ mod tests {
     }
 
     #[test]
+    fn requests_take_one_object_in_one_or_two_words() {
+        for command in ["rotate", "revoke", "reopen", "hand-back"] {
+            let help = text(&["covenant", command, "--help"], ErrorKind::DisplayHelp);
+            assert!(!help.contains("..."), "{help}");
+            assert!(line(&[command, "pgdb/orders"]).is_ok());
+            assert!(line(&[command, "pgdb", "--yes", "orders"]).is_ok());
+            assert!(line(&[command]).is_err());
+        }
+    }
+
+    #[test]
     fn clap_definition_is_valid() {
         Arguments::command().debug_assert();
     }
@@ -270,7 +281,7 @@ mod tests {
             ),
             (
                 &["check", "--external-secret-api-version", "v1"],
-                "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be such as external-secrets.io/v1; see --help",
+                "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be a group and version, such as external-secrets.io/v1; see --help",
             ),
         ] {
             assert_eq!(wrong(&line(arguments).unwrap_err()) + "; see --help", expected);

@@ -15,7 +15,11 @@ use crate::process::flags::duration_between;
 pub struct PasswordFlags {
     /// The Tenant or Database, as pgt/NAME or pgdb/NAME.
     #[arg(value_name = "KIND/NAME", required = true)]
-    pub(super) target: Vec<String>,
+    pub(super) target: Option<String>,
+
+    /// The rest of `KIND NAME`. As part of `target`, it would make the help suggest that several objects are allowed.
+    #[arg(hide = true)]
+    pub(super) rest: Vec<String>,
 
     /// Namespace of the Tenant. Defaults to the namespace of the kubeconfig context.
     #[arg(short, long, value_name = "NAME", value_parser = namespace)]
@@ -30,10 +34,14 @@ pub struct PasswordFlags {
 pub struct ReopenFlags {
     /// The Released Database.
     #[arg(value_name = "pgdb/NAME", required = true)]
-    pub(super) target: Vec<String>,
+    pub(super) target: Option<String>,
 
-    /// The Tenant that is meant to get the Database. Changes nothing unless it is the only Tenant that names the Database in
-    /// spec.databaseRef, and fails if another one gets it. This is a check, not a reservation.
+    /// The rest of `KIND NAME`. As part of `target`, it would make the help suggest that several objects are allowed.
+    #[arg(hide = true)]
+    pub(super) rest: Vec<String>,
+
+    /// The Tenant that is meant to get the Database. The command changes nothing unless this is the only Tenant that names
+    /// the Database in spec.databaseRef, and fails if another Tenant gets it. This is a check, not a reservation.
     #[arg(long = "for", value_name = "NAMESPACE/NAME", value_parser = tenant)]
     pub(super) recipient: Option<Target>,
 
@@ -46,7 +54,11 @@ pub struct ReopenFlags {
 pub struct HandBackFlags {
     /// The Released Database.
     #[arg(value_name = "pgdb/NAME", required_unless_present = "all")]
-    pub(super) target: Vec<String>,
+    pub(super) target: Option<String>,
+
+    /// The rest of `KIND NAME`. As part of `target`, it would make the help suggest that several objects are allowed.
+    #[arg(hide = true)]
+    pub(super) rest: Vec<String>,
 
     /// Hand back every Database of the cluster that a recreated Tenant waits for.
     #[arg(long, conflicts_with = "target")]
@@ -66,7 +78,7 @@ pub(super) struct CommonFlags {
     #[arg(long)]
     pub(super) dry_run: bool,
 
-    /// How long to wait until the request is complete. It is not cancelled after that time.
+    /// How long to wait until the request is complete. A timeout does not cancel the request.
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration_between("0s", "24h"))]
     pub(super) timeout: Duration,
 
@@ -82,6 +94,11 @@ fn tenant(text: &str) -> Result<Target, &'static str> {
         }
         _ => Err("must be the namespace and the name of a Tenant, in lower case, such as sales/orders"),
     }
+}
+
+/// All positional arguments, in order.
+pub(super) fn words(first: Option<&String>, rest: &[String]) -> Vec<String> {
+    first.into_iter().chain(rest).cloned().collect()
 }
 
 /// Parses `KIND/NAME` or `KIND NAME`. If there is only one possible kind, the name is enough.

@@ -11,7 +11,7 @@ mod wait;
 
 use std::io::{self, IsTerminal as _, Write as _};
 
-use self::flags::{CommonFlags, target};
+use self::flags::{CommonFlags, target, words};
 pub use self::flags::{HandBackFlags, PasswordFlags, ReopenFlags};
 use self::plan::hand_back::{self, HandBack, Selection};
 use self::plan::objects::{Objects, Target};
@@ -28,7 +28,8 @@ use crate::process::clock::now;
 
 /// Runs `covenant rotate` or `covenant revoke`.
 pub(super) fn new_password(request: Request, flags: &PasswordFlags) -> Result<Code, Failure> {
-    let (kind, name) = target(&flags.target, &[Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase])?;
+    let words = words(flags.target.as_ref(), &flags.rest);
+    let (kind, name) = target(&words, &[Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase])?;
     let server = Server::connect_for_writing(&flags.common.cluster)?;
     let target = Target::new(kind, flags.namespace.as_deref().unwrap_or_else(|| server.namespace()), name);
     let earlier = Warnings::read(&server, &target);
@@ -44,7 +45,7 @@ pub(super) fn new_password(request: Request, flags: &PasswordFlags) -> Result<Co
 
 /// Runs `covenant reopen`.
 pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
-    let target = database(&flags.target)?;
+    let target = database(&words(flags.target.as_ref(), &flags.rest))?;
     let server = Server::connect_for_writing(&flags.common.cluster)?;
     let tenants = server.wait(api::all_tenants(server.client(), &target));
     // Without --for, the list only adds to the question, so the command does not need the permission.
@@ -56,7 +57,7 @@ pub(super) fn reopen(flags: &ReopenFlags) -> Result<Code, Failure> {
 
 /// Runs `covenant hand-back`.
 pub(super) fn hand_back(flags: &HandBackFlags) -> Result<Code, Failure> {
-    let target = if flags.all { None } else { Some(database(&flags.target)?) };
+    let target = if flags.all { None } else { Some(database(&words(flags.target.as_ref(), &flags.rest))?) };
     let server = Server::connect_for_writing(&flags.common.cluster)?;
     let Some(target) = target else { return hand_back_all(&server, &flags.common) };
     // The list only adds to the question, so the command does not need the permission.
