@@ -118,18 +118,23 @@ impl Gaps {
                 Effect::UnreadAtBase => (
                     ScanReason::RootBroken,
                     format!(
-                        "{roots} cannot be read whole at the base revision, so removed makers may go unnoticed"
+                        "{roots} cannot be read completely at the base revision, so the scan may not notice if your \
+                         change removes an object that creates a Secret"
                     ),
                 ),
                 Effect::Broken => {
                     (ScanReason::RootBroken, format!("{roots} cannot be built, so nothing there is scanned"))
                 }
-                Effect::NotFollowed if problems.values().all(Vec::is_empty) => {
-                    (ScanReason::NotFollowed, "not everything that the repository deploys is read".to_owned())
-                }
+                Effect::NotFollowed if problems.values().all(Vec::is_empty) => (
+                    ScanReason::NotFollowed,
+                    "some of the manifests that the repository deploys are not read".to_owned(),
+                ),
                 Effect::NotFollowed => {
-                    let lowered =
-                        if is_lowered { ", so errors that they could change are only warnings" } else { "" };
+                    let lowered = if is_lowered {
+                        ", so errors that might depend on the skipped parts are reported as warnings"
+                    } else {
+                        ""
+                    };
                     (
                         ScanReason::NotFollowed,
                         format!("some files or build steps are skipped in {roots}{lowered}"),
@@ -138,9 +143,10 @@ impl Gaps {
                 Effect::NotRendered => {
                     (ScanReason::ChartNotRendered, format!("Helm charts are not fully rendered in {roots}"))
                 }
-                Effect::Skipped => {
-                    (ScanReason::FileSkipped, "some files or paths outside the roots are skipped".to_owned())
-                }
+                Effect::Skipped => (
+                    ScanReason::FileSkipped,
+                    "some files or paths that are not part of any build are skipped".to_owned(),
+                ),
             };
             Some(note(reason, &headline, problems.keys().collect(), names_all))
         };

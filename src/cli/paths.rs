@@ -186,7 +186,7 @@ pub fn require_one_environment(flag: &str, roots: &[(&str, &Inventory)]) -> Resu
     let names = first_of(names.into_iter(), OFFERED);
     Err(Failure::new(
         format!(
-            "{flag} needs one environment, but these roots are alternatives that hold the same objects: {names}"
+            "{flag} needs one environment, but these folders define the same objects for different environments: {names}"
         ),
         "name the folders of one environment, or leave the others out with --exclude",
     ))

@@ -46,10 +46,13 @@ pub(super) fn forbidden(kind: Kind, verb: &str, namespace: Option<&str>) -> Fail
 fn refusal(kind: Kind, verb: &str, namespace: Option<&str>, first: &str) -> Failure {
     let remedy = match kind {
         Kind::SecretContract => {
-            "an administrator can bind the ClusterRole covenant-contract-viewer to you, or covenant-contract-editor if \
-             you also write contracts; the roles view and edit include neither"
+            "ask a cluster administrator to bind the ClusterRole covenant-contract-viewer to you, or \
+             covenant-contract-editor if you also write contracts; the built-in roles view and edit do not include these \
+             permissions"
         }
-        Kind::PostgreSQLTenant => "an administrator can bind the ClusterRole covenant-tenant-viewer to you",
+        Kind::PostgreSQLTenant => {
+            "ask a cluster administrator to bind the ClusterRole covenant-tenant-viewer to you"
+        }
         // The only shipped role for reading all of these can also drop every database.
         Kind::PostgreSQLInstance | Kind::PostgreSQLDatabase => "ask the platform team, which manages them",
     };

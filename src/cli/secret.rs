@@ -108,7 +108,8 @@ fn unknown_fields(secret: &Object) -> Vec<Finding> {
     let fields = secret.value.as_object().into_iter().flat_map(Map::keys);
     let unknown = fields.filter(|field| !FIELDS.contains(&field.as_str())).map(|field| {
         let meant = suggestion::nearest(field, FIELDS.into_iter());
-        let remedy = meant.map_or_else(|| "remove it".to_owned(), |meant| format!("is \"{meant}\" meant?"));
+        let remedy =
+            meant.map_or_else(|| "remove it".to_owned(), |meant| format!("did you mean \"{meant}\"?"));
         let problem = format!("unknown field {}", quote_bounded(field));
         Finding::unreadable_at(&secret.place_of([field]), &problem, &remedy)
     });

@@ -52,7 +52,8 @@ closed_words! {
         /// shows the object's status from the cluster instead, if that status exists.
         ReadyNotJudged,
         /// A YAML map has the same key twice. The last value wins, as in kubectl. In a Secret or a Covenant object, two
-        /// different values are an error instead.
+        /// different values are an error instead. Kustomize and Flux refuse a repeated key even if its values are equal.
+        /// The message gives lines instead of the key, which could be a wrongly indented part of a secret value.
         DuplicateKey,
         /// A file is a kustomize patch or a Helm template, not a complete object, so it is not validated. Check the output
         /// of kustomize or Helm instead.
@@ -87,7 +88,7 @@ pub fn all() -> Vec<Word> {
             ContractCondition => "condition of a SecretContract",
             PodsCondition => "condition of a SecretContract",
             ContractReason => "reason of a condition of a SecretContract",
-            PodsReason => "reason of PodsCurrent of a SecretContract",
+            PodsReason => "reason for the PodsCurrent condition of a SecretContract",
             ViolationRule => "rule in status.violations of a SecretContract",
             ViolationReason => "reason in status.violations of a SecretContract",
             WorkloadFindingReason => "reason in status.workloadFindings of a SecretContract",
@@ -95,11 +96,11 @@ pub fn all() -> Vec<Word> {
         }
         CLAIM: {
             DatabaseCondition => "condition of a PostgreSQLInstance, PostgreSQLDatabase or PostgreSQLTenant",
-            InstanceReason => "reason of Ready of a PostgreSQLInstance",
-            DatabaseReason => "reason of Ready of a PostgreSQLDatabase",
-            TenantReason => "reason of Ready of a PostgreSQLTenant",
-            ReachabilityReason => "reason of ServerReachable of a PostgreSQLTenant",
-            RotationReason => "reason of RotationComplete of a PostgreSQLTenant",
+            InstanceReason => "reason for the Ready condition of a PostgreSQLInstance",
+            DatabaseReason => "reason for the Ready condition of a PostgreSQLDatabase",
+            TenantReason => "reason for the Ready condition of a PostgreSQLTenant",
+            ReachabilityReason => "reason for the ServerReachable condition of a PostgreSQLTenant",
+            RotationReason => "reason for the RotationComplete condition of a PostgreSQLTenant",
             PasswordChangeReason => "reason of PasswordChangePending",
             InstancePhase => "phase of a PostgreSQLInstance",
             DatabasePhase => "phase of a PostgreSQLDatabase",
@@ -122,9 +123,12 @@ pub fn all() -> Vec<Word> {
     );
     let status = "status of a condition of any kind";
     for (word, meaning) in [
-        ("True", "It was checked, and it holds."),
-        ("False", "It was checked, and it does not hold; reason and message say why."),
-        ("Unknown", "It could not be checked, because something is missing or may not be read."),
+        ("True", "The condition was checked, and is met."),
+        ("False", "The condition was checked, and is not met. Its reason and message say why."),
+        (
+            "Unknown",
+            "The condition could not be checked, because something is missing or Covenant lacks permission to read it.",
+        ),
     ] {
         found.push(Word::new(CONTRACT, word, status, meaning));
     }

@@ -85,23 +85,23 @@ rules! {
     ContractWorkloadVersion = "contract/workload-version", [Webhook, Controller], "The apiVersion of each entry in workloadRefs matches its kind.";
     ContractContainerName = "contract/container-name", [Webhook, Controller], "A container's name is a DNS label.";
     ContractInjectionMode = "contract/injection-mode", [Webhook, Controller], "injection.mode is Disabled or EnvVars.";
-    ContractInjection = "contract/injection", [Webhook, Controller], "With injection.mode EnvVars, there are keys and workloads, each key has a portable variable name, and each workload lists its containers and consumes variables.";
-    ContractRestartOnChange = "contract/restart-on-change", [Webhook, Controller], "rotation.restartOnChange is true only with workloadRefs, of which at least one can be restarted.";
+    ContractInjection = "contract/injection", [Webhook, Controller], "With injection.mode EnvVars, the contract must list keys and workloads. Each key needs a portable environment variable name. Each workload must list its containers and consume the Secret as environment variables.";
+    ContractRestartOnChange = "contract/restart-on-change", [Webhook, Controller], "rotation.restartOnChange may be true only if workloadRefs lists at least one workload that can be restarted.";
     ContractMaxAge = "contract/max-age", [Webhook, Controller], "rotation.maxAge is a Go duration above zero and at most ten years.";
     ContractRotatedAtAnnotation = "contract/rotated-at-annotation", [Webhook, Controller], "rotation.rotatedAtAnnotation is an annotation key with a prefix outside kubernetes.io and k8s.io, and requires rotation.maxAge.";
-    ContractPolicyConfig = "contract/policy-requires-config", [Webhook, Controller], "Each check that spec.policy requires is configured in the spec.";
+    ContractPolicyConfig = "contract/policy-requires-config", [Webhook, Controller], "If spec.policy requires a check, the spec must also configure that check.";
 
     TenantSource = "tenant/one-source", [Cel, Webhook, Controller], "A Tenant has exactly one of provision and databaseRef.";
     TenantReservedName = "tenant/reserved-name", [Cel, Webhook, Controller], "A database or login role does not take a name that PostgreSQL or Covenant reserves.";
-    TenantDefaultName = "tenant/default-name", [Cel, Webhook, Controller], "If database or loginRole is omitted, metadata.name is valid as its default: a PostgreSQL identifier that is not reserved.";
-    TenantDeliveredName = "tenant/delivered-name", [Cel, Webhook, Controller], "The names of the Instance and the Tenant have at most 241 characters together, because the delivered object is named after both.";
+    TenantDefaultName = "tenant/default-name", [Cel, Webhook, Controller], "If database or loginRole is omitted, it defaults to metadata.name, which must then be a PostgreSQL identifier that is not reserved.";
+    TenantDeliveredName = "tenant/delivered-name", [Cel, Webhook, Controller], "The names of the Instance and the Tenant have at most 241 characters together, because the name of the delivered Secret or ExternalSecret contains both.";
     TenantReferenceName = "tenant/reference-name", [Cel, Webhook, Controller], "The Instance, Database and Secret names in a Tenant are valid Kubernetes object names.";
     TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension name consists of letters, digits and underscores, with single hyphens between them.";
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale is a well-formed locale name.";
     TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has a valid, unreserved database name, an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
-    TenantRotation = "tenant/rotation", [Webhook, Controller], "rotation has Go durations: every is at least 1h, and maxOverlap at least minOverlap.";
+    TenantRotation = "tenant/rotation", [Webhook, Controller], "The durations in rotation are Go durations. rotation.every is at least 1h, and rotation.maxOverlap is at least rotation.minOverlap.";
     TenantGrants = "tenant/grants", [Webhook, Controller], "Each grant names another Tenant by a valid namespace and name, and no Tenant has two grants.";
-    TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
+    TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, because those tools delete their hooks. A hook annotation causes a warning.";
 
     TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "provision, databaseRef and secretName are immutable once binding has begun.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An installed extension cannot be removed from spec.extensions.";
@@ -110,24 +110,24 @@ rules! {
     TenantReferenceExists = "tenant/reference-exists", [Webhook, Controller], "The Instance that a Tenant names exists, or the Database that it names can be bound.";
 
     DatabaseReservedName = "database/reserved-name", [Cel, Webhook, Controller], "A database or login role does not take a name that PostgreSQL or Covenant reserves.";
-    DatabaseCredential = "database/credential", [Cel, Webhook, Controller], "credentialRef is set for an import, and only for an import.";
+    DatabaseCredential = "database/credential", [Cel, Webhook, Controller], "credentialRef is required for an imported database, and not allowed for any other.";
     DatabaseCredentialPath = "database/credential-path", [Cel, Webhook, Controller], "The credential's mount and path have no empty or dot segments and no URL escapes, and are under a path that the installation allows.";
     DatabaseReferenceName = "database/reference-name", [Cel, Webhook, Controller], "instanceRef.name is a valid Kubernetes object name.";
     DatabaseTenantRef = "database/tenant-ref", [Cel, Webhook, Controller], "tenantRef is absent or complete.";
-    DatabaseSettings = "database/settings", [Cel, Webhook, Controller], "locale is a well-formed locale name; an import has no locale, encoding or connectionLimit.";
-    DatabaseHook = "database/hook", [Webhook], "A Database should not be a hook of Argo CD or Helm, which delete their hooks; it gets a warning.";
+    DatabaseSettings = "database/settings", [Cel, Webhook, Controller], "locale is a well-formed locale name; an imported database may not set locale, encoding or connectionLimit.";
+    DatabaseHook = "database/hook", [Webhook], "A Database should not be a hook of Argo CD or Helm, because those tools delete their hooks. A hook annotation causes a warning.";
 
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
-    DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once the database was observed or bound.";
+    DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once Covenant has seen the database on the server, or the Database has been bound to a Tenant.";
     DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the database is being released or deleted.";
     DatabasePolicyDelete = "database/policy-delete", [Webhook], "Changing the reclaimPolicy of a bound Database to Delete gets a warning that names the Tenant and the database; in covenant check it is a note.";
-    DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database is bound to a Tenant that asks for it, and re-opened only when that Tenant is gone.";
+    DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database can be bound only to a Tenant that asks for it. It can be re-opened for other Tenants only when that Tenant is gone.";
     DatabaseDuplicate = "database/duplicate", [Webhook, Controller], "No other Database or Tenant uses the same database or role name on the same Instance.";
     DatabaseDuplicateCredential = "database/duplicate-credential", [Webhook], "No two Databases have the same credentialRef.";
     DatabaseInstanceExists = "database/instance-exists", [Webhook, Controller], "The Instance of a Database exists.";
     DatabaseDeletion = "database/deletion", [Webhook, Controller], "A Database cannot be deleted while a Tenant uses it.";
 
-    InstanceOwnDatabase = "instance/own-database", [Webhook], "No Tenant or Database claims the database in the Instance's endpoint.database.";
+    InstanceOwnDatabase = "instance/own-database", [Webhook], "No Tenant or Database may use the database that the Instance names in endpoint.database.";
     InstanceDeletion = "instance/deletion", [Webhook, Controller], "An Instance cannot be deleted while a Database or an unbound Tenant refers to it.";
     InstanceHost = "instance/host", [Cel, Webhook, Controller], "endpoint.host is a DNS name in lower case, or an address with addressPolicy Resolve.";
     InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address, and is absent with addressPolicy Resolve.";

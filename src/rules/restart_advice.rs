@@ -6,7 +6,7 @@ use crate::format::dns_subdomain;
 use crate::format::shell::quote;
 
 /// What a person must know before restarting an Argo Rollout.
-pub(crate) const NO_SURGE: &str = "evicts the Pods without a surge, which stops a Rollout of one replica";
+pub(crate) const NO_SURGE: &str = "evicts Pods before new ones start, so a one-replica Rollout goes down";
 
 /// The command that restarts a Deployment, StatefulSet or DaemonSet.
 pub(crate) fn command(namespace: &str, kind: &str, name: &str) -> String {

@@ -32,7 +32,7 @@ pub(crate) fn extension<'a>(name: &str, available: impl Iterator<Item = &'a str>
 /// For a field that users expect on the wrong kind, says where it belongs.
 pub(crate) fn misplaced_field(name: &str) -> Option<&'static str> {
     (name == "reclaimPolicy").then_some(
-        "an administrator sets it as spec.reclaimPolicy of the PostgreSQLDatabase, or for new databases as \
+        "ask a resource administrator to set spec.reclaimPolicy of the PostgreSQLDatabase, or for new databases \
          spec.defaults.reclaimPolicy of the PostgreSQLInstance",
     )
 }

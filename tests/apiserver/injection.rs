@@ -152,7 +152,7 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
         (
             changed("/metadata/annotations", json!(null)),
             "does not name SecretContract \"db\"",
-            "add the name to that annotation",
+            "add the contract's name to that comma-separated annotation",
         ),
         (pod(namespace, "absent"), "SecretContract \"absent\", which does not exist", "create the contract"),
         (

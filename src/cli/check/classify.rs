@@ -109,7 +109,7 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
             None
         }
     })?;
-    let remedy = lookalike_before(given).map_or_else(|| format!("is \"{meant}\" meant?"), String::from);
+    let remedy = lookalike_before(given).map_or_else(|| format!("did you mean \"{meant}\"?"), String::from);
     let problem = format!("{field} {} does not exist", quote_bounded(given));
     Some(Finding::unreadable_at(&object.place_of([field]), &problem, &remedy))
 }

@@ -23,20 +23,22 @@ use crate::rules::suggestion;
 const NOT_IN_INPUT: &str = ContractReason::NotInInput.next_step();
 
 /// The remedy when the missing Secret is created by an ExternalSecret.
-const IN_CLUSTER: &str = "an ExternalSecret makes it in the cluster, where --server looks it up";
+const IN_CLUSTER: &str =
+    "an ExternalSecret creates the Secret in the cluster; use --server to check it there";
 
 /// The remedy when the user may not read an object.
-const FORBIDDEN: &str = "ask for permission to read it, or apply the contract, and covenant status shows what the controller finds";
+const FORBIDDEN: &str = "ask for permission to read it, or apply the contract and run covenant status to see what the controller finds";
 
 /// The remedy when an ExternalSecret has an API version that Covenant is not configured to read.
-const OTHER_VERSION: &str = "name its version with --external-secret-api-version, or change it";
+const OTHER_VERSION: &str =
+    "allow its API version with --external-secret-api-version, or change its apiVersion";
 
 /// The caveat of a remedy that changes a Secret's type.
 const TYPE_IS_FIXED: &str = "a stored Secret cannot change its type, so add a second Secret instead";
 
 /// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
-const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the kustomization, so that \
-                      the contract follows it";
+const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the \
+    kustomization, so that kustomize also updates the Secret's name in the contract";
 
 /// A contract's manifest and the input objects that it can refer to.
 #[derive(Clone, Copy)]
@@ -125,11 +127,13 @@ impl<'a> ContractSource<'a> {
         if let Some(near) = self.facts.nearest(kind, self.namespace, name) {
             let place = self.place(near, &[]);
             let near = near.name().unwrap_or_default();
-            return format!("is \"{near}\" meant, {place}?");
+            return format!("did you mean \"{near}\", {place}?");
         }
         if let Some((namespace, other)) = self.facts.elsewhere(kind, self.namespace, name) {
             let place = self.place(other, &[]);
-            format!("one with this name is in namespace {namespace}, {place}; give both the same namespace")
+            format!(
+                "an object with this name is in namespace {namespace}, {place}; put it and the contract in the same namespace"
+            )
         } else if kind == "Secret" && self.contract.external_secret.is_some() {
             IN_CLUSTER.to_owned()
         } else if self.facts.has_any(kind) {
@@ -270,12 +274,13 @@ impl<'a> ContractSource<'a> {
                 && let Some(place) = place_of(similar)
             {
                 let similar = quote_bounded(similar);
-                let remedy = format!("is {similar} meant, {place}? Give it the same name in both places");
+                let remedy =
+                    format!("did you mean {similar}, {place}? Give the key the same name in both places");
                 join_texts(&remedy, frozen)
             } else if may_be_typo && let Some(similar) = self.origin.similar_key(key, self.contract) {
                 let similar = quote_bounded(similar);
                 join_texts(
-                    &format!("is {similar} meant, which the Secret has? Then correct this rule"),
+                    &format!("did you mean the Secret's key {similar}? If so, correct this rule"),
                     frozen,
                 )
             } else if !frozen.is_empty() {
@@ -352,7 +357,7 @@ impl<'a> ContractSource<'a> {
             let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
             parts.extend(group_by_problem(own).iter().map(|(found, keys)| {
                 let remedy = if self.generated().is_some() {
-                    "first give the contract the generated name"
+                    "first make the contract refer to the Secret's generated name"
                 } else {
                     found.remedy
                 };

@@ -42,7 +42,8 @@ pub(super) fn refusals(
 }
 
 pub(super) fn warning(kind: Kind, refusal: &Finding, object: &Object) -> report::Finding {
-    let hint = "the cluster refuses this once the object is in use; to find out whether it is, use --server instead of --old";
+    let hint = "the cluster refuses this change once the object is in use; to check whether it is in use, pass --server \
+        instead of --old";
     report::Finding {
         severity: Severity::Warning,
         hint: Some(hint.to_owned()),

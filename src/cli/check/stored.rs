@@ -16,13 +16,13 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let new_note = |reason, text: &str, remedy| Finding::new(Severity::Note, reason, text, remedy);
     let Some(stored) = stored else {
         let text = "Ready cannot be known in advance: it depends on what the controller does";
-        return new_note(unknown, text, "once it is applied, covenant status shows it");
+        return new_note(unknown, text, "apply the object, then run covenant status");
     };
     let Some(ready) = conditions(stored).into_iter().find(|condition| condition.type_ == READY) else {
         return new_note(
             unknown,
             "the controller has not evaluated the stored object yet",
-            "covenant status shows what it reports",
+            "run covenant status to see what the controller reports",
         );
     };
     let text = format!(
@@ -31,9 +31,9 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     );
     let generation = stored.pointer("/metadata/generation").and_then(Value::as_i64);
     let limit = if !contains_fields(stored.get("spec"), object.get("spec")) {
-        "that is about the stored spec, which differs from this one"
+        "that status describes the spec in the cluster, which differs from this manifest"
     } else if ready.observed_generation < generation {
-        "that is about an older spec; the controller has not evaluated this one yet"
+        "that status describes an older spec; the controller has not evaluated this one yet"
     } else {
         ""
     };
@@ -73,10 +73,12 @@ mod tests {
         assert_eq!(message(&given, Some(&stored)), (quoted.to_owned(), "Conflict"));
         stored["metadata"]["generation"] = json!(3);
         assert!(
-            message(&given, Some(&stored)).0.starts_with(&format!("{quoted}; that is about an older spec"))
+            message(&given, Some(&stored))
+                .0
+                .starts_with(&format!("{quoted}; that status describes an older spec"))
         );
         stored["spec"]["a"]["b"] = json!(2);
-        assert!(message(&given, Some(&stored)).0.ends_with("which differs from this one"));
+        assert!(message(&given, Some(&stored)).0.ends_with("which differs from this manifest"));
         stored["status"]["conditions"][0]["reason"] = json!("OfALaterVersion");
         assert_eq!(message(&given, Some(&stored)).1, "ReadyNotJudged");
         stored["status"] = json!({});

@@ -28,7 +28,7 @@ pub(super) fn finding(text: &str) -> Result<ScanReason, String> {
         None if text == CheckReason::InputUnreadable.as_str() => Err(never()),
         None => {
             let remedy = match nearest(text, ScanReason::ALL.iter().map(|reason| reason.as_str())) {
-                Some(meant) => format!("is \"{meant}\" meant?"),
+                Some(meant) => format!("did you mean \"{meant}\"?"),
                 None => "use the name in brackets at the end of the finding".to_owned(),
             };
             Err(format!("is the unknown finding {} ({remedy})", quote_bounded(text)))

@@ -125,7 +125,7 @@ fn read(path: &Path, name: &str) -> Result<Option<Object>, Failure> {
     let mut roots = yaml::documents(&text).map(|document| document.root.map_err(failure));
     let Some(root) = roots.next().transpose()? else { return Ok(None) };
     if let Some(second) = roots.next().transpose()? {
-        let problem = Message::new("a second document begins", "write all settings in one");
+        let problem = Message::new("a second document begins", "put all settings in one YAML document");
         return Err(failure(Unreadable { line: second.lines.line, problem }));
     }
     if let Some(first) = root.repeated.first() {
@@ -168,7 +168,7 @@ impl ConfigReader<'_> {
             Some(Value::Object(fields)) => {
                 for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
                     let remedy = match nearest(key, known.iter().copied()) {
-                        Some(meant) => format!("is \"{meant}\" meant?"),
+                        Some(meant) => format!("did you mean \"{meant}\"?"),
                         None => format!("the keys here are {}", known.join(", ")),
                     };
                     let line = self.object.lines.line_of(path.iter().chain([&key.as_str()]));

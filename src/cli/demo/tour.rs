@@ -18,16 +18,17 @@ pub(super) const SCENES: &[Scene] = &[
         "A contract says what a Secret must contain. The webhook refuses this one, and names all five errors",
     ),
     shows("kubectl apply -f manifests/samples/accepted/contract.yaml", &["secrets.codepop.tech/web created"])
-        .under("This one is valid, and its Secret has all that it asks for"),
+        .under("This contract is valid, and its Secret meets every rule"),
     shows("kubectl wait --for=condition=Ready secretcontract/web", &["condition met"]),
-    shows("kubectl patch secret web -p '{\"stringData\":{\"password\":\"short\"}}'", &["patched"])
-        .under("A change breaks the Secret. Covenant says what is wrong, and shows no value"),
+    shows("kubectl patch secret web -p '{\"stringData\":{\"password\":\"short\"}}'", &["patched"]).under(
+        "A change breaks the Secret. Covenant says what is wrong, without showing the Secret's values",
+    ),
     shows("kubectl wait --for=condition=Ready=False secretcontract/web", &["condition met"]),
     refuses("covenant status secretcontract/web", &["KeysInvalid", "password"]),
     shows("kubectl apply -f manifests/samples/accepted/contract.yaml", &["secret/web configured"])
         .under("The team restores the Secret"),
     shows("kubectl apply -f postgresql-server.yaml -f payroll.yaml", &["/main created", "/payroll created"])
-        .under("An administrator registers a PostgreSQL server, and a team asks for a database"),
+        .under("The platform team registers a PostgreSQL server, and a team asks for a database"),
     shows("kubectl wait --for=condition=Ready pgt/payroll --timeout=2m", &["condition met"]),
     shows("kubectl get secret main-payroll-postgresql -o jsonpath='{.data.uri}' | base64 -d >first-uri", &[]),
     shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["payroll"]),
@@ -35,13 +36,13 @@ pub(super) const SCENES: &[Scene] = &[
         .under("The team rotates the password. The old one works while a Pod may need it"),
     shows("psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'", &["payroll"]),
     shows("kubectl delete pod/payroll", &["deleted"])
-        .under("The last such Pod ends, and Covenant closes the old login"),
+        .under("The last Pod with the old password ends, and Covenant disables the old role"),
     shows("kubectl wait --for=condition=RotationComplete pgt/payroll --timeout=2m", &["condition met"]),
     refuses(
         "psql \"$(cat first-uri)\" -Atc 'SELECT current_database()'",
         &["password authentication failed"],
     ),
     refuses("covenant scan shop.yaml", &["takes the key \"login\" of Secret \"mail\"", "1 error"])
-        .under("A scan needs no cluster. It finds a key that a Pod needs and nothing makes"),
+        .under("A scan needs no cluster. It finds a key that a Pod needs, but that no manifest provides"),
     shows("covenant status -A", &["4 Ready"]).under("In the cluster, everything is Ready"),
 ];

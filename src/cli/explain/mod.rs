@@ -166,7 +166,7 @@ mod tests {
             ("duplicate", "a second Instance"),
             ("spared", "not dropped"),
             ("claim", "A Tenant or a Database"),
-            ("ServerReached", "reason of ServerReachable"),
+            ("ServerReached", "reason for the ServerReachable condition"),
             ("Tenant", "Rule for spec.databaseRef: cannot be changed"),
             ("Stuck", "progress deadline"),
         ] {

@@ -57,7 +57,9 @@ impl Program {
                 INSTALL,
             )),
             None => Err(Failure::new(
-                format!("--helm: {program} does not tell its version when it runs with an empty environment"),
+                format!(
+                    "--helm: {program} does not print its version when it runs with an empty environment"
+                ),
                 "put Helm 3.16 or newer itself first on the PATH, not a wrapper or a version manager's shim",
             )),
         }

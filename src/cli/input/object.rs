@@ -149,9 +149,12 @@ const MAX_LISTS: usize = 8;
 
 const NOT_AN_OBJECT: Message =
     Message::new("is not a Kubernetes object", "objects begin with apiVersion and kind");
-const NO_KIND: Message =
-    Message::new("objects are in a list without a kind", "write each after a line of ---");
-const LISTS_TOO_DEEP: Message = Message::new("lists are nested too deeply", "take the inner ones out");
+const NO_KIND: Message = Message::new(
+    "objects are in a list without a kind",
+    "write each object as a separate document, after a line of ---",
+);
+const LISTS_TOO_DEEP: Message =
+    Message::new("lists are nested too deeply", "move the items of the inner lists to the outer list");
 const NO_ITEMS: Message =
     Message::new("a List must have items: a list of objects, each after a dash (-)", "");
 const ITEM_IS_NO_OBJECT: Message =

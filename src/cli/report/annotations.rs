@@ -17,7 +17,7 @@ pub fn render(entries: &[Entry], files: &FileNames) -> String {
     let count = |severity| findings(entries).filter(|(_, finding)| finding.severity == severity).count();
     if [Severity::Error, Severity::Warning, Severity::Note].into_iter().any(|level| count(level) > SHOWN) {
         text += "::notice title=covenant::";
-        text += "GitHub shows only the first 10 errors, warnings and notices of a step; its log has all\n";
+        text += "GitHub shows only the first 10 errors, warnings and notices of a step; see the step's log for all of them\n";
     }
     text
 }

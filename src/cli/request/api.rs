@@ -61,8 +61,14 @@ fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
         databases.retain(|database| text_at(database, "/spec/database") == target.name);
         if let [database] = databases.as_slice() {
             return Failure::new(
-                format!("{:?} is the name of a database on a server, not of its object", target.name),
-                format!("if you mean that one: {}", Target::of(target.kind, database).command(verb)),
+                format!(
+                    "{:?} is the name of a database in PostgreSQL, not the name of a PostgreSQLDatabase object",
+                    target.name
+                ),
+                format!(
+                    "if you mean that database, run: {}",
+                    Target::of(target.kind, database).command(verb)
+                ),
             );
         }
     }
@@ -139,7 +145,10 @@ pub(super) fn rejection(plan: &impl Plan, objects: &Objects, error: &RequestErro
                 plan.alternative(objects).map(|step| format!(". Or {step}")).unwrap_or_default();
             Failure::new(
                 what,
-                format!("the ClusterRole {role} has the permissions for this command{alternative}"),
+                format!(
+                    "ask a cluster administrator for ask a cluster administrator for the ClusterRole {role}, which, which has the permissions for this \
+                    command{alternative}"
+                ),
             )
         }
         Some(400 | 422) => Failure::stopped(what),

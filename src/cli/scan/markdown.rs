@@ -37,7 +37,7 @@ pub fn render(report: &ScanReport, all: bool) -> String {
         let left_out = left_out.join(" and ");
         let _ = write!(
             text,
-            "\n\nLeft out to fit a comment: {left_out}. `-o text` and `-o json` have everything."
+            "\n\nLeft out to fit the size limit of a comment: {left_out}. `-o text` and `-o json` have everything."
         );
     }
     text.trim_end().to_owned() + "\n"

@@ -58,17 +58,20 @@ pub(super) fn check_controller() -> Remedy {
 pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
     if message.starts_with(DROP_PENDING) {
         Some(
-            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; removing the cause finishes the drop \
-             for good",
+            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; once the cause of the delay is \
+             removed, the database is dropped for good",
         )
     } else if message.starts_with(LAST_SEEN) {
         Some(
-            "remove the cause of the failed check, which the message names; the next check shows what is left to do",
+            "the last check failed, so first fix the cause that the message gives for that; the next check will show \
+             whether the earlier problem remains",
         )
     } else if message.contains(AWAITS_LOGINS) {
-        Some("wait; Covenant goes on once those logins are over")
+        Some("wait; Covenant continues when those login attempts have finished")
     } else if message.contains(NEVER_READY) {
-        Some("delete it to free its names; that drops nothing on the server")
+        Some(
+            "to make its database and role names available again, delete this Database object; that drops nothing on the server",
+        )
     } else {
         None
     }
@@ -109,7 +112,8 @@ pub(super) fn waiting_deletion(object: &Value) -> Option<Problem> {
     let finalizer =
         raw::texts(metadata, "finalizers").find(|finalizer| ours.contains(&finalizer.value))?.value;
     let fault = format!(
-        "since {since} the deletion waits for the controller to remove the finalizer {finalizer}; removing it by hand skips the cleanup"
+        "since {since}, the deletion has been waiting for the controller to remove the finalizer {finalizer}; removing it \
+         by hand skips the cleanup"
     );
     Some(Problem { remedy: Some(check_controller()), ..pending(fault) })
 }

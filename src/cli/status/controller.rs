@@ -17,8 +17,8 @@ pub(super) fn outage(server: &Server) -> Option<String> {
         return None;
     }
     Some(format!(
-        "no controller has been active in the namespace {namespace} for {}, so any status may be outdated. \
-         An administrator checks: kubectl --namespace {namespace} get deployment {CONTROLLER}",
+        "no controller has been active in the namespace {namespace} for {}, so any status may be outdated. Ask a cluster \
+         administrator to check the controller: kubectl --namespace {namespace} get deployment {CONTROLLER}",
         age(renewed, now)
     ))
 }

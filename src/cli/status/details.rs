@@ -164,7 +164,9 @@ impl Details {
             };
             policy = format!("{policy} ({remark})");
         } else if self.policy_caveat == Some(Caveat::DeleteSuspended) {
-            policy = format!("{policy} (the spec's Delete applies again after a hand-back or re-opening)");
+            policy = format!(
+                "{policy} (the spec says Delete, which applies again once the Database is handed back or re-opened)"
+            );
         }
         lines.push(("Reclaim policy", policy));
         lines.push(("Password age", known(&self.password_time.map(|time| age(time, now)))));
@@ -210,7 +212,11 @@ mod tests {
         for (spec, released_with, expected) in [
             ("Retain", "Retain", "Retain"),
             ("Delete", "Delete", "Delete"),
-            ("Delete", "Retain", "Retain (the spec's Delete applies again after a hand-back or re-opening)"),
+            (
+                "Delete",
+                "Retain",
+                "Retain (the spec says Delete, which applies again once the Database is handed back or re-opened)",
+            ),
         ] {
             let database = json!({
                 "spec": {"reclaimPolicy": spec, "tenantRef": {"uid": "a"}},

@@ -17,8 +17,9 @@ use crate::cli::json::{conditions, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
 
-const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become Delete, \
-    this deletion drops the data. If you need the data, ask the platform team to check the policy before the controller goes on";
+const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become \
+    Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy before the \
+    controller continues the deletion";
 
 /// Adds missing warnings and removes outdated ones.
 pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {

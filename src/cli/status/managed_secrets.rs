@@ -73,7 +73,7 @@ fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
     if text_at(tenant, "/metadata/name") != secret || delivered.is_empty() {
         return None;
     }
-    Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": is that meant?"))
+    Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": did you mean that?"))
 }
 
 fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {
@@ -98,22 +98,22 @@ fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
     let kind = text_at(maker, "/kind");
     let step = match (ContractReason::from_word(reason)?, kind) {
         (R::SecretNotFound, "ExternalSecret") => {
-            "an ExternalSecret should create it, and its status says why it has not"
+            "an ExternalSecret should create this Secret; check its status to see why it has not"
         }
         (R::SecretNotFound, "SealedSecret") => {
-            "a SealedSecret should create it, and its status says why it has not"
+            "a SealedSecret should create this Secret; check its status to see why it has not"
         }
         (R::SecretNotFound, "Certificate") => {
-            "a Certificate should create it, and its status says why it has not"
+            "a Certificate should create this Secret; check its status to see why it has not"
         }
         (R::KeysInvalid, "ExternalSecret") => {
-            "an ExternalSecret makes this Secret; correct that, its source, or the rules"
+            "an ExternalSecret makes this Secret; correct the ExternalSecret, its source, or the contract's rules"
         }
         (R::KeysInvalid, "SealedSecret") => {
-            "a SealedSecret makes this Secret; seal it again, or correct the rules"
+            "a SealedSecret makes this Secret; seal it again, or correct the contract's rules"
         }
         (R::KeysInvalid, "Certificate") => {
-            "a Certificate makes this Secret; correct that, its issuer, or the rules"
+            "a Certificate makes this Secret; correct the Certificate, its issuer, or the contract's rules"
         }
         _ => return None,
     };
@@ -135,12 +135,13 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
             ),
         ),
         R::MaxAgeExceeded if tenant.pointer("/spec/rotation").is_some() => (
-            "Covenant delivers this Secret to a PostgreSQLTenant; ask for a rotation, and set its spec.rotation.every",
+            "Covenant delivers this Secret to a PostgreSQLTenant; set the Tenant's spec.rotation.every, and rotate the \
+             password now",
             Request::Rotate
                 .on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name")),
         ),
         R::MaxAgeExceeded => (
-            "Covenant delivers this Secret to a PostgreSQLTenant; an administrator can ask for a new password",
+            "Covenant delivers this Secret to a PostgreSQLTenant; ask a resource administrator to set a new password",
             Request::Rotate.on_database(text_at(tenant, "/status/databaseRef/name")),
         ),
         R::SecretNotFound => (

@@ -127,8 +127,8 @@ struct JsonOutput<'a> {
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
     let targets = targets(&flags.targets).map_err(Failure::unusable)?;
     if flags.all_namespaces && targets.iter().any(|target| target.name.is_some()) {
-        let what = "an object is named, and --all-namespaces is given";
-        return Err(Failure::new(what, "say in which namespace it is, with --namespace"));
+        let what = "an object cannot be selected by name with --all-namespaces";
+        return Err(Failure::new(what, "give its namespace with --namespace"));
     }
     let server = Server::connect(&flags.cluster)?;
     let namespace = if flags.all_namespaces {

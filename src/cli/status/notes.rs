@@ -62,7 +62,10 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     let meant = format!("{}/{word}", names::DATABASE_GROUP);
     let is_request = REQUESTS.contains(&word);
     let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
-        format!("remove it; an administrator sets the annotation {meant} on the PostgreSQLDatabase")
+        format!(
+            "remove it; if you need its effect, ask a resource administrator to set the annotation {meant} on the \
+            PostgreSQLDatabase"
+        )
     } else if annotation(object, &meant).and_then(Value::as_str) != Some(value) {
         format!("remove it, and set the annotation {meant}")
     } else if is_request && value.is_empty() {
@@ -144,7 +147,8 @@ fn of_database(database: &Value) -> Vec<String> {
     let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
     if is_abandoned && !is_deleting(database) {
         notes.push(format!(
-            "PostgreSQLDatabase {name} has the annotation abandon, so no deletion drops its data, whatever the policy"
+            "PostgreSQLDatabase {name} has the annotation abandon, so deleting it or its Tenant does not drop the data, \
+             whatever the reclaim policy"
         ));
     }
     notes
@@ -163,8 +167,9 @@ fn how_to_drop(database: &Value) -> Option<String> {
     let name = quote(text_at(database, "/metadata/name"));
     let patch = r#"{"spec":{"reclaimPolicy":"Delete"}}"#;
     Some(format!(
-        "to drop its data, re-open it first, which unfreezes the policy: covenant reopen pgdb/{name}. Any Tenant can then take \
-         it. If it is still Available: kubectl patch pgdb {name} --type merge -p '{patch}'. Then: kubectl delete pgdb {name}"
+        "to drop its data, re-open it first, so that its reclaim policy can be changed: covenant reopen pgdb/{name}. Any \
+         Tenant can then take it. If it is still Available: kubectl patch pgdb {name} --type merge -p '{patch}'. Then: \
+         kubectl delete pgdb {name}"
     ))
 }
 
@@ -188,7 +193,8 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
         && tenant.pointer("/spec/rotation").is_some()
     {
         notes.push(format!(
-            "the rotation {value:?} waits for the running overlap, which ends when the login {previous:?} is closed"
+            "the rotation {value:?} is queued until the previous rotation's overlap period ends, when login is disabled \
+             for the old role {previous:?}"
         ));
     }
     notes.extend(database.into_iter().flat_map(of_database));
@@ -265,7 +271,10 @@ mod tests {
     fn abandon_is_noted_until_the_deletion_begins() {
         let mut database = json!({"metadata": {"name": "db", "annotations": {ABANDON_ANNOTATION: ""}}});
         let notes = of_tenant(&json!({}), Some(&database));
-        assert!(matches!(&notes[..], [note] if note.contains("no deletion drops its data")), "{notes:?}");
+        assert!(
+            matches!(&notes[..], [note] if note.contains("deleting it or its Tenant does not drop the data")),
+            "{notes:?}"
+        );
         database["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
         assert!(of_database(&database).is_empty());
     }
@@ -287,7 +296,9 @@ mod tests {
                 "spec": {"rotation": {}}, "status": {"login": login}});
             of_tenant(&tenant, None)
         };
-        assert!(notes("1")[0].starts_with("the rotation \"2\" waits for the running overlap"));
+        assert!(
+            notes("1")[0].starts_with("the rotation \"2\" is queued until the previous rotation's overlap")
+        );
         assert!(notes("2").is_empty());
     }
 }

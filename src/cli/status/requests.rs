@@ -150,8 +150,8 @@ impl Tracker {
             }
             if awaited.missed >= GRACE {
                 return Break(format!(
-                    "{} disappeared before it was handled, so the old password may still work; ask again with a new value, \
-                     and with --field-manager if a GitOps tool manages the object",
+                    "{} disappeared before it was handled, so the old password may still work; set the annotation again \
+                     with a new value, and use --field-manager if a GitOps tool manages the object",
                     awaited.describe()
                 ));
             }

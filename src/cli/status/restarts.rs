@@ -15,7 +15,7 @@ use crate::rules::scan::{ObjectRef, SecretName};
 use crate::status::stored;
 
 const CORRECT_FIRST: &str =
-    "new Pods may get a faulty Secret, so correct the other problems before you restart";
+    "new Pods may get an invalid Secret, so correct the other problems before you restart";
 
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     let mut by_namespace = HashMap::new();

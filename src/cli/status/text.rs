@@ -36,8 +36,7 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
     if report.is_deleted {
         text.push_str("  It is being deleted.\n");
     } else if report.is_outdated {
-        let note =
-            "This is about an older version of the spec; the controller has not evaluated the new one yet.";
+        let note = "This status describes an older version of the spec; the controller has not evaluated the new one yet.";
         text.push_str(&fault(note, CONDITION_INDENT, style.width));
     }
     if let Some(phase) = &report.phase {
@@ -50,7 +49,7 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
         let mut indentation = CONDITION_INDENT;
         // Print no heading for the Ready condition: the first line of the report already shows it.
         if problem.condition != READY {
-            let beside = if problem.counts_for_ready { "" } else { "; it does not count for Ready" };
+            let beside = if problem.counts_for_ready { "" } else { "; it does not affect Ready" };
             let condition = printable(&problem.condition);
             let reason = printable(&problem.reason);
             let heading = format!("{condition} is {} ({reason}){beside}", problem.status);
@@ -193,9 +192,9 @@ mod tests {
   KeysValid is False (KeysInvalid)
     \"token\" is missing
     \"url\" is too short
-    → correct the Secret where it is made, or the rules:
+    → correct the Secret at its source, or change the contract's rules:
       kubectl --namespace shop edit secret web-secret
-  WorkloadsConfigured is False (ReferenceMissing); it does not count for Ready
+  WorkloadsConfigured is False (ReferenceMissing); it does not affect Ready
     one container lacks a key.
     → reference the keys in the pod template, or list only the containers that need the Secret in
       spec.workloadRefs[].containers

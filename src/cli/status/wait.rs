@@ -33,7 +33,10 @@ pub(super) fn wait(
     // An error in the first read is fatal, because it usually means a wrong name or a missing permission. Later errors are
     // retried.
     let (mut subjects, true) = read()? else {
-        return Err(Failure::new("not all objects can be read", "name those to wait for, as in sctr/web"));
+        return Err(Failure::new(
+            "not all objects can be read",
+            "name the objects to wait for, as in sctr/web",
+        ));
     };
     let mut requests = Tracker::default();
     let mut announced = String::new();
@@ -50,7 +53,7 @@ pub(super) fn wait(
                 tell(failure);
                 return Ok((subjects, false));
             }
-            Err(failure) => Some(format!("whether a rotation is pending is not known: {failure}")),
+            Err(failure) => Some(format!("cannot tell whether a rotation is pending: {failure}")),
         };
         let Some(awaited) = awaited(server, &subjects, password)? else { return Ok((subjects, true)) };
         if awaited != announced && !limit.is_zero() {
@@ -110,7 +113,7 @@ fn awaited(
                 let what = format!("you may not get the Secret {namespace}/{}", observed.name);
                 return Err(Failure::new(
                     what,
-                    "--wait needs that permission to see whether the status is about its latest version",
+                    "--wait needs that permission to check that the contract's status reflects the latest version of the Secret",
                 ));
             }
             _ => {

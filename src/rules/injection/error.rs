@@ -81,20 +81,21 @@ impl Error {
     pub fn remedy(&self) -> &'static str {
         match self {
             Self::NotInstalled => {
-                "an administrator can apply manifests/injection, or set the Helm value injection.enabled; then restart the workload"
+                "ask a cluster administrator to apply manifests/injection or set the Helm value injection.enabled; then \
+                 restart the workload"
             }
             Self::NamespaceExcluded => {
-                "use secretKeyRef in place of injection, or move it to another namespace"
+                "use secretKeyRef instead of injection, or move the workload to another namespace"
             }
             Self::NoLabel(_) => {
                 "set that label to \"true\" in the pod template, not on the workload itself; or turn injection off in the contract"
             }
             Self::LabelValue => "set that label to \"true\", in quotes, in the pod template",
             Self::NotNamed(_) | Self::NoAnnotation(_) => {
-                "add the name to that annotation of the pod template, where commas separate names"
+                "add the contract's name to that comma-separated annotation of the pod template"
             }
             Self::NoContracts => {
-                "name its contracts in that annotation of the pod template, or remove the label"
+                "list the contracts in that annotation of the pod template, or remove the label"
             }
             Self::TooManyContracts => "merge contracts, or use secretKeyRef for some Secrets",
             Self::UnknownContract(_) => {
@@ -120,7 +121,7 @@ impl Error {
             Self::InitContainer { .. } => {
                 "set spec.workloadRefs[].includeInitContainers of the contract to true"
             }
-            Self::Conflict { .. } => "give the key another envName in one of them",
+            Self::Conflict { .. } => "give the key another envName in one of the contracts",
         }
     }
 

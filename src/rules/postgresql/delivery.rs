@@ -43,8 +43,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
         if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
         } else if let Some(name) = placeholder_in_other_syntax(value) {
-            let detail =
-                format!("has {name} in a form that is delivered as plain text; did you mean ${{{name}}}?");
+            let detail = format!("has {name} in a syntax that is not substituted; did you mean ${{{name}}}?");
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
         }
     }
@@ -159,7 +158,7 @@ mod tests {
     #[test]
     fn each_mistake_is_named() {
         for (delivery, expected) in [
-            (json!({"database": "Orders-DB"}), "use the name in PostgreSQL"),
+            (json!({"database": "Orders-DB"}), "use the database's name in PostgreSQL"),
             (json!({"database": "template1"}), "spec.delivery.database: Invalid value"),
             (json!({"caPath": "ca.crt"}), "absolute path"),
             (json!({"caPath": "/bindings/db/"}), "absolute path of the file"),

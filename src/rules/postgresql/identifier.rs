@@ -58,7 +58,7 @@ pub(super) fn check(
     if name.chars().count() <= 63 && !fits(name) {
         let advice = match purpose {
             Purpose::ExistingDatabase => {
-                "; use the name in PostgreSQL, which is the key database of its owner's Secret".to_owned()
+                "; use the database's name in PostgreSQL, which is under the key 'database' in the owning Tenant's Secret".to_owned()
             }
             Purpose::Database | Purpose::Role => proposal(name, |_| false, "db_"),
         };

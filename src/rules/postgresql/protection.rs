@@ -67,7 +67,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
     Some(Refusal {
         rule: RuleId::DatabaseDeletion,
         message: format!(
-            "PostgreSQLDatabase {:?} is bound and in use. {CHECK_POLICY}. Then delete {whom}, and this one if it is left",
+            "PostgreSQLDatabase {:?} is bound and in use. {CHECK_POLICY}. Then delete {whom}, and this Database if it remains",
             stored::name(object)
         ),
     })

@@ -166,7 +166,8 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
         if is_recorded_in(stored::status(old)) {
             return None;
         }
-        let text = "may only be restored to the value recorded in status.tenantRef; the database is released from there";
+        let text = "may only be restored to the value recorded in status.tenantRef, because that binding has not been \
+            released yet";
         return Some(refused_binding(text));
     }
     if stored::is_deleting(old) {
@@ -216,7 +217,7 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
         Message::new("cannot be removed while the database is being deleted", texts::STOP_A_DROP)
     } else if !released && !bypassed_admission(old, uid, world) {
         Message::new(
-            "cannot be removed before the release of the database is recorded",
+            "cannot be removed until the status shows that the database is released",
             "set reclaimPolicy Retain to keep the data, delete the tenant, and wait for phase Released",
         )
     } else if released && stored::tenant_of(uid, world).is_some() {
@@ -244,7 +245,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
         return None;
     }
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
-        "change it on the server and where spec.credentialRef points before another tenant binds"
+        "before another tenant binds, change it on the server and in the secret that spec.credentialRef names"
     } else {
         "use covenant revoke before another tenant binds, unless you have done so"
     };

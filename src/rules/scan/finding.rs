@@ -77,7 +77,7 @@ closed_words! {
         MakerFailing,
         /// The certificate in a Secret covers none of the hosts of the Ingress or Gateway that serves it.
         HostNotCovered,
-        /// A Pod cannot pull its image, and none of its pull Secrets has a login for that image's registry.
+        /// A Pod cannot pull its image, and none of its pull Secrets has credentials for that image's registry.
         PullLoginMissing,
         /// Applying a Secret's manifest would change a value in the cluster.
         ValueChanges,

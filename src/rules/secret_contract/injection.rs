@@ -39,8 +39,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
     };
     for key in contract.keys.iter().filter(|key| lacks("requiredKeys", key.index, "envName")) {
         if key.name.is_some_and(|name| secret_key(name).is_empty() && !env_name::is_portable(name)) {
-            let detail =
-                "injection.mode EnvVars needs it for a key whose name is not a portable variable name";
+            let detail = "injection.mode EnvVars needs an envName for a key whose name is not a portable variable name";
             findings.push(Finding::required(RULE, keys::path(key).child("envName"), detail));
         }
     }

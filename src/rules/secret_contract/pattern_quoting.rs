@@ -9,7 +9,7 @@ const BACKSPACE: char = '\u{8}';
 pub(super) fn mistake(pattern: &str) -> Option<Message> {
     if pattern.contains('\n') && has_stray_line_break(pattern) {
         return Some(Message::new(
-            "has a line break, which a value must have too in order to match",
+            "has a line break, so it matches only values that also have one",
             r"write it on one line in single quotes, with \n if you mean one",
         ));
     }

@@ -46,7 +46,7 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
     );
 
     covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
-    let stays = "may be set where there is none and removed as a whole, but never changed";
+    let stays = "may be added or removed as a whole, but never changed";
     let printed = covenant.patch(&legacy, &bind(&other, &other_uid), &[]).failure();
     assert!(printed.contains("spec.tenantRef") && printed.contains(stays), "{printed}");
 }
@@ -67,7 +67,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     assert_eq!(
         reopen().failure(),
         expected(
-            "cannot be removed before the release of the database is recorded; set reclaimPolicy Retain to keep the data, \
+            "cannot be removed until the status shows that the database is released; set reclaimPolicy Retain to keep the data, \
              delete the tenant, and wait for phase Released"
         )
     );
@@ -100,7 +100,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let has_it = json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": made}});
     covenant.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
-    assert!(unrecorded.contains("cannot be removed before the release"), "{unrecorded}");
+    assert!(unrecorded.contains("cannot be removed until the status shows"), "{unrecorded}");
     // Removing `spec.tenantRef` must be rejected while the Tenant that it names (`second`) is bound. This holds even if the
     // Database's status names another Tenant (`first`).
     covenant.set_status(&second, &has_it);
@@ -110,8 +110,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     });
     covenant.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
-    let recorded_only =
-        "may only be restored to the value recorded in status.tenantRef; the database is released from there";
+    let recorded_only = "may only be restored to the value recorded in status.tenantRef, because that binding has not been released yet";
     let printed = covenant.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     covenant.patch(&legacy, &bind(&first, &first_uid), &[]).success();
@@ -120,7 +119,7 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     covenant.set_status(&first, &has_it);
     covenant.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
-    assert!(printed.contains("cannot be removed before the release"), "{printed}");
+    assert!(printed.contains("cannot be removed until the status shows"), "{printed}");
     covenant.set_status(&second, &has_it);
     covenant.set_status(&first, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
@@ -143,7 +142,7 @@ fn targets_are_frozen_from_phase_binding_on() {
         (
             json!({"spec": {"secretName": "other"}}),
             "spec.secretName: Forbidden: cannot be changed once binding has begun: workloads would lose the Secret; a new Tenant \
-             does not get the data, and deleting this one may drop it. To keep it, see \
+             does not get the data, and deleting this one may drop it. To keep the data, see \
              docs/postgresql-change.md#rename-its-secret",
         ),
     ];

@@ -48,7 +48,7 @@ const CHECK_POLICY: &str = "Check reclaimPolicy first: Retain keeps the data, an
 fn bound_text(database: &str) -> String {
     denied(&format!(
         "PostgreSQLDatabase \"{database}\" is bound and in use. {CHECK_POLICY}. Then delete the PostgreSQLTenant that \
-         spec.tenantRef names, and this one if it is left"
+         spec.tenantRef names, and this Database if it remains"
     ))
 }
 

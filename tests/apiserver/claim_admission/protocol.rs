@@ -137,7 +137,7 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     drop(controller);
     set_tenant_finalizers(&covenant, &shop, &json!(null));
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
-    let text = "cannot be removed before the release of the database is recorded; set reclaimPolicy Retain to keep the data, \
+    let text = "cannot be removed until the status shows that the database is released; set reclaimPolicy Retain to keep the data, \
                 delete the tenant, and wait for phase Released";
     assert_eq!(reopen(&covenant, &name).failure(), not_reopened(&name, text));
     let _controller = covenant.start_controller();
@@ -200,8 +200,8 @@ fn a_credential_location_belongs_to_one_database() {
     };
     let owner = import("path-owner", "kv", "team/orders");
     covenant.create(&owner).success();
-    let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; each \
-                needs its own";
+    let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; give \
+                each Database its own";
     let thief = import("path-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || covenant.dry_run(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));

@@ -56,7 +56,7 @@ fn the_pods_of_a_rollout_are_counted_until_it_is_restarted_and_its_deployment_is
     app.set_key("password", "second");
     app.until_pods_current("False", "RestartBlocked");
     app.assert_advice(&command);
-    app.assert_advice("without a surge");
+    app.assert_advice("before new ones start");
 
     // Nothing that the controller watches changes when Argo replaces a Pod.
     app.kubectl("delete pods --all").success();

@@ -154,7 +154,7 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
     };
     assert_eq!(scan(&input).0, ["error KeyNotMade key", "error SecretNotMade new", "note ValueChanges mail"]);
     assert_eq!(scan(&[input[0].clone(), app("key", json!({}))]).0, ["note ValueChanges mail"]);
-    assert!(!scan(&input[1..]).1.contains("is that meant"), "other objects of the cluster use \"mail\"");
+    assert!(!scan(&input[1..]).1.contains("did you mean that"), "other objects of the cluster use \"mail\"");
 
     let requests: Vec<_> =
         audit(cluster).into_iter().filter(|it| it.user_agent.starts_with("covenant")).collect();

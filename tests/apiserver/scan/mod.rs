@@ -55,11 +55,11 @@ mod nightly {
             (
                 "orders",
                 "password",
-                "PostgreSQLTenant \"orders\" makes Secret \"main-orders-postgresql\": is that meant?",
+                "PostgreSQLTenant \"orders\" makes Secret \"main-orders-postgresql\": did you mean that?",
             ),
             ("orders", "mail-token", "create the Secret, or correct the name"),
             ("main-orders-postgresql", "user", "it has only \"username\", "),
-            ("main-orders-postgresql", "user", &format!("is \"username\" meant? Otherwise, {add}")),
+            ("main-orders-postgresql", "user", &format!("did you mean \"username\"? Otherwise, {add}")),
             ("main-orders-postgresql", "connection", &format!("→ {add}")),
         ] {
             let namespace = &namespace("slips");

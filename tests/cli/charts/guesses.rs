@@ -17,7 +17,7 @@ fn a_failed_render_is_only_a_note_if_it_depends_on_an_unknown_input() {
         .commit();
     let guesses = format!("{{{{ $old := {LOOKUP} }}}}{{{{ $has := include \"has\" . }}}}");
     for (action, guess) in [
-        (r#"{{ index $old.data "ca" }}"#, Some("what lookup finds")),
+        (r#"{{ index $old.data "ca" }}"#, Some("what Helm's lookup function finds")),
         ("{{ if not $has }}\n{{ fail \"install it\" }}{{ end }}", Some("the APIs")),
         ("{{ .Values.cache.auth.user }}", Some("helm dependency build")),
         ("{{ gt .Values.size 1.0 }}", Some("a value that is filled in")),
@@ -60,7 +60,10 @@ fn only_the_keys_that_lookup_can_add_are_unknown() {
         [("{{ toYaml .data | indent 2 }}", &[][..]), ("  token: {{ .data.token }}", &["--complete"])]
     {
         let report = with_lookup(entries).scan(flags);
-        assert_eq!(report.assert(0, &[]).assert_note("what lookup finds").secrets(), ["shop/db KeysUnknown"]);
+        assert_eq!(
+            report.assert(0, &[]).assert_note("what Helm's lookup function finds").secrets(),
+            ["shop/db KeysUnknown"]
+        );
     }
     // Under Argo CD, lookup finds nothing either.
     repository.deploy("{}").scan(&[]).assert(1, &missing);
@@ -126,7 +129,7 @@ fn a_download_serves_only_the_revision_that_declares_its_version() {
     let report = repository.scan(BASE);
     let finding = &report.assert(0, &[]).json["findings"][0];
     assert!(
-        finding["reason"] == "KeyNotMade" && finding.to_string().contains("perhaps not new"),
+        finding["reason"] == "KeyNotMade" && finding.to_string().contains("may not be new"),
         "{}",
         report.json
     );

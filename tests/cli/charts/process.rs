@@ -35,7 +35,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
     for (version, error) in [
         ("v3.15.4+gfa9efb0", "version 3.15, which is too old"),
         ("Client: v2.17.0+ga690bad", "version 2.17, which is too old"),
-        ("No version is set", "does not tell its version"),
+        ("No version is set", "does not print its version"),
     ] {
         fake_helm("../outside/helm", version);
         let old = run(&["scan", ".", "--helm"]);

@@ -184,7 +184,7 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let there = keys("{name: token, minLength: 900}, {name: made}, {name: may, required: false}");
     assert_eq!(conditions(&there, &[sealed]), (unknown(), unknown(), json!([])));
     let run = check_input(&["-"], &[&there, sealed].map(str::to_owned).join("---\n"));
-    let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, every required one is among them \
+    let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, and include every required key \
                 → values are not checked";
     let words = unwrapped(&run.out);
     assert!(run.code == 0 && words.contains(message), "{}", run.out);
@@ -221,7 +221,7 @@ fn the_keys_that_an_external_secret_makes_are_known() {
     let words = unwrapped(&run.out);
     assert_eq!(run.code, 1, "{}", run.out);
     assert!(
-        words.contains("\"SA_JSON\" is missing [KeysInvalid] → is \"SA-JSON\" meant, on line "),
+        words.contains("\"SA_JSON\" is missing [KeysInvalid] → did you mean \"SA-JSON\", on line "),
         "{}",
         run.out
     );
@@ -322,7 +322,7 @@ fn secret_is_found_through_its_producer() {
     ] {
         let run = check_input(&["-"], &format!("{web}---\n{maker} {spec}\n"));
         assert!(run.code == code && run.out.contains(expected), "{}", run.out);
-        assert!(!run.out.contains("not part of") && !run.out.contains("give it to"), "{}", run.out);
+        assert!(!run.out.contains("not part of") && !run.out.contains("add its manifest"), "{}", run.out);
     }
 }
 

@@ -122,8 +122,8 @@ fn text_shows_line_error_and_remedy_by_file() {
     → required by policy.requireExternalSecretReady
 
 ./a.yml:1: SecretContract default/good: would be admitted; Ready is Unknown
-  ./a.yml:4: unknown: Secret \"web\" is not part of the input, so nothing is known of it
-    → give it to covenant check too, or let --server look it up in your cluster
+  ./a.yml:4: unknown: Secret \"web\" is not part of the input, so it cannot be checked
+    → add its manifest to the input of covenant check, or use --server to read it from your cluster
 
 2 objects: 1 admitted, 1 refused; contracts: 0 Ready, 1 not Ready, 1 Unknown; 7 errors, 0 warnings
 ";

@@ -23,8 +23,8 @@ fn every_workload_is_reported_and_each_container_once() {
     for part in [
         "-:8: error: Deployment \"web\", container \"sidecar\": each of the keys \"token\", \"url\" of Secret \
          \"web\" reaches neither ",
-        "-:9: unknown: Deployment \"worker\" is not part of the input, so nothing is known of it → correct the name, or give it \
-         to covenant check",
+        "-:9: unknown: Deployment \"worker\" is not part of the input, so it cannot be checked → correct the name, or add its \
+         manifest to the input of covenant check",
         "; 1 error, 0 warnings",
     ] {
         assert!(message.contains(part), "{part:?} is not in {}", run.out);
@@ -139,11 +139,11 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: API_TOKEN}, {name: url}]}");
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
-    let message = "-:4: error: \"API_TOKEN\" is missing [KeysInvalid]\n    → is \"API_TOKN\" meant, on line 9? Give it the same name ";
+    let message = "-:4: error: \"API_TOKEN\" did you mean missing [KeysInvalid]\n    → is \"API_TOKN\", on line 9? Give the key the same name ";
     assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
-    let message = "→ one with this name is in namespace shop, on line 6; give both the same namespace";
+    let message = "→ an object with this name is in namespace shop, on line 6; put it and the contract in the same namespace";
     assert!(unwrapped(&run.out).contains(message), "{}", run.out);
 }
 
@@ -153,8 +153,8 @@ fn external_secret_in_another_version_is_not_called_broken() {
     let web = contract("web", &format!("{{secretRef: {{name: web}}, {reference}}}"));
     let external = "apiVersion: external-secrets.io/v1alpha1\nkind: ExternalSecret\nmetadata: {name: web}\n";
     let run = check_input(&["-"], &[web.as_str(), SECRET, external].join("---\n"));
-    let message = "ExternalSecret \"web\" has an API version that Covenant does not read → name its version with \
-                --external-secret-api-version, or change it on line 11";
+    let message = "ExternalSecret \"web\" has an API version that Covenant does not read → allow its API version \
+                with --external-secret-api-version, or change its apiVersion on line 11";
     assert!(unwrapped(&run.out).contains(message), "{}", run.out);
 }
 
@@ -172,7 +172,7 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
     let encode = "\"token\" is not an absolute URI [KeysInvalid] → percent-encode / ? # % @ and spaces in its user name and password";
     assert!(message("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
     let line_break =
-        "\"token\" is not an absolute URI: it ends in a line break [KeysInvalid] → encode it without one";
+        "\"token\" is not an absolute URI: it ends in a line break [KeysInvalid] → encode it with printf";
     assert!(message("\"https://example.test/Zk\\n\"").contains(line_break));
 }
 

@@ -12,20 +12,24 @@ fn output(documents: &[&str]) -> (i32, String) {
 #[test]
 fn mistyped_secret_field_or_kind_gets_a_suggestion() {
     for (right, wrong, expected) in [
-        ("stringData", "stingData", "-:9: error: unknown field \"stingData\": is \"stringData\" meant?"),
+        ("stringData", "stingData", "-:9: error: unknown field \"stingData\": did you mean \"stringData\"?"),
         ("stringData", "values", "-:9: error: unknown field \"values\": remove it"),
-        ("kind: Secret", "kind: secret", "-:7: error: kind \"secret\" does not exist: is \"Secret\" meant?"),
+        (
+            "kind: Secret",
+            "kind: secret",
+            "-:7: error: kind \"secret\" does not exist: did you mean \"Secret\"?",
+        ),
         (
             "kind: Secret",
             "kind: Secrets",
-            "-:7: error: kind \"Secrets\" does not exist: is \"Secret\" meant?",
+            "-:7: error: kind \"Secrets\" does not exist: did you mean \"Secret\"?",
         ),
         (
             "kind: Secret",
             "kind: “Secret”",
             "-:7: error: kind \"“Secret”\" does not exist: a curly quote is used ",
         ),
-        (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: is \"v1\" meant?"),
+        (": v1", ": V1", "-:6: error: apiVersion \"V1\" does not exist: did you mean \"v1\"?"),
     ] {
         let (code, output) = output(&[GOOD, &SECRET.replace(right, wrong)]);
         let output = output.replace(" [InputUnreadable] → ", ": ");
@@ -41,7 +45,7 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
 fn mistyped_secret_name_gets_a_suggestion() {
     let web = contract("web", "{secretRef: {name: backned}, requiredKeys: [{name: token}]}");
     let (code, output) = output(&[&web, &SECRET.replace("{name: web}", "{name: backend}")]);
-    let expected = "-:4: unknown: Secret \"backned\" is not part of the input, so nothing is known of it → is \"backend\" meant, \
+    let expected = "-:4: unknown: Secret \"backned\" is not part of the input, so it cannot be checked → did you mean \"backend\", \
                     on line 6?";
     assert!(code == 0 && output.contains(expected), "{output}");
 }

@@ -20,7 +20,7 @@ const CLUSTER_ONLY: [(ScanReason, &str); 6] = [
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
     (ScanReason::MakerFailing, "Repair that object, or the store or issuer that the warning names."),
     (ScanReason::HostNotCovered, "Issue a certificate for those hosts, or name another Secret."),
-    (ScanReason::PullLoginMissing, "If the image is private, add a login for its exact host and port."),
+    (ScanReason::PullLoginMissing, "If the image is private, add credentials for its exact host and port."),
     (ScanReason::ValueChanges, "If that is not intended, keep the stored value."),
 ];
 

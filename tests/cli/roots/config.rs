@@ -42,7 +42,7 @@ fn every_mistake_in_the_file_is_named_with_its_line() {
     for (content, errors) in [
         (
             "scan:\n  exlude: [a]\n  strict: 'yes'\n",
-            &[":2: unknown key \"exlude\" (is \"exclude\" meant?)", ":3: scan.strict must"][..],
+            &[":2: unknown key \"exlude\" (did you mean \"exclude\"?)", ":3: scan.strict must"][..],
         ),
         ("exclude: [a]\n", &[":1: unknown key \"exclude\" (the keys here are scan, check)"]),
         ("check: {complete: true}\n", &[":1: unknown key \"complete\""]),
@@ -104,7 +104,7 @@ fn finding_is_ignored_only_for_the_listed_secrets() {
 fn wrong_entry_in_the_ignore_list_is_refused() {
     let repository = Repository::with_overlays("ignore-wrong", &["prod"]);
     for (list, error) in [
-        ("[{finding: KeyNotMad, secret: a}]", "unknown finding \"KeyNotMad\" (is \"KeyNotMade\" meant?)"),
+        ("[{finding: KeyNotMad, secret: a}]", "unknown finding \"KeyNotMad\" (did you mean \"KeyNotMade\"?)"),
         ("[{finding: RootBroken, secret: '*'}]", "cannot be ignored"),
         ("[{finding: InputUnreadable, secret: '*'}]", "cannot be ignored"),
         ("[{finding: MakerUnknown, secret: a}]", "made-elsewhere"),
@@ -112,7 +112,7 @@ fn wrong_entry_in_the_ignore_list_is_refused() {
             "[{finding: KeyNotMade, secret: 'a:key'}]",
             "the secret in scan.ignore must be one [NAMESPACE/]NAME",
         ),
-        ("[{finding: KeyNotMade, secrets: a}]", "is \"secret\" meant?"),
+        ("[{finding: KeyNotMade, secrets: a}]", "did you mean \"secret\"?"),
         ("[{finding: KeyNotMade}]", "needs a finding and a secret"),
         ("[KeyNotMade]", "needs a finding and a secret"),
         ("{finding: KeyNotMade, secret: a}", "must be a list"),

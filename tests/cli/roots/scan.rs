@@ -265,7 +265,11 @@ fn markdown_fits_a_comment_and_says_what_it_left_out() {
     let run = repository.run(&["scan", ".", "--complete", "-o", "markdown"]);
     let left_out = 400 - run.out.matches("**error**").count();
     assert!(run.code == 1 && run.out.len() < 65_536 && left_out < 300, "{}", run.out.len());
-    assert!(run.out.contains(&format!("Left out to fit a comment: {left_out} findings and ")), "{}", run.out);
+    assert!(
+        run.out.contains(&format!("Left out to fit the size limit of a comment: {left_out} findings and ")),
+        "{}",
+        run.out
+    );
 }
 
 #[test]
@@ -336,7 +340,7 @@ fn a_maker_in_an_unlisted_file_is_left_out_unless_it_is_an_example() {
     repository.overlay("prod", "namespace: shop\n", &[]).file("base/mail.yaml", &external("mail", "token"));
     assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]"));
     let text = repository.run(&["scan", "."]).out;
-    assert!(text.contains("base/mail.yaml: list it"), "{text}");
+    assert!(text.contains("base/mail.yaml: add that file"), "{text}");
     repository.file("base/mail.yaml", "apiVersion: v1\nkind: Secret\nmetadata: {name: mail}\n");
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
 }

@@ -119,7 +119,10 @@ fn a_root_that_does_not_build_at_the_base_is_named() {
         expected(0, "note KeyNotMade base/web.yaml:10 [prod]; note RootBroken")
     );
     let text = repository.run(&["scan", ".", "--base", "HEAD"]).out;
-    assert!(text.contains("perhaps not new") && text.contains("removed makers may go unnoticed"), "{text}");
+    assert!(
+        text.contains("may not be new") && text.contains("may not notice if your change removes"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -95,7 +95,10 @@ impl Environments {
         }
         self.previous.entry(String::new()).or_default().extend(plain);
         let failure = |broken| {
-            Failure::new(format!("--old: {broken}"), "without it, the previous versions are unknown")
+            Failure::new(
+                format!("--old: {broken}"),
+                "fix that build, which is needed to read the previous versions of the objects",
+            )
         };
         broken.first().map(failure).map_or(Ok(()), Err)
     }

@@ -61,7 +61,7 @@ pub const TEMPLATE: Message = Message::new(
     "put the value in quotes to keep it, or render it with helm template or envsubst",
 );
 pub const MERGE_CONFLICT: Message =
-    Message::new("a merge conflict (<<<<<<<) is not resolved", "keep one of its sides");
+    Message::new("a merge conflict (<<<<<<<) is not resolved", "keep one side of the conflict");
 pub const CODE_FENCE: Message = Message::new("a line of ``` belongs to Markdown", "remove it");
 pub const TAG: Message = Message::new("a tag (!…) is not declared or does not fit its value", "");
 pub const NOT_FINITE: Message = Message::new("a number must be finite", "");

@@ -37,7 +37,7 @@ const TOO_LARGE: Message = Message::new(
     "check its matrix generators, or split it",
 );
 const NO_MATCH: Message =
-    Message::new("the git generator matches nothing in this repository, so it is not followed", "");
+    Message::new("the git generator matches nothing in this repository, so it is skipped", "");
 
 pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     let spec = set.node.nearest(["spec"]);

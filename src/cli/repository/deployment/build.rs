@@ -14,7 +14,7 @@ use crate::cli::repository::resource::Resource;
 use crate::cli::repository::segments::{ancestors, below};
 
 const IGNORED: Message =
-    Message::new("Flux ignores the manifests that this matches, so they are not scanned", "");
+    Message::new("Flux ignores the manifests that match this pattern, so they are not scanned", "");
 
 impl Deployment {
     /// Builds all sources. `renders` yields the build of each of [`Deployment::releases`].

@@ -19,8 +19,10 @@ const TOO_MANY_DEPLOYMENTS: Message =
 /// How many times a folder may occur in one chain of deployments. A folder that deploys itself with the same settings ends the
 /// chain. But variables and values can change the settings each time, endlessly.
 const MAX_REPETITIONS: usize = 5;
-const ENDLESS: Message =
-    Message::new("the folder deploys itself more than 5 times over, with different settings", LOOP);
+const ENDLESS: Message = Message::new(
+    "the folder deploys itself recursively more than 5 times, each time with different settings",
+    LOOP,
+);
 const LOOP: &str = "check whether Kustomizations or Applications create each other in a loop";
 
 impl Finder<'_> {

@@ -80,8 +80,8 @@ impl HandBack {
         }
         require_released(database)?;
         if objects.target.name.starts_with(TENANT_DATABASE_PREFIX) && status.was_released_unprovisioned() {
-            return Err("it was never provisioned by Covenant, so it cannot be handed back. Delete it to free its names; that \
-                        drops nothing on the server".to_owned());
+            return Err("it was never provisioned by Covenant, so it cannot be handed back. To make its database and role \
+                names available again, delete this Database object; that drops nothing on the server".to_owned());
         }
         let tenant = match &objects.peer {
             Peer::Found(tenant) if uid(tenant) != tenant_uid(database) && !is_deleting(tenant) => tenant,
@@ -92,8 +92,7 @@ impl HandBack {
         };
         if !asks_for(tenant, database) {
             return Err(format!(
-                "{title} asks for another database. Its Instance, database, role, locale and encoding must be those of \
-                 this Database"
+                "{title} asks for another database. Its Instance, database, role, locale and encoding must match this Database"
             ));
         }
         let bound_to = text_at(tenant, "/status/databaseRef/name");
@@ -114,7 +113,8 @@ impl HandBack {
             Progress::Missing
         } else {
             Progress::Failed(format!(
-                "the request was removed {ATTEMPTS} times without effect. If Covenant declined it, an Event says why: {}",
+                "the hand-back annotation was removed {ATTEMPTS} times without taking effect. If Covenant declined the \
+                 request, an Event says why. To see the Events, run: {}",
                 objects.target.command("status")
             ))
         }
@@ -132,8 +132,8 @@ impl Plan for HandBack {
             return effect;
         }
         format!(
-            "{effect} Also waiting for it, and left without it: {}. If the database is being moved, do not hand it back; see \
-             docs/postgresql-change.md#move-it-to-another-namespace",
+            "{effect} These Tenants are also waiting for the database, and will not get it: {}. If the database is being \
+             moved, do not hand it back; see docs/postgresql-change.md#move-it-to-another-namespace",
             titles(&self.passed_over)
         )
     }

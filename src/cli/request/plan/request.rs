@@ -61,7 +61,7 @@ impl Progress {
             // Released is what the request is about to change, and a credential store may come back.
             Some(DatabaseReason::Released | DatabaseReason::CredentialStoreFailed) => self,
             Some(reason) if reason.health() == Health::Degraded => {
-                Self::Blocked(with_cause("needs an administrator", Some(ready)))
+                Self::Blocked(with_cause("needs help from the platform team", Some(ready)))
             }
             _ => self,
         }

@@ -134,7 +134,7 @@ fn only_a_released_database_is_handed_on() {
         ),
         ("pgdb.status.phase=Releasing pgt=null", "is Releasing", "is Releasing", "refused"),
         ("pgdb.@hand-back=now", "being handed back", "applies", "chosen"),
-        ("pgdb.spec.tenantRef=null", "not kept", "not kept", "unconcerned"),
+        ("pgdb.spec.tenantRef=null", "not reserved", "not reserved", "unconcerned"),
         ("pgdb.metadata.deletionTimestamp=now", "#undo-a-deletion", "annotation abandon", "unconcerned"),
     ] {
         let objects = objects(Database, &format!("{RELEASED} {edits}"));

@@ -87,7 +87,7 @@ pub fn untracked_note(side: &Side, base: &Side, names_all: bool) -> Option<Findi
     let untracked: BTreeSet<_> = read.filter(|file| base.changes.is_untracked(Path::new(file))).collect();
     let headline = format!("the scan read {} that Git does not track", counted(untracked.len(), "file"));
     let files: Vec<_> =
-        untracked.into_iter().map(|file| (file, "a commit lacks it until you add it")).collect();
+        untracked.into_iter().map(|file| (file, "use git add to include it in a commit")).collect();
     listing(&headline, &files, names_all)
 }
 
@@ -96,7 +96,7 @@ pub fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
     left_out.first()?;
     let paths = first_of(left_out.iter().cloned(), SPARSE_PATHS);
     let summary = format!("the checkout is sparse, so the scan does not see {paths}");
-    let remedy = "git sparse-checkout add includes a folder";
+    let remedy = "use git sparse-checkout add to include a folder";
     Some(Finding::new(Severity::Note, ScanReason::FileSkipped.as_str(), &summary, remedy))
 }
 

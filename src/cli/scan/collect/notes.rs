@@ -18,8 +18,10 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
 
 /// The note for a `--base` revision that is not an ancestor of `HEAD`.
 pub fn diverged(base: &str) -> Finding {
-    let summary =
-        format!("{} has commits that HEAD lacks, so what they added counts as removed", quote_bounded(base));
+    let summary = format!(
+        "{} has commits that HEAD lacks, so the scan treats what those commits added as removed by your change",
+        quote_bounded(base)
+    );
     let remedy =
         format!("to scan only your own change, use --base \"$(git merge-base {} HEAD)\"", shell::quote(base));
     Finding::new(Severity::Note, ScanReason::BaseNotAncestor.as_str(), &summary, &remedy)
@@ -42,7 +44,8 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
     };
     let mut notes = Vec::new();
     if !has_base && let Some(names) = named(Outcome::NoMaker) {
-        let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
+        let remedy = "if a Secret is created outside these manifests, declare it with --made-elsewhere, or use --server \
+            to look it up in your cluster";
         let is_made_in_part =
             secrets.iter().any(|it| it.result == Outcome::NoMaker && !it.made_by.is_empty());
         let scope = if is_made_in_part { ", in at least one environment" } else { "" };

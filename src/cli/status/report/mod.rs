@@ -185,7 +185,7 @@ fn lists_findings(condition: &Condition, status: &SecretContractStatus) -> bool 
 /// Looks up the remedy that is defined for `reason`.
 fn next_step(kind: Kind, reason: &str) -> &'static str {
     let step = words::reason(kind, reason).map(|(_, step)| step);
-    step.unwrap_or("this reason is from a later version; use that version of covenant")
+    step.unwrap_or("this reason comes from a newer controller; use the matching version of the covenant tool")
 }
 
 /// Whether a contract's condition message for `reason` already includes the remedy. False for messages that list several

@@ -23,7 +23,7 @@ fn every_reason_that_is_not_true_has_a_next_step() {
     for word in TenantReason::ALL {
         of(Kind::PostgreSQLTenant, word.as_str(), word.explain());
     }
-    assert!(next_step(Kind::SecretContract, "OfALaterVersion").contains("later version"));
+    assert!(next_step(Kind::SecretContract, "OfALaterVersion").contains("newer controller"));
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn no_remedy_contradicts_the_opening_of_a_message() {
             Kind::PostgreSQLTenant,
             "ExtensionPending",
             crate::api::stored_phrases::LAST_SEEN,
-            "the failed check",
+            "the last check failed",
         ),
     ] {
         let ready =

@@ -140,7 +140,7 @@ impl<'a> Pair<'a> {
             if self.is_argo { ("Argo CD", "sync", "wave") } else { ("Helm", "install", "weight") };
         let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
         let summary = format!(
-            "{} needs {}, but {tool} waits for it before it applies {what}. A first {run} cannot finish",
+            "{} needs {}, but {tool} waits for that workload before it applies {what}. A first {run} cannot finish",
             self.user, row.secret
         );
         let later = if self.is_argo { "a Sync hook in a later wave" } else { "a post-install hook" };
@@ -149,7 +149,10 @@ impl<'a> Pair<'a> {
         } else if self.made.is_hook {
             format!("apply {maker} in an earlier phase")
         } else if Kind::of(&maker.api_version, &maker.kind) == Some(Kind::PostgreSQLTenant) {
-            format!("make {} {later}. Never make a Tenant a hook: hooks are deleted to run again", self.user)
+            format!(
+                "make {} {later}. Never make a Tenant a hook: a hook is deleted each time that it runs again",
+                self.user
+            )
         } else {
             format!(
                 "make {} {later}, or give it a separate Secret that is a hook with a lower {rank}",

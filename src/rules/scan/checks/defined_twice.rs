@@ -10,8 +10,9 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
 
 fn finding(Redefinition { earlier, later, secret, loses_secret }: &Redefinition) -> Finding {
     let loss = if *loses_secret { format!(", so {secret} is never made") } else { String::new() };
-    let summary =
-        format!("{later} is defined twice with different content. Only this one, the last, counts{loss}");
+    let summary = format!(
+        "{later} is defined twice with different content. Only this last definition takes effect{loss}"
+    );
     Finding::warning(ScanReason::MakerDefinedTwice, later, summary, "rename or remove one of them")
         .about(secret, None)
         .related_to(Some(earlier))

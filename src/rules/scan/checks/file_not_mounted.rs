@@ -35,7 +35,7 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
             quote_bounded(file)
         );
         let remedy = match nearest(file, files.iter().take(256).map(String::as_str)) {
-            Some(meant) => format!("is {} meant?", quote(meant)),
+            Some(meant) => format!("did you mean {}?", quote(meant)),
             None if listed.is_empty() => {
                 "correct the path, or add the key where the Secret is made".to_owned()
             }

@@ -33,7 +33,7 @@ pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_
             quote_bounded(&volume.name),
             quote_bounded(&container.name)
         );
-        let remedy = "set securityContext.fsGroup of the Pod, or another mode";
+        let remedy = "set securityContext.fsGroup of the Pod, or change the file mode of the volume";
         Some(Finding::warning(ScanReason::FileNotReadable, reference, summary, remedy).about(&secret, None))
     };
     secrets.into_iter().filter_map(finding).collect()

@@ -25,10 +25,12 @@ pub(super) fn check(&Manifest { object, reference, deployment, .. }: &Manifest<'
         // The build leaves a variable in the text only if it has no default.
         let variable = format!("${{{name}}}");
         let (field, _) = find_strings(object, &|text| text.contains(&variable)).into_iter().next()?;
-        let summary =
-            format!("{reference} uses the variable {}, which no source of {by} defines", quote_bounded(name));
+        let summary = format!(
+            "{reference} uses the variable {}, which no substitution source of {by} defines",
+            quote_bounded(name)
+        );
         let remedy = format!(
-            "{secret} has the key {}: is that meant? To keep the text as it is, double its $",
+            "{secret} has the key {}: did you mean that? If the text is not a variable, escape its $ as $$",
             quote_bounded(meant)
         );
         Some(

@@ -25,7 +25,7 @@ pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
         Some(Kind::SecretContract) => {
             let name = EffectiveContract::of_object(object).secret_name;
             let secret = name.map(|name| SecretName::new(&reference.namespace, name));
-            (secret, "If it injects variables, its Pods are then refused")
+            (secret, "If the contract injects variables, new Pods of its workloads are then refused")
         }
         _ => return Vec::new(),
     };
@@ -42,8 +42,8 @@ pub(super) fn substituted(manifest: &Manifest<'_>) -> Vec<Finding> {
     };
     let tenant = manifest.reference;
     let summary = format!(
-        "{by} takes the placeholders in delivery.keys of {tenant} for its own variables, so the build fails or the Secret \
-         gets empty values"
+        "{by} substitutes the placeholders in delivery.keys of {tenant} as if they were Flux variables, so the build \
+         fails or the Secret gets empty values"
     );
     let remedy = "annotate the Tenant with kustomize.toolkit.fluxcd.io/substitute: disabled";
     let finding = Finding::warning(ScanReason::PlaceholderSubstituted, tenant, summary, remedy);

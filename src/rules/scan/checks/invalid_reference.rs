@@ -22,12 +22,12 @@ pub(super) fn names_and_keys(&Manifest { reference, collected, .. }: &Manifest<'
     let finding = |InvalidText { field, secret, is_optional }: &InvalidText| {
         let (summary, remedy) = match secret {
             Some(secret) => (
-                format!("{reference} takes a key of {secret} that no Secret can have"),
-                "write the name of the key, not its value; it has only letters, digits, -, _ and .",
+                format!("{reference} refers to {secret} with an invalid key name"),
+                "write the name of the key, not its value; a key name may contain only letters, digits, -, _ and .",
             ),
             None => (
-                format!("{reference} refers to a name that no Secret can have"),
-                "write the name of the Secret; it has only lower-case letters and digits, with - or . between them",
+                format!("{reference} refers to a Secret by an invalid name"),
+                "write the name of the Secret; a name may contain only lower-case letters and digits, with - or . between them",
             ),
         };
         let severity = if *is_optional { Severity::Warning } else { Severity::Error };
@@ -48,7 +48,7 @@ pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<
             find_in_pod(object, &reference.kind, list, |item| wrong_field(item, list, path))
         {
             let summary = format!(
-                "{reference} refers to a Secret in {list}[].{}, which a Pod does not have",
+                "{reference} refers to a Secret in {list}[].{}, but a Pod has no such field",
                 wrong.join(".")
             );
             let remedy = format!("write the Secret's name in {list}[].{}", path.join("."));

@@ -90,7 +90,7 @@ fn remedy_for_keys(
         let overruled = &overruled.object;
         let winner = &winner.object;
         format!(
-            "{overruled} has it, but its keys are not merged with those of {winner}; keep all keys in one of them"
+            "{overruled} has the missing key, but its keys are not merged with those of {winner}; keep all keys in one of them"
         )
     } else if missing.contains("ca.crt")
         && row.makers.iter().any(|maker| facts.context.has_acme_issuer(maker))
@@ -99,11 +99,11 @@ fn remedy_for_keys(
     } else if first.is_empty() {
         "name the key, in quotes if it looks like a number or a boolean".to_owned()
     } else if let Some(meant) = nearest(first, keys.iter().take(256).map(String::as_str)) {
-        format!("is {} meant?", quote_bounded(redact::key(meant)))
+        format!("did you mean {}?", quote_bounded(redact::key(meant)))
     } else if let Some(tenant) = row.makers.iter().map(|maker| &maker.object).find(|it| it.is_tenant()) {
         let add = format!("add the key to spec.delivery.keys of {tenant}");
         match keys.iter().find(|key| is_related(key, first)) {
-            Some(meant) => format!("is {} meant? Otherwise, {add}", quote_bounded(redact::key(meant))),
+            Some(meant) => format!("did you mean {}? Otherwise, {add}", quote_bounded(redact::key(meant))),
             None => format!("{add}, or correct the reference"),
         }
     } else {

@@ -28,7 +28,7 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     let needed = needed_keys(row);
     let may_work = owners.iter().any(|owner| may_provide_all(owner, &others, &needed));
     let severity = if may_work { Severity::Warning } else { Severity::Error };
-    let effect = if may_work { "" } else { ", and neither has all the keys that are taken" };
+    let effect = if may_work { "" } else { ", and neither has all the keys that are needed" };
     let conflict = if first.role == Role::Owns && second.role == Role::Owns {
         format!("both own {}. Only one of them can write it", row.secret)
     } else {
@@ -87,7 +87,7 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
             Some(other) if other.kind == "Secret" => "a manifest defines it too".to_owned(),
             Some(other) => format!("{other} makes it too"),
             None if facts.cluster.listed.contains(&secret) => {
-                "the cluster has one that Covenant did not make".to_owned()
+                "the cluster already has a Secret of that name that Covenant did not create".to_owned()
             }
             None => return None,
         };
@@ -166,7 +166,7 @@ mod tests {
         assert_eq!(
             conflict(&rivals("Orphan", &[reader("b", false)])).text.summary,
             format!(
-                "{both} write Secret \"db\". Each removes the keys of the other, and neither has all the keys that are taken"
+                "{both} write Secret \"db\". Each removes the keys of the other, and neither has all the keys that are needed"
             )
         );
     }

@@ -10,7 +10,7 @@ use crate::rules::scan::references::Confidence;
 use crate::rules::scan::roots::Root;
 use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use, redact};
 
-/// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that is already taken from it.
+/// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that of that Secret is already in use.
 pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
     let Some(change) = change else { return Vec::new() };
     let mut findings = Vec::new();
@@ -21,13 +21,13 @@ pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Ve
             for key in taken.filter(|key| !row.lists(key)).collect::<BTreeSet<_>>() {
                 let Some(meant) = change.spellings.meant_key(root, &secret, key) else { continue };
                 let summary = format!(
-                    "{} takes the new key {} of {}, whose keys are not known",
+                    "{} now refers to the key {} of {}, but the scan cannot see which keys that Secret has",
                     user.object,
                     quote_bounded(redact::key(key)),
                     row.secret
                 );
                 let remedy = format!(
-                    "the key {} is already taken from it: is that meant?",
+                    "the key {} of that Secret is already in use: did you mean that?",
                     quote_bounded(redact::key(meant))
                 );
                 let finding = Finding::warning(ScanReason::KeyNotMade, &user.object, summary, &remedy);
@@ -56,7 +56,7 @@ pub(super) fn mistyped_texts(&Scope { facts, root, change, .. }: &Scope<'_>) -> 
         let secrets: BTreeSet<_> = user.uses.iter().filter(is_near_miss).map(|used| &used.secret).collect();
         for secret in secrets {
             let summary = format!(
-                "a new text in {} names no Secret, but is one edit away from the name of a Secret in the namespace",
+                "a new string in {} matches no Secret, but looks like a typo for the name of a Secret in the namespace",
                 user.object
             );
             let remedy = "if the field names a Secret, check its spelling";
@@ -80,7 +80,8 @@ fn maker_unknown(root: &Root, base: &BaseRoot, row: &Row<'_>) -> Option<Finding>
     let named: BTreeSet<_> = user.uses.iter().map(|used| root.unhashed(&used.secret).name).collect();
     let before = base.references_of(&user.object).unwrap_or_default();
     let dropped = before.iter().map(|it| &it.secret).find(|secret| !named.contains(&secret.name));
-    let remedy = "--made-elsewhere declares what something else makes; --server looks in your cluster";
+    let remedy = "if a Secret is created outside these manifests, declare it with --made-elsewhere, or use --server to \
+        look it up in your cluster";
     let hint =
         dropped.map(|dropped| format!(". {} no longer names {dropped}", user.object)).unwrap_or_default();
     let summary = format!("nothing in the input makes {}{hint}", needed(row, user));

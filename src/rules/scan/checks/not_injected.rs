@@ -67,6 +67,7 @@ fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {
     let summary = format!(
         "{workload} names SecretContract {name}, which is not known, so its variables are not checked"
     );
-    let remedy = "add the contract to the input; --server looks in your cluster, if you may list contracts";
+    let remedy = "add the contract to the input, or use --server to look it up in your cluster, which needs permission to \
+        list contracts";
     Finding::note(ScanReason::ContractUnknown, workload, summary, remedy)
 }

@@ -55,13 +55,13 @@ pub(super) fn failed_pulls(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         }
         let cause = match secrets.as_slice() {
             [] => "it has no pull Secret".to_owned(),
-            [secret] => format!("{secret} has no login for that image"),
-            _ => "none of its pull Secrets has a login for that image".to_owned(),
+            [secret] => format!("{secret} has no credentials for that image"),
+            _ => "none of its pull Secrets has credentials for that image".to_owned(),
         };
         let summary =
             format!("{pod} cannot pull {}. One possible cause is that {cause}", quote_bounded(image));
         let remedy = format!(
-            "if the image is private, give the Pod a pull Secret with a login for exactly {}",
+            "if the image is private, give the Pod a pull Secret with credentials for exactly {}",
             quote_bounded(&location.address)
         );
         let finding = Finding::warning(ScanReason::PullLoginMissing, pod, summary, &remedy);

@@ -37,7 +37,9 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
     } else {
         return None;
     };
-    let summary = format!("{reference} {mismatch}. If it was sealed for that one, it cannot be decrypted");
+    let summary = format!(
+        "{reference} {mismatch}. If it was sealed for the value in the template, it cannot be decrypted"
+    );
     let finding = Finding::warning(ScanReason::SealedForOtherNamespace, reference, summary, &remedy);
     Some(finding)
 }

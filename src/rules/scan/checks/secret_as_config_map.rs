@@ -43,7 +43,7 @@ fn finding(
         "{user} needs ConfigMap {}, which is not in the input, and nothing uses {secret}",
         quote_bounded(redact::name(&secret.name))
     );
-    let remedy = "if the Secret is meant, write secretRef, secretKeyRef, or a volume with secret.secretName";
+    let remedy = "if you meant the Secret, use secretRef, secretKeyRef, or a volume with secret.secretName";
     let finding = Finding::warning(ScanReason::SecretAsConfigMap, user, summary, remedy);
     Some(finding.about(&secret, None).at(&reference.field).related_to(Some(&maker.object)))
 }

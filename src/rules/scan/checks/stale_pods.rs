@@ -58,7 +58,7 @@ fn obstacle(
     secrets.into_iter().find_map(|secret| {
         empty_variables(facts, workload, secret).or_else(|| {
             let contract = facts.cluster.unready_contracts.get(secret)?;
-            Some(format!("{contract} is not Ready; covenant status says why"))
+            Some(format!("{contract} is not Ready; run covenant status to see why"))
         })
     })
 }

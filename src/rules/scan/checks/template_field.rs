@@ -20,7 +20,12 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
     };
     let mut findings = Vec::new();
     for (key, field) in template::undotted_fields(object) {
-        findings.push(error(key, field, "Go takes that for a function", "write a dot before the name"));
+        findings.push(error(
+            key,
+            field,
+            "a Go template reads that as a function name",
+            "write a dot before the name",
+        ));
     }
     let hyphenated = template::hyphenated_fields(object);
     for (key, field) in &hyphenated {
@@ -33,7 +38,7 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
             continue;
         }
         let remedy = match nearest(field, fetched.iter().copied()).map(quote_bounded) {
-            Some(meant) => format!("is {meant} meant? Write {{{{ index . {meant} }}}}"),
+            Some(meant) => format!("did you mean {meant}? Write {{{{ index . {meant} }}}}"),
             None => "add it to spec.data, or correct the template".to_owned(),
         };
         findings.push(error(key, &format!(".{field}"), "spec.data does not fetch it", &remedy));

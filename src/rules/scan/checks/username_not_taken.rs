@@ -26,7 +26,8 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
             user.object,
             row.secret
         );
-        let remedy = "take the key username or uri too, or use ${username} in spec.delivery.keys";
+        let remedy =
+            "also read the key username or uri from the Secret, or use ${username} in spec.delivery.keys";
         let finding = Finding::warning(ScanReason::UsernameNotTaken, &user.object, summary, remedy);
         Some(finding.about(row.secret, None).related_to(Some(tenant)))
     };

@@ -8,8 +8,9 @@ use crate::rules::text::listed;
 /// The maximum number of keys listed in one message.
 const MAX_LISTED: usize = 6;
 
-const DATABASE_KEEPS_PASSWORD: &str = "a database takes its password from there, but keeps the old one in its volume, so its \
-    clients could not log in after a restart. Keep the value, or set the new one in the database too";
+const DATABASE_KEEPS_PASSWORD: &str = "a database container reads its initial password from this Secret, and keeps the \
+    old one in its volume, so its clients could not log in after a restart. Keep the old value, or set the new \
+    password in the database too";
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     let cluster = &scope.facts.cluster;

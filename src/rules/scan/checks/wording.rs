@@ -15,7 +15,7 @@ pub(crate) const fn consequence(user: &User, reference: &Use, exists: bool) -> &
         (_, Way::SubPath) if exists => ". The subPath mounts an empty folder instead of a file",
         (_, Way::ImagePull) => ". Images are pulled without it",
         (_, Way::Tls) => ". The certificate cannot be served",
-        _ if user.is_running => ". Its Pods run now, and will not start again",
+        _ if user.is_running => ". Its Pods are running now, but will fail at their next start",
         _ => ". Its Pods cannot start",
     }
 }

@@ -21,7 +21,8 @@ pub(super) fn compare(
         let row = finding.secret.as_ref().and_then(|secret| row_of(rows, secret));
         if change.unknowns.may_be_older(root, base, finding, row) {
             finding.severity = Severity::Note;
-            finding.text.summary += " (perhaps not new: the base revision could not be evaluated here)";
+            finding.text.summary +=
+                " (this finding may not be new: the base revision could not be evaluated for it)";
         }
     }
     let (unsure, new): (Vec<_>, Vec<_>) = findings.iter().partition(|it| it.severity == Severity::Note);

@@ -24,7 +24,7 @@ pub(super) fn hold(
 pub(super) fn lower_if_uncertain(scope: &Scope<'_>, finding: &mut Finding) {
     if finding.severity == Severity::Error && may_be_changed(scope, finding) {
         finding.severity = Severity::Warning;
-        finding.text.summary += " (unless a build step that is not followed changes this)";
+        finding.text.summary += " (unless a build step that the scan skipped changes this)";
     }
 }
 

@@ -65,15 +65,15 @@ fn not_read(name: &str, lookup: &Lookup<ExternalSecretFacts>) -> Verdict {
         Lookup::NotServed => Verdict::unknown(
             ContractReason::APINotServed,
             format!(
-                "{object} cannot be read: the API server serves ExternalSecrets in no version that this installation \
-                 lists"
+                "{object} cannot be read: the API server serves none of the ExternalSecret API versions that Covenant is \
+                 configured to read"
             ),
         ),
         Lookup::NotInInput => Verdict::unknown(
             ContractReason::NotInInput,
             format!(
-                "{object} is not part of the input, in any version of the installation's list, so nothing is known \
-                 of it"
+                "{object} is not part of the input in any API version that Covenant is configured to read, so it cannot \
+                 be checked"
             ),
         ),
         _ => Verdict::unread(&object, lookup),
@@ -122,8 +122,8 @@ fn not_ready(name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
         return Some(Verdict::no(ContractReason::ExternalSecretNotReady, message));
     }
     let message = format!(
-        "ExternalSecret \"{name}\" does not say yet whether it is ready: its status has no condition Ready that is \
-         True or False. A manifest has none"
+        "ExternalSecret \"{name}\" does not say yet whether it is ready: it has no Ready condition that is True or False, \
+         as is normal before it is applied"
     );
     let remedy =
         "once it is applied, the External Secrets Operator writes its status; check that it is running";
@@ -180,7 +180,7 @@ fn not_owned(
         // Ownership cannot be checked, because the Secret could not be read.
         let unknown = Verdict::unread(&format!("Secret \"{secret_name}\""), secret);
         let message = format!(
-            "ExternalSecret \"{name}\" reports that it is ready, but whether its Secret is there is not known: {}",
+            "ExternalSecret \"{name}\" reports that it is ready, but Covenant cannot tell if its Secret exists: {}",
             unknown.text.summary
         );
         return Some(Verdict::unknown(unknown.reason, message));
@@ -199,7 +199,7 @@ fn not_owned(
         (true, Some(_)) => None,
         (true, None) => {
             let message = format!(
-                "Whether Secret \"{secret_name}\" belongs to ExternalSecret \"{name}\" is not known: the \
+                "Covenant cannot tell whether Secret \"{secret_name}\" belongs to ExternalSecret \"{name}\": the \
                  ExternalSecret in the input has no metadata.uid"
             );
             let remedy = "pass both objects as exported from the cluster";

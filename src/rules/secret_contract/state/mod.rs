@@ -192,7 +192,7 @@ impl Verdict {
         let (reason, summary) = match lookup {
             Lookup::Forbidden => (R::AccessDenied, format!("Covenant may not read {object}")),
             Lookup::Failed(failure) => (R::APIError, format!("{object} could not be read: {failure}")),
-            _ => (R::NotInInput, format!("{object} is not part of the input, so nothing is known of it")),
+            _ => (R::NotInInput, format!("{object} is not part of the input, so it cannot be checked")),
         };
         Self::unknown(reason, summary)
     }

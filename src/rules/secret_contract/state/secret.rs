@@ -37,7 +37,8 @@ pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
     if !facts.may_release_sync {
         return None;
     }
-    let summary = "The ExternalSecret cannot sync, and this contract changes what the sync guard refuses";
+    let summary = "The ExternalSecret cannot sync now, but this contract changes the rules by which Covenant's sync guard \
+        refuses updates of the Secret";
     let remedy = "apply the contract; after the next sync, covenant status shows the result";
     Some(Verdict::unknown(ContractReason::Pending, summary).advising(remedy))
 }
@@ -45,7 +46,7 @@ pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
 /// The advice for a missing Secret. If another object should create the Secret, the advice points to that object.
 fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> String {
     if let Some(name) = &facts.generated_name {
-        format!("kustomize has named it {}, and the contract must follow that name", quote_bounded(name))
+        format!("kustomize has named it {}, so the contract must refer to that name", quote_bounded(name))
     } else if facts.deleted_by.is_some() {
         "use the new name in the contract and its workloads too, or keep the old one".to_owned()
     } else if let Some(maker) = &facts.made_by {
@@ -109,7 +110,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
             let summary = format!("Secret \"{name}\" is {made}, which does not list its keys");
             return Verdict::unknown(ContractReason::NotInInput, summary)
-                .advising("once that is applied, --server looks it up in your cluster");
+                .advising("apply that object, then use --server to check the Secret in your cluster");
         }
         return Verdict::unread(&format!("Secret \"{name}\""), secret);
     };
@@ -123,7 +124,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
              if the issuer returns a CA certificate"
         );
         return Verdict::unknown(ContractReason::NotInInput, summary)
-            .advising("use an issuer that does, or do not require the key");
+            .advising("use an issuer that returns a CA certificate, or do not require the key");
     }
     if has_all && facts.may_keep_old_keys && matches!(secret, Lookup::NotInInput) {
         let summary = format!("Secret \"{name}\" is {made}, which syncs only once and may not write it");
@@ -137,7 +138,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("check with an account that may get the Secret");
     }
-    let keys = if has_all { "every required one is among them" } else { "nothing more" };
+    let keys = if has_all { "and include every required key" } else { "nothing more" };
     let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(
         ContractReason::NotInInput,

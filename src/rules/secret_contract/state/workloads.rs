@@ -219,7 +219,7 @@ impl Outcome {
         let present = declared.present.as_ref().map_or(0, BTreeSet::len);
         let cost = cost::of_workload(&selected, pod, keys).saturating_add(cost::of_start(pod, present));
         if cost > cost::STEPS {
-            let summary = format!("The pod template of {workload} has more entries than are evaluated");
+            let summary = format!("The pod template of {workload} is too large for Covenant to evaluate");
             let verdict = Verdict::unknown(ContractReason::EvaluationLimitExceeded, summary);
             return self.add_verdict(verdict.advising("select fewer containers or shorten it"));
         }

@@ -61,7 +61,7 @@ fn status_and_check_agree_with_the_controller() {
         &format!("SecretContract {namespace}/web is not Ready: KeysInvalid\n"),
         "  KeysValid is False (KeysInvalid)\n    \"token\" is missing\n    \"url\" has fewer than 40 bytes\n    → correct the Secret",
         &format!(":\n      kubectl --namespace {namespace} edit secret web\n"),
-        "  WorkloadsConfigured is False (WorkloadNotFound); it does not count for Ready\n",
+        "  WorkloadsConfigured is False (WorkloadNotFound); it does not affect Ready\n",
     ] {
         assert!(output.out.contains(part), "{part:?} is not in {}", output.out);
     }

@@ -165,7 +165,7 @@ fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
     let reader = &team.reader_of("externalsecrets.external-secrets.io,secretcontracts");
     let keys = ["token", "mail"];
     let contract = team.contract("mail");
-    let promise = "every required one is among them";
+    let promise = "and include every required key";
 
     let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &once), &contract]);
     assert!(report.contains("The Secret cannot be read") && !report.contains(promise), "{report}");
@@ -243,7 +243,7 @@ fn a_changed_certificate_does_not_promise_a_ca_that_its_issuer_never_returned() 
     cluster().create(&certificate);
     let is_promised = |key| {
         let report = expect("Unknown", &[&changed, &team.contract(key)]);
-        let is_promised = report.contains("every required one is among them");
+        let is_promised = report.contains("and include every required key");
         assert_ne!(is_promised, report.contains("only if the issuer returns a CA certificate"), "{report}");
         is_promised
     };

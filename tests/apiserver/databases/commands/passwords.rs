@@ -44,7 +44,7 @@ fn a_team_revokes_and_rotates_its_password() {
     for command in ["rotate", "revoke --yes", "revoke --dry-run"] {
         viewer.run(&format!("{command} {tenant}"), 2, "covenant-tenant-editor");
     }
-    team.run(&format!("rotate {tenant}"), 0, "The old login \"shop\" works");
+    team.run(&format!("rotate {tenant}"), 0, "The old role \"shop\" can log in");
     let new = world.secret("shop");
     assert!(new["username"] == "_shop" && world.logs_in(&new) && world.logs_in(&old));
 

@@ -144,12 +144,12 @@ fn hand_back_and_reopen_fail_at_a_conflict_and_ask_for_an_administrator() {
     let commands = [format!("hand-back pgdb/{shop} --yes"), format!("reopen pgdb/{blog} --yes")]
         .map(|line| admin.start(&line));
     for (command, database) in commands.into_iter().zip([&shop, &blog]) {
-        command.finish(1, &format!("{database} needs an administrator (Conflict): "));
+        command.finish(1, &format!("{database} needs help from the platform team (Conflict): "));
     }
     admin.run(
         &format!("hand-back pgdb/{shop} --yes --timeout 0s"),
         1,
-        "still pending, and needs an administrator",
+        "still pending, and needs help from the platform team",
     );
 }
 
@@ -176,6 +176,6 @@ fn handing_back_all_fails_although_the_last_database_succeeds() {
         world.until_message(DATABASE, database, "covenant hand-back");
     }
 
-    admin.run("hand-back --all --yes", 1, "needs an administrator");
+    admin.run("hand-back --all --yes", 1, "needs help from the platform team");
     assert!(world.logs_in(&world.secret(last)));
 }

@@ -35,7 +35,7 @@ fn status_describes_a_database_until_it_is_dropped() {
     world.tenant("shop", &spec);
     let database = world.database_of("shop");
     let tenant = format!("pgt/shop -n {namespace}");
-    team.run(&format!("rotate {tenant}"), 0, "The old login");
+    team.run(&format!("rotate {tenant}"), 0, "The old role");
 
     let login = "  User: _shop\n  Secret: main-shop-postgresql\n  Reclaim policy: ";
     let own = team.output(&format!("status {tenant}"));
@@ -61,7 +61,11 @@ fn status_describes_a_database_until_it_is_dropped() {
         &[&database, &server, login, "age: unknown", "Normal "],
     );
     admin.run("status -A", 0, &format!("\nshop      main    {namespace}/shop  Bound   {database}\n"));
-    admin.run("revoke pgdb/shop --yes", 2, &format!("if you mean that one: covenant revoke pgdb/{database}"));
+    admin.run(
+        "revoke pgdb/shop --yes",
+        2,
+        &format!("if you mean that database, run: covenant revoke pgdb/{database}"),
+    );
     admin.run("revoke pgdb/shoop --yes", 2, "there is no PostgreSQLDatabase shoop");
     let refusal = team.output(&format!("-n {namespace} status pgi"));
     assert_says(&refusal, 2, &["ask the platform team"]);

@@ -56,7 +56,10 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     world.server.restart().unwrap();
     let conflict = until_refused(&world, &database, "shop", "next");
     let stopped = lab.run_command(&format!("! covenant hand-back pgdb/{database} 2>&1"));
-    assert!(stopped.contains(&format!("{database} needs an administrator (Conflict)")), "{stopped}");
+    assert!(
+        stopped.contains(&format!("{database} needs help from the platform team (Conflict)")),
+        "{stopped}"
+    );
     assert!(world.logs_in(&former), "the password alone would have passed");
     assert!(catalog(&world) == before, "the server was changed");
 

@@ -17,6 +17,6 @@ expect:
   conditions:
     KeysValid:
       is: False KeysInvalid
-      says: ['"KEY" is not one or more PEM blocks and nothing else']
+      says: ['"KEY" does not consist solely of PEM blocks']
     Ready: False KeysInvalid
   violations: [{key: KEY, rule: format}]

@@ -14,7 +14,7 @@ expect:
   faults:
   - rule: contract/injection
     field: spec.requiredKeys[1].envName
-    message: 'Required value: injection.mode EnvVars needs it for a key whose name is not a portable variable name'
+    message: 'Required value: injection.mode EnvVars needs an envName for a key whose name is not a portable variable name'
   - rule: contract/injection
     field: spec.workloadRefs[0].containers
     message: 'Required value: injection.mode EnvVars needs a list of containers, so that no sidecar gets the Secret'

@@ -24,7 +24,7 @@ impl Guess {
             Self::Value => "a value that is filled in at deployment",
             Self::Dependency => "a dependency that is not in the repository",
             Self::Capability => "the APIs or the version of the cluster",
-            Self::Lookup => "what lookup finds in the cluster",
+            Self::Lookup => "what Helm's lookup function finds in the cluster",
             Self::Archive => "what a packaged dependency expects of the cluster",
         }
     }

@@ -45,10 +45,7 @@ fn a_block_names_the_owner_before_its_advice() {
     let rollout = owned("Kafka", "events", true);
     let block = Block { message: "roll the workload out yourself".to_owned(), ..Block::default() };
     let [_, _, message] = messages(&Workload { block: Some(block), ..outdated(&rollout, None) });
-    assert!(
-        message.contains("Kafka \"events\" owns the workload, so any restart must go through"),
-        "{message}"
-    );
+    assert!(message.contains("Kafka \"events\" owns the workload, so restart only through"), "{message}");
 }
 
 #[test]
@@ -69,8 +66,11 @@ fn a_rollout_gets_the_command_of_argo_and_no_restart() {
         let workload = Workload { argo_rollout: Some(name.to_owned()), ..outdated(&rollout, None) };
         let [current, unknown, outdated] = messages(&workload);
         assert!(has_note(&current) && !current.contains("has no Pods"), "{current}");
-        assert!(unknown.contains("restart the Rollout") && unknown.contains("without a surge"), "{unknown}");
-        assert!(outdated.contains("without a surge"), "{outdated}");
+        assert!(
+            unknown.contains("restart the Rollout") && unknown.contains("before new ones start"),
+            "{unknown}"
+        );
+        assert!(outdated.contains("before new ones start"), "{outdated}");
         assert_eq!(
             commands::split(&outdated).unwrap().command,
             format!("kubectl argo rollouts restart {in_command} --namespace shop")

@@ -22,8 +22,8 @@ pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         // The generator is still there, and the reference lacked its hash in the base revision too.
         return None;
     }
-    let remedy = "restore the maker or remove the reference; if something else makes the Secret now, declare it with \
-                  --made-elsewhere";
+    let remedy = "restore the object that made the Secret, or remove the reference; if something else makes the Secret \
+        now, declare it with --made-elsewhere";
     let explanation = Explanation::new(ScanReason::MakerRemoved, remedy.to_owned());
     Some(explanation.opening_with("the change removes what makes").related_to(maker))
 }
@@ -42,7 +42,7 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
     } else {
         quote_bounded(redact::name(&maker.secret))
     };
-    let remedy = format!("the new {} makes {made}, and nothing uses that: is it meant?", maker.object);
+    let remedy = format!("the new {} makes {made}, and nothing uses that: did you mean that?", maker.object);
     Some(Explanation::new(ScanReason::SimilarSecret, remedy).related_to(&maker.object))
 }
 
@@ -50,7 +50,7 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
 pub(super) fn mistyped_name(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
     let change = scope.change.filter(|change| is_new_name(change, scope.root, row.secret))?;
     let meant = quote_bounded(redact::name(change.spellings.meant_name(scope.root, row.secret)?));
-    let remedy = format!("the name is new, and the namespace already has {meant}: is that meant?");
+    let remedy = format!("the name is new, and the namespace already has {meant}: did you mean that?");
     Some(Explanation::new(ScanReason::SimilarSecret, remedy))
 }
 

@@ -43,7 +43,8 @@ pub(super) fn not_listed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanat
                 .is_none_or(|it| *it == row.secret.namespace || row.secret.is_anywhere())
     })?;
     let remedy = format!(
-        "{} would make it, but no kustomization lists {file}: list it, or declare the Secret with --made-elsewhere",
+        "{} would make the Secret, but no kustomization lists {file}: add that file to a kustomization, or declare the \
+         Secret with --made-elsewhere",
         maker.object
     );
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).opening_with(NOT_HERE);
@@ -64,7 +65,8 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         _ => "another environment",
     };
     let remedy = format!(
-        "{} makes it only in {}, {place}: include it here too, or declare the Secret with --made-elsewhere",
+        "{} makes it only in {}, {place}: include that object in this environment too, or declare the Secret with \
+         --made-elsewhere",
         foreign.object, holder.name
     );
     let is_applied_by_script = holder.role == roots::Role::Stray && is_only_for_flux(row);
@@ -84,7 +86,8 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
         return None;
     }
     let remedy = format!(
-        "{object} makes it only in {}, which that environment leaves out: include it there too, or declare the Secret with --made-elsewhere",
+        "{object} makes it only in {}, which that environment leaves out: include that object in the environment, or \
+         declare the Secret with --made-elsewhere",
         holder.name
     );
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).related_to(object);

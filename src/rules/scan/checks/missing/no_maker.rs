@@ -11,9 +11,9 @@ pub(super) fn advice(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation>
         return Some(Explanation::advice(why_not_made(scope.facts, maker)).related_to(&maker.object));
     }
     Some(Explanation::advice(match row.presumed {
-        Some(presumed) => format!("if {presumed} makes it, declare it with --made-elsewhere"),
+        Some(presumed) => format!("if {presumed} makes the Secret, declare the Secret with --made-elsewhere"),
         None if row.presence == Presence::Absent => "create the Secret, or correct the name".to_owned(),
-        None => "add what makes it, correct the name, or declare it with --made-elsewhere".to_owned(),
+        None => "add a manifest that makes the Secret, correct the name, or declare the Secret with --made-elsewhere".to_owned(),
     }))
 }
 
@@ -38,8 +38,12 @@ pub(super) fn why_not_made(facts: &Facts, maker: &Maker) -> String {
             format!("{object} only writes into a Secret that exists; let it create the Secret")
         }
         Role::WhileMounted => {
-            format!("{object} makes it only while a Pod mounts that class; mount it as a volume")
+            format!(
+                "{object} makes it only while a Pod mounts that SecretProviderClass; mount the class as a volume"
+            )
         }
-        Role::Creates | Role::Owns => format!("{object} should make it; its status says why it does not"),
+        Role::Creates | Role::Owns => {
+            format!("{object} should make it; check that object's status to see why it has not")
+        }
     }
 }

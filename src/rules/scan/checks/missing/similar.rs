@@ -107,10 +107,10 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
         let users = if is_used { "which others use" } else { "which nothing uses" };
         // A manifest names a generated Secret without its hash, and kustomize adds it.
         let name = without_hash(&meant.name).unwrap_or(&meant.name);
-        format!("{made} {}, {users}: is that meant?", quote_bounded(redact::name(name)))
+        format!("{made} {}, {users}: did you mean that?", quote_bounded(redact::name(name)))
     } else {
         format!(
-            "{made} it in namespace {}, where nothing uses it: is that meant?",
+            "{made} it in namespace {}, where nothing uses it: did you mean that?",
             quote_bounded(&meant.namespace)
         )
     }

@@ -18,5 +18,5 @@ pub(super) fn named_instead(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     if !fits {
         return None;
     }
-    Some(Explanation::advice(format!("{} makes {}: is that meant?", tenant.object, tenant.target())))
+    Some(Explanation::advice(format!("{} makes {}: did you mean that?", tenant.object, tenant.target())))
 }

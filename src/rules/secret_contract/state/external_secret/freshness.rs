@@ -29,7 +29,7 @@ pub(super) fn evaluate(
     let syncs_once = facts.single_sync_setting().is_some();
     if !syncs_once && !is_synced(facts) {
         return Err(report(if facts.generation.and(synced_generation(facts)).is_some() {
-            "is about an earlier version of it"
+            "describes an earlier version of its spec"
         } else {
             "does not say which version of it was synced: metadata.generation or \
              status.syncedResourceVersion is missing or malformed"
@@ -44,8 +44,8 @@ pub(super) fn evaluate(
     }
     let Some(interval) = interval else {
         let summary = format!(
-            "When the next refresh of ExternalSecret \"{name}\" is due is not known: its spec.refreshInterval is not \
-             a Go duration such as 1h"
+            "Covenant cannot tell when ExternalSecret \"{name}\" should next refresh: its spec.refreshInterval is not a \
+             Go duration such as 1h"
         );
         return Err(stale(summary).advising("correct it"));
     };

@@ -231,7 +231,11 @@ fn ready_condition_of_the_external_secret() {
         Lookup::NotInInput,
     );
     assert_eq!(reported(&manifest), PENDING);
-    assert!(manifest.verdict.message().contains("A manifest has none"), "{}", manifest.verdict.message());
+    assert!(
+        manifest.verdict.message().contains("as is normal before it is applied"),
+        "{}",
+        manifest.verdict.message()
+    );
 }
 
 #[test]

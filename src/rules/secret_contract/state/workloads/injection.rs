@@ -83,7 +83,7 @@ impl<'a> Injector<'a> {
         // Advise reapplying Covenant's RBAC manifests. The default advice, to grant access to Secrets and workloads, would
         // not help here.
         if matches!(lookup, Lookup::Forbidden) {
-            return verdict.advising("an administrator can apply manifests/rbac again");
+            return verdict.advising("ask a cluster administrator to apply manifests/rbac again");
         }
         verdict
     }

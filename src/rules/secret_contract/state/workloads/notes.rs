@@ -96,7 +96,7 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
         if !early.is_empty() {
             let names = listed(early.into_iter(), NAMES);
             notes.push(format!(
-                "environment variable {name} uses {names} from further down in env, so it gets the text $(…) and no value"
+                "environment variable {name} uses {names} before its definition in env, so $(…) is left unexpanded"
             ));
         }
         if !raw.is_empty() {
