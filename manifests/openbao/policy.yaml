@@ -37,14 +37,14 @@ spec:
         variables.isUnchanged || !variables.namesStore
         || authorizer.group('external-secrets.io').resource('clustersecretstores').name('covenant').check('deliver').allowed()
       message: >-
-        using the ClusterSecretStore covenant needs the verb deliver on it; to get the login of a database, create a
+        using the ClusterSecretStore covenant needs the verb deliver on it; to get the credentials of a database, create a
         PostgreSQLTenant
       reason: Forbidden
     - expression: >-
         !request.userInfo.username.matches('^system:serviceaccount:[^:]+:covenant-controller$')
         || (variables.namesStore && size(variables.items) == 1 && !has(variables.items[0].sourceRef)
         && object.spec.?target.?template.?type.orValue('') == 'servicebinding.io/postgresql')
-      message: the controller may write no ExternalSecret but those that deliver the login of a database
+      message: the controller may write no ExternalSecret but those that deliver the credentials of a database
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -198,6 +198,6 @@ spec:
         || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.secretRef.name).check('update').allowed()
       messageExpression: >-
         'user "' + request.userInfo.username + '" must be allowed to update secrets "' + object.spec.secretRef.name
-        + '", because a contract with the label secrets.codepop.tech/guard-syncs can hold back its syncs'
+        + '", because a contract with the label secrets.codepop.tech/guard-syncs can block syncs to that Secret'
       message: the author of a contract with the label secrets.codepop.tech/guard-syncs must be allowed to update the Secret
       reason: Forbidden

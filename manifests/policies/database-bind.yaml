@@ -34,7 +34,7 @@ spec:
         'user "' + request.userInfo.username + '" must be allowed to bind postgresqldatabases.database.ayatori.ddupan.top "'
         + object.metadata.name + '": '
         + (variables.setsTenantRef
-        ? 'spec.tenantRef is set by the controller, a database is asked for by a PostgreSQLTenant'
-        : 'names that start with "tenant-" are given by the controller, choose another one')
+        ? 'spec.tenantRef is set by the controller; to request a database, create a PostgreSQLTenant'
+        : 'names that start with "tenant-" are reserved for the controller; choose another name')
       message: binding a database, or taking a name that starts with "tenant-", needs the verb bind on it
       reason: Forbidden

@@ -25,10 +25,10 @@ spec:
     - expression: "!oldObject.metadata.?deletionTimestamp.hasValue()"
       message: >-
         spec.reclaimPolicy is frozen, the database is being deleted; to stop a drop, set the annotation abandon, which keeps
-        everything if set before DropStarted; see docs/postgresql-change.md#undo-a-deletion
+        everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
       reason: Forbidden
     - expression: "!oldObject.?status.?release.hasValue()"
       message: >-
         spec.reclaimPolicy is frozen, the policy was captured when the database was released (status.release.policy);
-        once it is Released, use covenant reopen first
+        to change it, wait until the phase is Released and use covenant reopen first
       reason: Forbidden

@@ -43,14 +43,14 @@ spec:
         'user "' + request.userInfo.username + '" must be allowed to reopen postgresqldatabases.database.ayatori.ddupan.top "'
         + object.metadata.name + '": '
         + (variables.removesTenantRef
-        ? 'removing spec.tenantRef gives the database back for use by another tenant'
-        : 'the annotation ' + variables.setsAnnotations.join(', ') + ' decides what becomes of a database on its server')
+        ? 'removing spec.tenantRef makes the database available to another tenant'
+        : 'the annotation ' + variables.setsAnnotations.join(', ') + ' decides who gets the data on the server, or whether it is kept')
       message: removing spec.tenantRef from a database, or taking over or abandoning one, needs the verb reopen on it
       reason: Forbidden
     - expression: "!variables.removesTenantRef || !oldObject.metadata.?deletionTimestamp.hasValue()"
       message: >-
         spec.tenantRef cannot be removed from a database that is being deleted; to stop a drop, set the annotation abandon,
-        which keeps everything if set before DropStarted; see docs/postgresql-change.md#undo-a-deletion
+        which keeps everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
       reason: Forbidden
     - expression: "!variables.removesTenantRef || oldObject.?status.?phase.orValue('') != 'Releasing'"
       message: spec.tenantRef cannot be removed while the database is being released, wait until its phase is Released

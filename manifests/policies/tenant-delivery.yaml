@@ -35,6 +35,6 @@ spec:
         ['get', 'patch'].all(verb,
         authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.secret).check(verb).allowed())
       message: >-
-        spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (with
-        databaseRef and without secretName: on all Secrets of the namespace)
+        spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (or on all
+        Secrets of the namespace, if the Tenant has databaseRef and no secretName)
       reason: Forbidden

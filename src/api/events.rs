@@ -74,11 +74,11 @@ closed_words! {
     pub enum EventReason {
         /// A Tenant and a Database now refer to each other.
         Bound,
-        /// There is a conflict that an administrator must resolve.
+        /// There is a conflict that a resource administrator must resolve.
         Conflict,
         /// A Database's Tenant was deleted, and the data was retained.
         Released,
-        /// An administrator has removed a Released Database's `spec.tenantRef`, so it can be bound again.
+        /// A resource administrator has removed a Released Database's `spec.tenantRef`, so it can be bound again.
         Reopened,
         /// A retained Database was given to a new Tenant with the same namespace and name as its former Tenant.
         HandedBack,
@@ -90,7 +90,7 @@ closed_words! {
         DeletionBlocked,
         /// A Database was deleted, and its data was kept on the server.
         DatabaseRetained,
-        /// A guest has got the access of a grant. Both Tenants get this Event.
+        /// A grant has taken effect: the guest Tenant can now use the database. Both Tenants get this Event.
         GrantActive,
         /// A grant has ended: the guest has no session in the database, and cannot connect.
         GrantEnded,
@@ -104,8 +104,9 @@ mod replication {
     super::closed_words! {
         /// The reasons of the Events about a server's replication.
         pub(crate) enum ReplicationEvent {
-            /// Covenant has closed a login, replaced a password or ended a grant on the primary, but no synchronous standby
-            /// has confirmed that in time. A failover could undo the change until the server's replication is repaired.
+            /// Covenant has disabled a role's login, replaced a password or ended a grant on the primary, but no synchronous
+            /// standby has confirmed that in time. A failover could undo the change until the server's replication is
+            /// repaired.
             ChangeUnconfirmed,
         }
     }
@@ -129,7 +130,7 @@ closed_words! {
         ConnectGranted,
         /// A role's connection limit was set or removed.
         ConnectionLimitSet,
-        /// The administrator was granted the ADMIN OPTION on a role.
+        /// The admin role was granted the ADMIN OPTION on a role.
         AdminOptionGranted,
         /// An extension was installed.
         ExtensionCreated,
@@ -140,15 +141,16 @@ closed_words! {
         LoginOpened,
         /// A role's login was disabled, and its sessions were terminated.
         LoginClosed,
-        /// A group for the guests of a database was created.
+        /// A group role was created for the guests of a database, which are the Tenants in `spec.grants`.
         GroupCreated,
-        /// The groups were given their privileges on all tables of the database.
+        /// The group roles for guests were given their privileges on all tables of the database.
         GroupsPrepared,
-        /// A guest was made a member of a group, and allowed to connect.
+        /// A guest Tenant's role was added to the database's group of readers or writers, and allowed to connect.
         GuestAdmitted,
-        /// What a grant gave to a guest was revoked, and its sessions in that database were terminated.
+        /// The privileges that a guest Tenant had through a grant were revoked, and the guest's sessions in that database
+        /// were terminated.
         GuestRemoved,
-        /// A group was renamed instead of dropped, because it has privileges in another database.
+        /// A group role for guests was renamed instead of dropped, because it has privileges in another database.
         GroupRetained,
         /// A role and its database were renamed in preparation for dropping them.
         RenamedForDrop,
@@ -158,7 +160,7 @@ closed_words! {
         RoleDropped,
         /// A Tenant's Secret was created or changed.
         SecretDelivered,
-        /// Someone had edited the data of a Tenant's Secret, and it was put back.
+        /// Someone had edited the data of a Tenant's Secret, and Covenant has restored it.
         SecretEditUndone,
         /// A database's comment was given the namespace and name of its Tenant.
         TenantRecorded,

@@ -9,7 +9,7 @@ closed_words! {
     pub enum InstancePhase {
         /// The controller has not inspected the server yet, or cannot reach it now.
         Pending,
-        /// The connection, the server's identity and the administrator's privileges are being verified.
+        /// The connection, the server's identity and the admin role's privileges are being verified.
         Validating,
         /// The server can be used.
         Ready,
@@ -31,8 +31,8 @@ closed_words! {
         Bound,
         /// The Tenant is being deleted, and Covenant has begun to release the database from it.
         Releasing,
-        /// The Tenant was deleted and the database was retained. An administrator can re-open the database, which lets
-        /// another Tenant request it.
+        /// The Tenant was deleted and the database was retained. A resource administrator can re-open the database, which
+        /// lets another Tenant request it.
         Released,
         /// The Database is being deleted.
         Deleting,
@@ -49,8 +49,8 @@ closed_words! {
         Binding,
         /// The Tenant is bound to its Database: each object refers to the other.
         Bound,
-        /// The Secret is delivered, but an extension of spec.extensions is not installed yet, or the login cannot connect
-        /// to spec.delivery.database.
+        /// The Secret is delivered, but an extension of spec.extensions is not installed yet, or the Tenant's role cannot
+        /// connect to spec.delivery.database.
         Provisioning,
         /// The credential was verified and written to the Tenant's Secret.
         Ready,

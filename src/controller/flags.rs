@@ -89,8 +89,8 @@ pub struct Flags {
     )]
     pub denied_secret_types: Vec<String>,
 
-    /// Maximum number of SecretContracts in the cluster that restart their workloads at the same time. After a revoked
-    /// password, stuck restarts do not count. 0 disables restarts.
+    /// Maximum number of SecretContracts in the cluster that restart their workloads at the same time. For a restart that
+    /// replaces a revoked password, stuck restarts do not count toward this limit. 0 disables restarts.
     #[arg(long, env = "COVENANT_RESTARTS_AT_ONCE", value_name = "NUMBER", default_value_t = 5)]
     pub restarts_at_once: u16,
 

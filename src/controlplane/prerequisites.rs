@@ -37,7 +37,7 @@ impl Need {
             Self::Go => machine::go().is_none().then(|| Missing::new("Go", Remedy::InstallGo)),
             Self::Program(name) => match machine::on_path(name) {
                 Some(program) => {
-                    Missing::if_broken(&program, "repair it, or put one that runs before it on the PATH")
+                    Missing::if_broken(&program, "repair it, or put a working copy earlier on the PATH")
                 }
                 None => Some(Missing::new(name, Remedy::InstallPackage(name))),
             },

@@ -147,7 +147,11 @@ fn external_secret_api_version(text: &str) -> Result<String, String> {
             && version.len() <= 32
             && version.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
     });
-    if right { Ok(text.to_owned()) } else { Err("must be such as external-secrets.io/v1".to_owned()) }
+    if right {
+        Ok(text.to_owned())
+    } else {
+        Err("must be a group and version, such as external-secrets.io/v1".to_owned())
+    }
 }
 
 #[cfg(test)]
@@ -216,7 +220,7 @@ mod tests {
             ),
             (
                 &["--external-secret-api-version", "v1"],
-                "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be such as external-secrets.io/v1; see --help",
+                "invalid value 'v1' for '--external-secret-api-version <APIVERSION>': must be a group and version, such as external-secrets.io/v1; see --help",
             ),
         ] {
             let error = read(arguments).unwrap_err();

@@ -94,7 +94,7 @@ impl Metrics {
             certificate_reloads: add(
                 registry,
                 "covenant_certificate_reloads",
-                "Reloads of the serving certificate, by result; waiting for the first one is not a failure",
+                "Reloads of the serving certificate, by result; waiting for the first certificate is not a failure",
             ),
             certificate_trust: add(
                 registry,

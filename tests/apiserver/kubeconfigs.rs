@@ -236,7 +236,11 @@ fn kubectl_renews_an_oidc_token_as_the_message_says() {
             "refresh-token": SECRET});
         laptop.user("oidc", json!({"auth-provider": {"name": "oidc", "config": config}}));
         let Run { code, err, .. } = laptop.run(STATUS, "oidc", "");
-        assert!(code == 2 && err.contains("any kubectl command that reaches the cluster renews"), "{err}");
+        assert!(
+            code == 2
+                && err.contains("renew the token by running any kubectl command that reaches the cluster"),
+            "{err}"
+        );
         laptop.assert_works("oidc");
     }
 }

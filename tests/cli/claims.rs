@@ -171,10 +171,10 @@ fn releasing_database_cannot_change_its_policy_or_role() {
     assert_eq!(
         results[0].2,
         [
-            "error spec.loginRole: Forbidden: cannot be changed once the database was observed on its server or bound",
-            "error spec.reclaimPolicy: Forbidden: cannot be changed while the database is being released; once it is Released, \
-             use covenant reopen first. To stop a drop, set the annotation abandon, which keeps everything if set before \
-             DropStarted; see docs/postgresql-change.md#undo-a-deletion",
+            "error spec.loginRole: Forbidden: cannot be changed once Covenant has seen the database on its server or bound it to a Tenant",
+            "error spec.reclaimPolicy: Forbidden: cannot be changed while the database is being released; to change it, wait until \
+             the phase is Released and use covenant reopen first. To stop a drop, set the annotation abandon, which keeps everything if set before the \
+             condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion",
         ]
     );
     let (code, results) = check(&[new], Some(&[known]));

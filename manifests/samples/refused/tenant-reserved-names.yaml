@@ -1,7 +1,7 @@
 # Refused by the schema, with these:
 #   spec.provision.database
 #   spec.provision.loginRole
-# Names that PostgreSQL keeps for itself.
+# Names that PostgreSQL reserves.
 apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLTenant
 metadata:

@@ -58,18 +58,20 @@ ready_reasons! {
         /// Ready False: the contract's spec is invalid, although the API server has stored it. Admission would refuse it
         /// today. Nothing is checked until the spec is fixed, so the other conditions are Unknown.
         InvalidSpec: Degraded
-            => "correct the fields that are named; covenant check finds all errors before they are applied",
+            => "correct the fields that the message names; to find all errors before you apply a manifest, use covenant \
+                check",
         /// Unknown: the spec uses a value that this version of Covenant does not support, for example a newer format.
         NotSupported: Degraded => "use values that this version supports, or update Covenant",
         /// Unknown: Covenant has no permission to read an object that the contract names. The object itself may be
         /// fine.
         AccessDenied: Degraded
-            => "an administrator can bind the ClusterRole covenant-controller-secrets in this namespace",
+            => "ask a cluster administrator to bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
-        APIError: Progressing => "it is retried; if this persists, see the controller's log",
+        APIError: Progressing => "the request is retried; if this persists, see the controller's log",
         /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or lacks
         /// fields that are only set in a cluster.
-        NotInInput: Progressing => "give it to covenant check too, or let --server look it up in your cluster",
+        NotInInput: Progressing
+            => "add its manifest to the input of covenant check, or use --server to read it from your cluster",
         /// SecretExists True: the Secret was read.
         SecretFound: Healthy,
         /// SecretExists True: the Secret was read but is being deleted. Covenant keeps evaluating it until the deletion is
@@ -77,21 +79,23 @@ ready_reasons! {
         SecretTerminating: Healthy => "create it again when it is gone",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
-        SecretNotFound: Progressing => "check spec.secretRef.name and what makes the Secret; if nothing does, create it",
+        SecretNotFound: Progressing
+            => "check spec.secretRef.name and the tool that should create the Secret; if there is no such tool, create the \
+                Secret yourself",
         /// KeysValid True: the Secret satisfies every key rule.
         RulesSatisfied: Healthy,
         /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
         NoRules: Healthy,
         /// KeysValid False: required keys are missing, or values break a rule. `status.missingKeys` and `status.violations`
         /// list the keys.
-        KeysInvalid: Degraded => "correct the Secret where it is made, or the rules",
+        KeysInvalid: Degraded => "correct the Secret at its source, or change the contract's rules",
         /// Unknown: a check would take too much work, so Covenant did not complete it. On KeysValid: a value is too large or
         /// a pattern too expensive, and no other rule fails. On WorkloadsConfigured: a pod template has too many entries,
         /// and checking them would delay other contracts.
         EvaluationLimitExceeded: Degraded => "simplify the patterns or shorten the values",
         /// KeysValid Unknown: Covenant is configured not to evaluate Secrets of this type, for example service account
         /// tokens.
-        TypeNotPermitted: Degraded => "name a Secret of another type",
+        TypeNotPermitted: Degraded => "set spec.secretRef to a Secret of another type",
         /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
         /// of an existing Secret change.
         TypeMismatch: Degraded
@@ -100,7 +104,7 @@ ready_reasons! {
         /// Secret.
         ExternalSecretReady: Healthy,
         /// ExternalSecretReady False: the ExternalSecret reports that it is not ready.
-        ExternalSecretNotReady: Progressing => "its own conditions and Events say why",
+        ExternalSecretNotReady: Progressing => "check the ExternalSecret's conditions and Events for the cause",
         /// ExternalSecretReady False: there is no ExternalSecret of that name in the contract's namespace.
         ExternalSecretNotFound: Progressing => "create it or correct spec.externalSecretRef.name",
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
@@ -111,14 +115,17 @@ ready_reasons! {
         ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
         /// ExternalSecretReady False: the ExternalSecret is configured to produce a different Secret, or no Secret at all.
         TargetMismatch: Degraded
-            => "correct its spec.target, or the names in spec.secretRef and spec.externalSecretRef of the contract",
+            => "correct the ExternalSecret's spec.target, or the names in spec.secretRef and spec.externalSecretRef of the \
+                contract",
         /// ExternalSecretReady False: the ExternalSecret reports success, but the Secret does not exist.
-        TargetMissing: Progressing => "its own conditions and Events say why",
+        TargetMissing: Progressing => "check the ExternalSecret's conditions and Events for the cause",
         /// ExternalSecretReady False: the ExternalSecret has creationPolicy Owner, but is not an owner of the Secret.
-        NotOwned: Degraded => "let the ExternalSecret produce it, or set its creationPolicy to Merge or Orphan",
+        NotOwned: Degraded
+            => "let the ExternalSecret create the Secret, or set the ExternalSecret's creationPolicy to Merge or Orphan",
         /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. When the kind is installed,
         /// Covenant detects it without a restart.
-        APINotServed: Progressing => "install the External Secrets Operator, or remove spec.externalSecretRef",
+        APINotServed: Progressing
+            => "ask a cluster administrator to install the External Secrets Operator, or remove spec.externalSecretRef",
         /// WorkloadsConfigured True: every selected container of every declared workload references the required keys.
         WorkloadsReferenceSecret: Healthy,
         /// WorkloadsConfigured False: a declared workload does not exist.
@@ -133,17 +140,21 @@ ready_reasons! {
         /// RotationPolicySatisfied True: the time in the Secret's rotation annotation is no older than `rotation.maxAge`.
         WithinMaxAge: Healthy,
         /// RotationPolicySatisfied False: the time in the Secret's rotation annotation is older than `rotation.maxAge`.
-        MaxAgeExceeded: Degraded => "replace the value first, and only then declare the new time",
+        MaxAgeExceeded: Degraded
+            => "rotate the Secret's value first, and only then update the time in its rotation annotation",
         /// RotationPolicySatisfied False: the Secret does not carry the rotation annotation.
         RotationTimeMissing: Degraded
-            => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
+            => "set the rotation annotation to the time of the last rotation, in RFC 3339 format such as \
+                2026-10-10T08:30:00Z",
         /// RotationPolicySatisfied False: the rotation annotation is not an RFC 3339 time.
         RotationTimeInvalid: Degraded
-            => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
+            => "set the rotation annotation to the time of the last rotation, in RFC 3339 format such as \
+                2026-10-10T08:30:00Z",
         /// RotationPolicySatisfied False: the time in the Secret's rotation annotation is in the future, by more than the
         /// allowed clock skew.
         RotationTimeInFuture: Degraded
-            => "declare when it was last rotated, as an RFC 3339 time such as 2026-10-10T08:30:00Z",
+            => "set the rotation annotation to the time of the last rotation, in RFC 3339 format such as \
+                2026-10-10T08:30:00Z",
         /// Ready True: SecretExists, KeysValid and every condition that `spec.policy` requires are True.
         ContractSatisfied: Healthy,
     }
@@ -191,7 +202,7 @@ closed_words! {
         /// The value does not match `pattern`.
         PatternMismatch,
         /// The value holds a zero byte or is too long, and cannot be an environment variable.
-        NotRepresentable => "consume it as a file of a volume",
+        NotRepresentable => "mount the key as a file instead",
         /// The value matches `forbiddenPattern`.
         PatternForbidden,
         /// A certificate in the value expires within `minValidity`, or the value has no readable certificate.
@@ -199,7 +210,7 @@ closed_words! {
         /// The value is almost certainly a mistake: SOPS ciphertext, a placeholder, a single line that ends in a line break,
         /// a URL whose password is not percent-encoded, or an expired or mismatched certificate. This is a violation only if
         /// `policy.requirePlausibleValues` is true.
-        Implausible => "correct the value where the Secret is made",
+        Implausible => "correct the value at the Secret's source",
     }
 }
 
@@ -233,7 +244,7 @@ closed_words! {
         KeyNotInSecret => "add the key to the Secret, correct the reference, or mark it as optional",
         /// The Pod cannot start without a key that the contract marks as optional, because the pod template's reference to
         /// that key is not optional.
-        MandatoryReference => "mark the reference as optional, or require the key",
+        MandatoryReference => "mark the reference as optional, or make the key required in the contract",
         /// A container cannot start because its mounts or volume paths conflict, or a `subPathExpr` uses an undefined
         /// variable.
         MountFails => "correct the volumes and volumeMounts of the pod template",
@@ -252,8 +263,8 @@ closed_words! {
         /// The container does not receive a required key. If the workload has `consumption: ImagePull`, this reason means
         /// that the Secret is missing from the pod template's `imagePullSecrets`.
         ReferenceMissing
-            => "bring it there with secretKeyRef, envFrom or a volume, or list only the containers that need the \
-                Secret in spec.workloadRefs[].containers",
+            => "add a reference with secretKeyRef, envFrom or a volume, or list only the containers that need the Secret \
+                in spec.workloadRefs[].containers",
         /// The container references the key, but a later `env` or `envFrom` entry overwrites the variable.
         Shadowed
             => "remove the later entry, or list only the containers that need the Secret in \

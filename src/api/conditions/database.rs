@@ -14,11 +14,12 @@ closed_words! {
         /// On a Tenant: False while the PostgreSQL server is unreachable. The outage does not change the Ready condition, so
         /// a Tenant that was Ready stays Ready.
         ServerReachable,
-        /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the login in the Tenant's Secret is
-        /// enabled. False: the reason says what the rotation is waiting for. Does not affect Ready.
+        /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the credentials in the Tenant's Secret
+        /// work. False: the reason says what the rotation is waiting for. Does not affect Ready.
         RotationComplete,
-        /// On a Database that is being deleted: True from just before the drop's first change on the server. Until then, the
-        /// annotation `abandon` keeps everything. Afterwards it only skips the remaining steps.
+        /// On a Database that is being deleted: True from just before the drop's first change on the server. If the
+        /// annotation `abandon` is set before then, nothing is dropped. If it is set later, Covenant only skips the
+        /// remaining steps.
         DropStarted,
         /// On a Tenant or Database: True while a change of its password is unfinished, and otherwise absent. The Ready
         /// message repeats the cause as a note.
@@ -26,7 +27,8 @@ closed_words! {
         /// On a Released Database: False if the last check ended in `CredentialRefused` or `DatabaseLost`, and otherwise
         /// absent.
         LoginVerified,
-        /// On a Database: True while a grant from or to it must end and cannot be ended yet, and otherwise absent.
+        /// On a Database: True while Covenant must revoke a grant but cannot do so yet, and otherwise absent. The grant is
+        /// either another Tenant's access to this database, or this Database's access to another one.
         GrantsEnding,
     }
 }
@@ -44,11 +46,11 @@ closed_words! {
 closed_words! {
     /// All reasons that the PasswordChangePending condition can have.
     pub enum PasswordChangeReason {
-        /// True: a `revoke` is not done, so the old password may still work.
+        /// True: a requested revocation is not complete, so the old password may still work.
         RevocationPending,
         /// True: the requested password is not set, verified or delivered yet.
         NewPasswordPending,
-        /// True: the login that a rotation has replaced cannot be closed yet.
+        /// True: a rotation has switched to the other role, but Covenant cannot disable login for the old role yet.
         RetirementPending,
     }
 }
@@ -56,20 +58,22 @@ closed_words! {
 closed_words! {
     /// All reasons that a Tenant's RotationComplete condition can have.
     pub enum RotationReason {
-        /// True: no rotation is due, and only the login in the Tenant's Secret is enabled.
+        /// True: no rotation is due, and only the credentials in the Tenant's Secret work.
         Complete,
-        /// False: the rotation cannot start or continue. The login in the Tenant's Secret is not affected.
+        /// False: the rotation cannot start or continue. The credentials in the Tenant's Secret are not affected.
         RotationBlocked => "do what the message says; the controller tries again by itself",
-        /// False: the new login is not in the Secret yet. The old login keeps working, even past `maxOverlap`.
-        DeliveryPending => "wait a moment; if this persists, the Tenant's Ready says why",
-        /// False: some Pods that use the Secret were created before it had the new login. The old login keeps working.
+        /// False: the new credentials are not in the Secret yet. The old credentials keep working, even past `maxOverlap`.
+        DeliveryPending => "wait a moment; if this persists, check the Tenant's Ready condition",
+        /// False: some Pods that use the Secret were created before it had the new credentials. The old credentials keep
+        /// working.
         PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
-        /// False: the new login is in the Secret, and the old login keeps working at least until `minOverlap` has passed.
-        /// Or the old login is disabled, and logins that began earlier are not over yet.
-        OverlapRunning => "wait; the message says for what",
-        /// False: clients are still connected with the old login, so Covenant has not disabled it yet.
+        /// False: the new credentials are in the Secret, and the old ones keep working at least until `minOverlap` has
+        /// passed. Or login is already disabled for the old role, and Covenant is waiting for login attempts that began
+        /// earlier to finish.
+        OverlapRunning => "wait; the message says what the rotation is waiting for",
+        /// False: clients are still connected as the old role, so Covenant has not disabled its login yet.
         SessionsOpen
-            => "give the new login to the clients at the addresses in the message, or set spec.rotation.maxOverlap",
+            => "give the new credentials to the clients whose addresses the message lists, or set spec.rotation.maxOverlap",
     }
 }
 
@@ -80,35 +84,42 @@ ready_reasons! {
         ServerNotObserved: Progressing => "wait a moment; if this persists, check that the controller is running",
         /// True: Covenant has reached and identified the server, and has the required privileges there.
         Ready: Healthy,
-        /// False: the Secret with the administrator's credential is missing or unreadable, or lacks a key that the Instance names.
+        /// False: the admin Secret, which has the admin role's credentials, is missing or unreadable, or lacks a key that
+        /// the Instance names.
         CredentialNotFound: Progressing
-            => "create the Secret, or correct spec.adminCredentialRef, as the message says",
-        /// False: the server does not accept the administrator's name and password.
+            => "ask a cluster administrator to create the admin Secret, or correct spec.adminCredentialRef, as the message \
+                says",
+        /// False: the server does not accept the admin role's name and password.
         CredentialRefused: Degraded
-            => "correct the administrator's name and password in the Secret; the controller retries at once",
+            => "ask a cluster administrator to correct the admin role's name and password in the admin Secret; the \
+                controller then retries at once",
         /// False: no usable server answers at the endpoint: the address or port is wrong, or the server is down, starting,
         /// full, or too slow.
         ServerUnreachable: Progressing
-            => "check that the server runs at spec.endpoint and the controller may reach it; the controller retries automatically",
+            => "check that the server runs at spec.endpoint and that the controller can reach it; the controller retries \
+                automatically",
         /// False: the server offers no TLS, its certificate cannot be verified, or it asks for the password in clear text.
         ConnectionNotSecure: Degraded
-            => "correct the server's certificate or the CA in the Secret, as the message says",
-        /// False: the administrator lacks required privileges; the message prints the statement that grants them.
-        RightsMissing: Degraded => "run the statement in the message as the server's superuser",
+            => "correct the server's certificate or the CA in the admin Secret, as the message says",
+        /// False: the admin role lacks required privileges; the message prints the statement that grants them.
+        RightsMissing: Degraded => "ask a superuser to run the SQL statement in the message",
         /// False: the server accepts no writes: it is a standby, or was made read-only.
         ServerReadOnly: Degraded => "point spec.endpoint at the primary server",
         /// False: the server is older than PostgreSQL 14.
         VersionNotSupported: Degraded => "use a server of PostgreSQL 14 or newer",
         /// False: the server at the endpoint is not the server that Covenant recorded earlier. Covenant does not trust the
-        /// new server until an administrator confirms it; the message prints the command.
+        /// new server until a resource administrator confirms it; the message prints the command.
         InstanceIdentityChanged: Degraded
-            => "find out which server answers at the endpoint; if it is the right one, run the command in the message",
+            => "check which server answers at the endpoint. Only if it is the right one, confirm it with the command in \
+                the message",
         /// False: the Instance is being deleted but is still in use; the message lists what uses it.
-        DeletionBlocked: Degraded => "first delete what the message lists; only reclaimPolicy Retain keeps its data",
+        DeletionBlocked: Degraded
+            => "first delete the objects that the message lists; their data is kept only if the reclaimPolicy is Retain",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
-            => "correct the fields that are named; covenant check finds all errors before they are applied",
+            => "correct the fields that the message names; to find all errors before you apply a manifest, use covenant \
+                check",
     }
 }
 
@@ -116,7 +127,7 @@ ready_reasons! {
     /// All reasons that a Database's Ready condition can have.
     pub enum DatabaseReason {
         /// False: the controller has not verified the database on the server yet.
-        ServerNotObserved: Progressing => "wait a moment; if this persists, check its Instance",
+        ServerNotObserved: Progressing => "wait a moment; if this persists, check the status of the Database's Instance",
         /// True: the database was verified and is not bound to a Tenant, so a Tenant can request it.
         Available: Healthy,
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
@@ -124,65 +135,78 @@ ready_reasons! {
         /// False: the database, its role and its credential are being created or verified.
         Provisioning: Progressing => "wait a moment; provisioning continues automatically",
         /// False: the server cannot be used now; the Instance's status says why. The controller retries automatically.
-        ServerUnreachable: Progressing => "check its Instance, which says what is wrong with the server",
+        ServerUnreachable: Progressing
+            => "check the status of the Database's Instance, which says what is wrong with the server",
         /// False: the database or its role has disappeared from the server, or the database has a different owner now.
         /// Covenant does not recreate it or change the owner back.
-        DatabaseLost: Degraded => "do what the message says to get the database back, or to give it up",
+        DatabaseLost: Degraded
+            => "follow the message, which says how to get the database back, or how to continue without it",
         /// False: the role's stored credential is missing, or a backup had only an outdated one. Covenant never replaces it
         /// automatically; the message prints the command that requests a new password.
         CredentialLost: Degraded
-            => "restore the credential, or ask for a new password with the command in the message",
+            => "restore the stored password, or request a new one with the command in the message",
         /// False: logging in with the stored password fails: the password was changed on the server, or the role may not log
         /// in. Covenant never resets the password automatically; the message prints the command that requests a new one.
         CredentialRefused: Degraded
-            => "restore the credential, or ask for a new password with the command in the message",
+            => "restore the stored password, or request a new one with the command in the message",
         /// False: Covenant cannot read or write the stored credential: OpenBao is sealed or down, or a permission is
         /// missing. If the Tenant already has its Secret, that Secret keeps working.
-        CredentialStoreFailed: Degraded => "correct what the message names; the controller retries automatically",
+        CredentialStoreFailed: Degraded
+            => "correct the problem that the message names; the controller retries automatically",
         /// False: the database, role or credential to import does not meet the requirements; the message lists every
         /// problem.
-        ImportRefused: Degraded => "correct what the message lists; the controller checks again automatically",
+        ImportRefused: Degraded
+            => "correct the problems that the message lists; the controller checks again automatically",
         /// False: the Database's Tenant is being deleted. Covenant has begun to release the database from the Tenant, but
         /// has not finished.
         Releasing: Progressing => "wait until its Tenant is gone; with reclaimPolicy Delete, the data is then dropped",
-        /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until an
-        /// administrator allows it. The administrator can hand it back to a new Tenant of the same name, or re-open it for
-        /// any Tenant. The message says whether the former password was revoked.
+        /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until a resource
+        /// administrator allows it. That person can hand it back to a new Tenant of the same name, or re-open it for any
+        /// Tenant. The message says whether the former password was revoked.
         Released: Degraded
-            => "use covenant hand-back for a new Tenant of the same name, or covenant reopen for any other (both need the verb \
-                reopen); or delete it: with reclaimPolicy Retain, its data and names stay on the server",
+            => "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
+                covenant reopen (both need the RBAC verb reopen). Or delete the Database: with reclaimPolicy Retain, the \
+                data and the database and role names stay on the server",
         /// False: it is unclear whose data this is. Either the database or its role also belongs to someone else, or the
-        /// Database's link to its Tenant was changed without admission checks. An administrator must resolve this; the
-        /// message has the details.
+        /// Database's link to its Tenant was changed without admission checks. A resource administrator must resolve this;
+        /// the message has the details.
         Conflict: Degraded
             => "decide who the database belongs to; the message says what is known and what to check",
         /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
         /// the server does not match the identity that Covenant recorded earlier, or a Database on another Instance may refer to
         /// the same database or role.
         ConflictOnDelete: Degraded
-            => "check what the message says; removing the cause can finish the drop for good",
+            => "read the message before you change anything: once the conflict is resolved, Covenant may finish the drop, \
+                which deletes the data for good",
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
         /// because the role has privileges in another database. The message lists the completed and the remaining steps.
-        DropBlocked: Degraded => "if the drop is wanted, run the statement in the message, which finishes it for good",
+        DropBlocked: Degraded
+            => "if the drop is wanted, ask an administrator of the PostgreSQL server to run the SQL statement in the \
+                message; the drop then finishes, and the data is gone for good",
         /// False: the database cannot be dropped yet, because other roles are connected to it and Covenant is not allowed to
         /// end their sessions.
         DropBlockedBySessions: Degraded
-            => "if the drop is wanted, disconnect the sessions that the message names or run its statement, which finishes it for good",
+            => "if the drop is wanted, disconnect the sessions that the message names, or ask an administrator of the \
+                PostgreSQL server to run the SQL statement in the message; the drop then \
+                finishes, and the data is gone for good",
         /// False: the Database is being deleted but is still in use; the message says what uses it.
         DeletionBlocked: Degraded
-            => "first delete what the message names; with reclaimPolicy Delete, the data is then dropped",
+            => "first delete the object that the message names; with reclaimPolicy Delete, the data is then dropped",
         /// False: the Instance that `spec.instanceRef` names does not exist.
         InstanceNotFound: Progressing => "create the Instance that spec.instanceRef names, or correct the name",
         /// False: the Instance was recreated, or now points to a different server. Covenant does not use the Instance until
-        /// an administrator confirms the change.
+        /// a resource administrator confirms the change.
         InstanceIdentityChanged: Degraded
-            => "find out which server this is; the message, or that of the Instance, says how to confirm it",
+            => "check which server answers. Only if it is the right one, confirm it as the status message of the Database \
+                or its Instance describes",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
-            => "correct the fields that are named; covenant check finds all errors before they are applied",
+            => "correct the fields that the message names; to find all errors before you apply a manifest, use covenant \
+                check",
         /// False: the database and its roles are being dropped, or the drop is waiting for a connection to the server.
-        Dropping: Progressing => "if the drop is wanted, wait a moment; if this persists, check its Instance",
+        Dropping: Progressing
+            => "if the drop is wanted, wait a moment; if this persists, check the status of the Database's Instance",
     }
 }
 
@@ -210,27 +234,29 @@ ready_reasons! {
         /// Database is bound to another Tenant. The database name or role name is taken, possibly by the retained Database
         /// of a deleted Tenant. Or the Tenant and the Database disagree about whether they are bound to each other.
         Conflict: Degraded
-            => "give the message to the platform team, who can hand a retained database back or resolve the conflict; \
-                or choose another database",
+            => "give the message to the platform team, who can hand a deleted Tenant's database back to you or resolve the \
+                conflict; or choose another database",
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
         NotAvailable: Progressing
-            => "ask the platform team to hand this Database back or make it available, or choose another one",
+            => "ask the platform team to hand this Database back to your Tenant or to make it Available, or choose another \
+                Database",
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
-            => "save what you need, or ask the platform team; then delete this Tenant, which drops the data with \
-                reclaimPolicy Delete",
+            => "back up the data that you need, or ask the platform team for help; then delete this Tenant. With \
+                reclaimPolicy Delete, that drops the data",
         /// False: the Tenant's database no longer exists, or has a different owner now. Covenant does not adopt a new
         /// database of the same name.
         DatabaseLost: Degraded
-            => "give the message to the platform team: it says how to get the database back, or how to give it up",
+            => "give the message to the platform team; the message says how to get the database back, or how to continue \
+                without it",
         /// False: the database could not be created or verified; the message says why.
         ProvisioningFailed: Degraded
             => "do what the message says, or ask the platform team to check the Database",
-        /// False: the database no longer accepts the login in the Tenant's Secret: the password was changed or the login was
-        /// disabled on the server.
+        /// False: the database no longer accepts the credentials in the Tenant's Secret: the password was changed or the
+        /// login was disabled on the server.
         CredentialRefused: Degraded
-            => "do what the message says; if the password is wrong, covenant revoke on the Tenant sets another",
+            => "do what the message says; if the password is wrong, use covenant revoke on the Tenant to set a new one",
         /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",
@@ -239,33 +265,37 @@ ready_reasons! {
         /// False: an extension of `spec.extensions` is not installed on the server, or may not be used.
         ExtensionNotAvailable: Degraded
             => "take the extension out of spec.extensions, or ask the platform team to install it on the server",
-        /// False: the Secret is delivered, but its login cannot connect to the database in `spec.delivery.database`, or was not
-        /// tried there yet.
+        /// False: the Secret is delivered, but its role cannot connect to the database in `spec.delivery.database`, or
+        /// Covenant has not tested that connection yet.
         DatabaseNotAccessible: Progressing
             => "do what the message says; the controller retries within a minute",
         /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
         /// not modify that Secret.
         SecretNameTaken: Degraded
-            => "while the Tenant is Pending, set another spec.secretName; or move the other Secret's workloads to a copy and \
-                delete it, which loses its content",
-        /// False: the Secret does not have the current credential or all keys yet. Its write waits for the External Secrets
-        /// Operator, an admission webhook or the Instance.
+            => "while the Tenant is Pending, set another spec.secretName; or copy the existing Secret to a new name, \
+                switch its workloads to the copy, and delete the original, whose content is then lost",
+        /// False: the Secret does not have the current credential or all keys yet. Covenant is waiting for the External
+        /// Secrets Operator, an admission webhook or the Instance.
         DeliveryPending: Progressing => "wait a moment; if this persists, give the message to the platform team",
         /// False: the Secret cannot be written, by the controller or by the External Secrets Operator; the message says why.
         DeliveryFailed: Degraded
-            => "correct what the message names, such as a quota; the controller retries automatically",
+            => "correct the problem that the message names, such as a quota; the controller retries automatically",
         /// False: the Instance of the bound Database was recreated, or points to a different server than before.
-        InstanceIdentityChanged: Degraded => "ask the platform team to confirm the Instance",
+        InstanceIdentityChanged: Degraded
+            => "ask the platform team to check that the Instance points to the right server and, only if it does, to \
+                confirm the change",
         /// False: Covenant cannot bind the Tenant to a Database, because a quota, an admission policy or the webhook denied
         /// one of Covenant's writes. The Tenant's spec can be edited again.
-        AdmissionDenied: Degraded => "change what the message names; the spec can be edited again",
+        AdmissionDenied: Degraded
+            => "correct the cause of the denial, which the message names; the Tenant's spec can be edited again",
         /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing
             => "the controller retries automatically; if this persists, ask the platform team to check the webhook",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
-            => "correct the fields that are named; covenant check finds all errors before they are applied",
+            => "correct the fields that the message names; to find all errors before you apply a manifest, use covenant \
+                check",
         /// False: the Tenant is being deleted. Covenant first removes its Secret and releases its database.
         Releasing: Progressing => "wait until the Tenant is gone; with reclaimPolicy Delete, its data is then dropped",
     }

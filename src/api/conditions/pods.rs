@@ -20,14 +20,15 @@ closed_words! {
     /// differ, the condition reports the reason that is declared first here.
     pub enum PodsReason {
         /// False: the rollout that Covenant started is not making progress. The workloads listed after this one are not
-        /// restarted until it finishes, or one of its new Pods has stayed ready for a progress deadline. If the Secret changes
-        /// again, Covenant tries this workload again.
-        RolloutStuck => "find out why Pods are not available; if the new content is the cause, correct the Secret",
+        /// restarted until it finishes, or one of its new Pods has stayed ready for as long as the workload's progress
+        /// deadline. If the Secret changes again, Covenant tries this workload again.
+        RolloutStuck
+            => "find out why Pods are not available; if the Secret's new content is the cause, correct the Secret",
         /// False: Covenant's restart of the workload was undone before all Pods were replaced: the restart annotation was
         /// removed from the pod template. Covenant does not retry until the Secret changes again.
         RestartReverted => "restart the workload yourself",
-        /// False: Pods are outdated, and a restart is not possible, would do harm, or cannot end a Pod that is stuck
-        /// terminating. The message says why, and what to do.
+        /// False: Pods are outdated, but a restart is impossible or would do harm, or an outdated Pod is stuck terminating.
+        /// The message says why, and what to do.
         RestartBlocked,
         /// False: some Pods started before the Secret changed, or lack variables that the contract injects. Covenant will
         /// not restart them.
@@ -35,17 +36,17 @@ closed_words! {
         /// False: the outdated Pods are being replaced.
         RestartRunning => "wait for the rollout",
         /// False: Covenant will restart the workload. The message says what the restart is waiting for.
-        RestartPending => "wait: Covenant restarts it",
+        RestartPending => "wait: Covenant will restart the workload",
         /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods
         /// may get the old content.
         ImmutableSecretReplaced => "give the new Secret a new name, first in the workloads and then in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
-            => "this is retried; after a 403, check that the ClusterRole covenant-controller-secrets is up to date and \
-                bound in this namespace",
+            => "Covenant will retry; if the error is a 403, ask a cluster administrator to check that the ClusterRole \
+                covenant-controller-secrets is up to date and bound in this namespace",
         /// Unknown: the controller cannot read or store the HMAC key that it uses to detect changes to Secrets.
         FingerprintKeyUnavailable
-            => "an administrator can apply Covenant's manifests again, which have the Secret covenant-fingerprint",
+            => "ask a cluster administrator to reapply Covenant's manifests, which include the Secret covenant-fingerprint",
         /// Unknown: Covenant cannot tell whether some Pods are outdated. They started before the Secret was last written,
         /// but that write may not have changed the content.
         NoRecord => "the next rollout resolves this; to be sure now, restart the workload",

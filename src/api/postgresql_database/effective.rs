@@ -64,7 +64,7 @@ open_words! {
     pub enum Source {
         /// Covenant creates the database.
         Provision = "Provision",
-        /// An administrator registers an existing database.
+        /// A resource administrator registers an existing database.
         Import = "Import",
     }
 }

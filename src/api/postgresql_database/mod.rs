@@ -74,9 +74,9 @@ pub const ENCODINGS: &[&str] = &[
     selectable = ".spec.instanceRef.name",
     selectable = ".spec.database",
     selectable = ".spec.loginRole",
-    doc = "A database on a PostgreSQLInstance with its one login role, managed by the platform. It belongs to no \
-           namespace and is bound to at most one PostgreSQLTenant. Covenant creates one for a Tenant that asks for a \
-           new database; an administrator creates one to import an existing database.",
+    doc = "A database on a PostgreSQLInstance with its one login role, managed by the platform. It belongs to no namespace \
+           and is bound to at most one PostgreSQLTenant. Covenant creates one for a Tenant that asks for a new database; a \
+           resource administrator creates one to import an existing database.",
     validation = rules::database_is_frozen(),
     validation = rules::login_role_is_frozen(),
     validation = rules::source_is_frozen(),
@@ -234,8 +234,8 @@ pub struct PostgreSQLDatabaseStatus {
     #[serde(skip_serializing_if = "Requests::is_empty")]
     pub pending_requests: Requests,
     /// True if Covenant has disabled a working login, and must enable it again later. This happens when a password is
-    /// revoked while the credential store is failing, so that no new password can be saved. A login that an administrator
-    /// disabled stays disabled. Covenant clears this field when the new password is verified.
+    /// revoked while the credential store is failing, so that no new password can be saved. A login that an administrator of
+    /// the PostgreSQL server disabled stays disabled. Covenant clears this field when the new password is verified.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub login_was_open: bool,
     /// Name of the second login role. If the Tenant has `spec.rotation`, each rotation switches the Tenant's Secret between
@@ -252,16 +252,16 @@ pub struct PostgreSQLDatabaseStatus {
     #[schemars(length(max = 2048))]
     pub credential_url: Option<String>,
     /// Records that the database's Tenant was deleted. Covenant sets this field when it begins to release the database. The
-    /// field stays until an administrator lets another Tenant have the database.
+    /// field stays until a resource administrator lets another Tenant have the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<Release>,
-    /// Records the deletion of the database's previous Tenant. Covenant moves `status.release` here when an administrator
-    /// lets another Tenant have the database.
+    /// Records the deletion of the database's previous Tenant. Covenant moves `status.release` here when a resource
+    /// administrator lets another Tenant have the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_release: Option<Release>,
-    /// True while Covenant is giving the database of a deleted Tenant to a new Tenant of the same name. An administrator
-    /// requests this with the `hand-back` annotation. Covenant clears this field after verifying the database for the new
-    /// Tenant.
+    /// True while Covenant is giving the database of a deleted Tenant to a new Tenant of the same name. A resource
+    /// administrator requests this with the `hand-back` annotation. Covenant clears this field after verifying the database
+    /// for the new Tenant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hand_back_pending: Option<bool>,
     /// True while the database may have guests, or its role is a guest in another database. The deletion of the Database

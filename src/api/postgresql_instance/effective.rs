@@ -13,7 +13,7 @@ pub const DEFAULT_DATABASE: &str = "postgres";
 pub const DEFAULT_USERNAME_KEY: &str = "username";
 /// The default for `spec.adminCredentialRef.passwordKey`.
 pub const DEFAULT_PASSWORD_KEY: &str = "password";
-/// The default for `spec.adminCredentialRef.caKey`. If `caKey` is omitted, the administrator's Secret may lack `ca.crt`.
+/// The default for `spec.adminCredentialRef.caKey`. If `caKey` is omitted, the admin Secret may lack `ca.crt`.
 pub const DEFAULT_CA_KEY: &str = "ca.crt";
 
 /// An Instance's `spec` with every default filled in.
@@ -33,7 +33,7 @@ pub struct EffectiveInstance<'a> {
     pub database: &'a str,
     /// `endpoint.sslMode`, by default verify-full.
     pub ssl_mode: SslMode<'a>,
-    /// `adminCredentialRef.name`: the Secret with the administrator's login. `None` only if the Instance is invalid.
+    /// `adminCredentialRef.name`: the Secret with the admin role's credentials. `None` only if the Instance is invalid.
     pub credential_name: Option<&'a str>,
     /// `adminCredentialRef.usernameKey`, by default `username`.
     pub username_key: &'a str,

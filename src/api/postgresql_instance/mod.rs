@@ -26,8 +26,8 @@ use super::postgresql_database::effective::ReclaimPolicy;
     shortname = "pgi",
     category = "covenant-databases",
     status = "PostgreSQLInstanceStatus",
-    doc = "A PostgreSQL server that an administrator registers, so that teams can be given databases on it. It cannot \
-           be deleted while a PostgreSQLDatabase or an unbound PostgreSQLTenant refers to it.",
+    doc = "A PostgreSQL server that a resource administrator registers, so that teams can be given databases on it. It \
+           cannot be deleted while a PostgreSQLDatabase or an unbound PostgreSQLTenant refers to it.",
     printcolumn(
         name = "Ready",
         type_ = "string",
@@ -46,7 +46,7 @@ pub struct PostgreSQLInstanceSpec {
     /// Where the server listens and how its identity is verified. Required. After a change, Covenant inspects the server
     /// again, but does not move any data.
     pub endpoint: Endpoint,
-    /// The Secret with the administrator's credential, in the namespace of the Covenant controller. Required. The controller
+    /// The Secret with the admin role's credentials, in the namespace of the Covenant controller. Required. The controller
     /// notices a change within a minute. While the Secret is missing, Ready is False.
     pub admin_credential_ref: AdminCredentialRef,
     /// Values that are copied into each PostgreSQLDatabase that Covenant creates for a Tenant. A change does not affect
@@ -121,7 +121,7 @@ pub struct Endpoint {
     pub ssl_mode: String,
 }
 
-/// The Secret with the administrator's credential.
+/// The Secret with the admin role's credentials.
 #[derive(Clone, Debug, Default, Deserialize, Eq, KubeSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AdminCredentialRef {

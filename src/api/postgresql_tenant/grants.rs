@@ -104,30 +104,34 @@ closed_words! {
         /// Waiting or Ending: the server has not confirmed the change yet.
         GrantPending => "wait a moment; if this persists, check the condition ServerReachable",
         /// Waiting: the guest does not exist, or does not name this database in `spec.delivery.database`.
-        NoConsent => "check the guest's namespace and name, and have its team set spec.delivery.database",
+        NoConsent
+            => "check the namespace and name in the grant, and ask the guest Tenant's team to set its \
+                spec.delivery.database to this database",
         /// Waiting: the guest has no verified role of its own yet.
-        GuestNotReady => "have the guest's team check its Ready condition",
+        GuestNotReady => "ask the guest Tenant's team to check that Tenant's Ready condition",
         /// Waiting: the granting Tenant's database or login cannot be used now.
         OwnerNotReady => "check the Ready condition of the granting Tenant and of its Database",
         /// Waiting: the guest is on another Instance.
-        OtherInstance => "create the guest on the granting Tenant's Instance",
+        OtherInstance => "create the guest Tenant on the same Instance as the granting Tenant",
         /// Waiting: the database of the granting Tenant or of the guest is imported.
         ImportNotSupported => "remove the grant, and give the access with SQL",
-        /// Waiting: the guest has a re-opened Database, whose former team may still know the password.
+        /// Waiting: the guest's Database was re-opened after it had belonged to another Tenant, whose team may still know
+        /// the password.
         RevocationRequired => "revoke the guest's password",
         /// Waiting: the guest was restored from a backup. It keeps the access that it had until its Database is handed back.
-        AwaitingHandBack => "ask the platform team to hand the guest's Database back",
+        AwaitingHandBack => "ask the platform team to hand the guest Tenant's former Database back to that Tenant",
         /// Waiting: every role may create objects in a schema of the database, so a guest could run code as the owner.
-        PublicCanCreate => "have a superuser run the statements in the message",
+        PublicCanCreate => "ask a superuser to run the SQL statements in the message",
         /// Waiting: Covenant is granting the privileges on the existing tables.
         Preparing => "wait a moment; if this persists, end the long transactions in the database",
-        /// Waiting or Ending: a role has the name of one of the database's two groups, but is not marked as Covenant's.
+        /// Waiting or Ending: Covenant needs two group roles for the database's readers and writers. A role with one of
+        /// their names exists, but is not marked as created by Covenant.
         GroupConflict => "give the message to the platform team",
         /// Waiting: the guest cannot become a reader, because Covenant cannot take it out of the group of writers.
         MembershipRemains => "give the message to the platform team",
         /// Waiting or Ending: a statement has failed on the server.
-        GrantFailed => "correct what the message names; the controller retries automatically",
+        GrantFailed => "correct the problem that the message names; the controller retries automatically",
         /// Ending: Covenant has revoked what it granted, but something else still lets the guest in.
-        AccessRemains => "revoke what the message names",
+        AccessRemains => "revoke the remaining access that the message names",
     }
 }

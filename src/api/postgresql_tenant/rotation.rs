@@ -30,13 +30,14 @@ pub struct RotationSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub every: Option<String>,
-    /// Minimum time that the old login keeps working after the new one is written to the Secret. This protects clients that
-    /// Covenant cannot detect. A Go duration from 0s to 87600h. Omitted: 1h.
+    /// Minimum time that the old credentials keep working after the new ones are written to the Secret. This protects
+    /// clients that Covenant cannot detect. A Go duration from 0s to 87600h. Omitted: 1h.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub min_overlap: Option<String>,
-    /// Maximum time that the old login keeps working after the new one is written to the Secret. Covenant then disables the
-    /// old login and ends its sessions, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
+    /// Maximum time that the old credentials keep working after the new ones are written to the Secret. Covenant then
+    /// disables login for the old role and ends its sessions, even if it is in use. A Go duration, at least minOverlap.
+    /// Omitted: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub max_overlap: Option<String>,

@@ -285,8 +285,9 @@ pub struct Rotation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restart_on_change: Option<bool>,
     /// Keys whose change alone makes no Pod outdated, such as a hash that gets a new salt at each refresh: at most 256,
-    /// without duplicates. They are still validated, can still block a restart, and count together with a new `revoked-at`
-    /// annotation. Applies to PodsCurrent even without `restartOnChange`. Omitted or empty: no key is ignored.
+    /// without duplicates. These keys are still validated, and can still block a restart. Their change does count if the
+    /// Secret's `revoked-at` annotation changes with it. Applies to PodsCurrent even without `restartOnChange`. Omitted or
+    /// empty: no key is ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = limits::KEYS),

@@ -20,8 +20,8 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub keys: Vec<String>,
-    /// The covered keys whose empty value blocks no restart, because it is not new to the Pods. Absent if there are more
-    /// than 256.
+    /// The tracked keys that are empty but do not block a restart, because the empty value is not new to the Pods. Absent if
+    /// there are more than 256.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub empty_keys: Option<Vec<String>>,
@@ -31,7 +31,8 @@ pub struct Content {
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub env_from_keys: Vec<String>,
     /// The keys that were added to the Secret later: those of `envFromKeys`, and those that were reported missing. A volume
-    /// that requires such a key dates from the key's time. Pods that started earlier never had it through `envFrom`.
+    /// that requires such a key cannot have been mounted before the key was added. Pods that started earlier never received
+    /// the key through `envFrom`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), extend("x-kubernetes-list-type" = "atomic"))]
     pub added_keys: Vec<KeyChange>,
@@ -39,7 +40,8 @@ pub struct Content {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub faulty_keys: Vec<String>,
-    /// When each key of `faultyKeys` last changed. Only Pods from before that time are protected by a block.
+    /// When each key of `faultyKeys` last changed. The key blocks a restart only while there are Pods that started before
+    /// that time.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), extend("x-kubernetes-list-type" = "atomic"))]
     pub faults: Vec<KeyChange>,
@@ -47,7 +49,7 @@ pub struct Content {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub fault_time: Option<Timestamp>,
-    /// The covered keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
+    /// The tracked keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = limits::KEYS), inner(length(max = 253)), extend("x-kubernetes-list-type" = "atomic"))]
     pub ignored_keys: Vec<String>,
@@ -166,14 +168,16 @@ pub struct WorkloadStatus {
     /// The last restart that Covenant started for this contract.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restart: Option<Restart>,
-    /// The time of the first change whose restart has not begun. The waits of that restart count from this time.
+    /// The time of the earliest change to the Secret for which no restart has begun yet. The restart's delays are measured
+    /// from this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub waiting_since: Option<Timestamp>,
     /// Why this contract keeps all contracts from restarting the workload.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub block: Option<Block>,
-    /// When the last block of the waiting restart ended. The wait for someone else's rollout counts from this time.
+    /// When the pending restart stopped being blocked. If it waits for a rollout that Covenant did not start, that wait is
+    /// measured from this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub unblocked_time: Option<Timestamp>,
@@ -190,14 +194,14 @@ pub struct WorkloadStatus {
 #[derive(Clone, Debug, Default, Deserialize, Eq, JsonSchema, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Block {
-    /// What would happen to new Pods, and how to correct it. Absent once the fault is repaired.
+    /// What would happen to new Pods, and how to correct it. Absent once the error is corrected.
     #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 1024))]
     pub message: String,
-    /// Whether new Pods could not start. Such a block holds back even the replacement of a revoked password.
+    /// Whether new Pods could not start. If true, the restart is blocked even if it would replace a revoked password.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub prevents_start: bool,
-    /// When the block ends: `--restart-delay` after the repair. Absent until the fault is repaired.
+    /// When the block ends: `--restart-delay` after the repair. Absent until the error is corrected.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>", extend("format" = "date-time"))]
     pub end_time: Option<Timestamp>,

@@ -28,7 +28,8 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "guest",
-        "A Tenant that uses another Tenant's database with its own login, because that Tenant lists it in spec.grants.",
+        "A Tenant that uses another Tenant's database with its own credentials. The Tenant that owns the database lists \
+         its guests in spec.grants.",
     ),
     (
         "hand back",
@@ -39,8 +40,11 @@ pub const GLOSSARY: [(&str, &str); 18] = [
         "maker",
         "An object that creates a Secret, such as an ExternalSecret, a Certificate or a Secret manifest.",
     ),
-    ("overlap", "The time after a rotation during which both the previous and the new login work."),
-    ("owner", "The PostgreSQL role that owns a Tenant's database. It is also the Tenant's first login."),
+    ("overlap", "The time after a rotation during which both the old and the new credentials work."),
+    (
+        "owner",
+        "The PostgreSQL role that owns a Tenant's database. The Tenant's first credentials are for this role.",
+    ),
     (
         "re-open",
         "To make a Released Database, with its data, available to other Tenants. A resource administrator does so \
@@ -60,7 +64,7 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "rotate",
-        "To replace a password in a planned way. With spec.rotation, the old login works during an overlap.",
+        "To replace a password in a planned way. With spec.rotation, the old credentials keep working for a while.",
     ),
     (
         "stray",
@@ -74,7 +78,7 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "twin",
-        "The second login role of a database, such as _orders beside orders. Its sessions act as the owner. Rotations \
+        "The second login role of a database, such as _orders beside orders. Its sessions act as the owner role. Rotations \
          alternate between the two roles.",
     ),
 ];
@@ -82,13 +86,37 @@ pub const GLOSSARY: [(&str, &str); 18] = [
 /// The other words. The length of [`GLOSSARY`] is part of its released type, so new words go here.
 const FURTHER_WORDS: &[(&str, &str)] = &[
     (
+        "admin Secret",
+        "The Secret with the name and password of the admin role, which Covenant itself logs in as. It is in Covenant's \
+         namespace, and an Instance names it in spec.adminCredentialRef.",
+    ),
+    (
+        "administrator of OpenBao",
+        "A person who can unseal OpenBao or Vault, and change its mounts, roles and policies.",
+    ),
+    (
+        "administrator of the PostgreSQL server",
+        "A person who operates the PostgreSQL server: who can change its settings, and run SQL statements that a team may \
+         not run. This is not the admin role, which Covenant itself logs in as.",
+    ),
+    (
         "duplicate",
         "A Database that refers to the same database or role as another one, through a second Instance of the same server.",
+    ),
+    (
+        "platform team",
+        "The people who install Covenant, register PostgreSQL servers as Instances, and decide what happens to data that \
+         a team leaves behind. They include the cluster administrators and the resource administrators.",
     ),
     (
         "spared",
         "Describes a database that was not dropped despite the policy Delete, because a duplicate still refers to it. The \
          deletion ends as with Retain.",
+    ),
+    (
+        "team that owns the database",
+        "The application team whose Tenant is bound to a database. That team decides which other Tenants may use the \
+         database, by listing them in spec.grants.",
     ),
 ];
 

@@ -75,7 +75,7 @@ mod tests {
             ),
             (
                 owner("Waiting", "OtherInstance", ""),
-                "Waiting (OtherInstance): create the guest on the granting Tenant's Instance",
+                "Waiting (OtherInstance): create the guest Tenant on the same Instance as the granting Tenant",
             ),
         ] {
             assert_eq!(notes(&tenant), [format!("Grant to analytics/reports: ReadOnly, {expected}")]);

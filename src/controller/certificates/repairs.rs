@@ -51,7 +51,7 @@ pub(super) fn report(process: &Process, configuration: &Configuration, changes: 
         "kind": "ValidatingWebhookConfiguration",
         "metadata": {"name": names::WEBHOOK_CONFIGURATION, "uid": configuration.version.uid},
     });
-    let note = format!("it was changed; put back: {what}");
+    let note = format!("the webhook configuration was changed; Covenant has restored: {what}");
     process.events.publish(&object, Importance::Warning, ACTION, WebhookEvent::DriftCorrected, &note);
 }
 

@@ -15,8 +15,8 @@ use crate::rules::facts::{ContractFacts, Lookup};
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 const BINDINGS: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings";
 
-const NOT_INSTALLED: &str = "the guard is not installed; an administrator installs it with manifests/sync-guard or the Helm \
-                             value syncGuard.enabled";
+const NOT_INSTALLED: &str = "the guard is not installed; ask a cluster administrator to install it with \
+    manifests/sync-guard or the Helm value syncGuard.enabled";
 
 impl Contracts {
     /// Returns a note if the contract asks for the guard but is not guarded. `facts` is `None` if the spec is invalid.
@@ -45,8 +45,9 @@ impl Contracts {
             }
             (Lookup::Absent, _) | (_, Lookup::Absent) => Some(no_effect(NOT_INSTALLED)),
             _ => Some(format!(
-                "the label {GUARD_SYNCS_LABEL} may have no effect: the controller cannot read {POLICY} \
-                 {SYNC_GUARD_POLICY} or its binding; check that the ClusterRole covenant-controller is up to date"
+                "the label {GUARD_SYNCS_LABEL} may have no effect: the controller cannot read {POLICY} {SYNC_GUARD_POLICY} \
+                 or its binding; ask a cluster administrator to check that the ClusterRole covenant-controller is up to \
+                 date"
             )),
         }
     }
@@ -60,7 +61,9 @@ fn why_skipped(
 ) -> Option<&'static str> {
     let Some(facts) = facts else { return Some("the spec was not evaluated") };
     if matches!(&facts.secret, Lookup::Found(secret) if secret.type_ == TENANT_SECRET_TYPE) {
-        Some("the Secret has the type of a Tenant's Secret, which is never guarded; remove the label")
+        Some(
+            "the Secret has the type of a Tenant's Secret, and the sync guard ignores that type; remove the label",
+        )
     } else if label != "true" {
         Some("its value is not \"true\"")
     } else if !contract.policy.require_external_secret_ready {

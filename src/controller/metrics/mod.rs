@@ -70,7 +70,7 @@ impl Metrics {
             contracts: add(
                 registry,
                 "covenant_contracts",
-                "SecretContracts, by the status of Ready in the label ready",
+                "Number of SecretContracts; the label ready has the status of their Ready condition",
             ),
             steps: add(
                 registry,
@@ -80,12 +80,12 @@ impl Metrics {
             claim_conflicts: add(
                 registry,
                 "covenant_claim_conflicts",
-                "Claims on a name that another Database took first",
+                "Attempts to reserve a database or role name that another Database had reserved first",
             ),
             changes: add(
                 registry,
                 "covenant_database_changes",
-                "Changes on PostgreSQL servers and deliveries, by change",
+                "Changes that Covenant made on PostgreSQL servers and to Tenants' Secrets, by kind of change",
             ),
             bundle_in_sync: add(
                 registry,
@@ -116,13 +116,16 @@ impl Metrics {
             test_request: add(
                 registry,
                 "covenant_test_request",
-                "1 for the result of the leader's last test request to the webhook: reached, unreachable or unknown",
+                "Result of the leader's last test request to the webhook: reached, unreachable or unknown. The current \
+                 result has the value 1",
             ),
             objects: ObjectGauges::register(registry),
             problems: add(
                 registry,
                 "covenant_problem",
-                "1 for each problem, by kind, namespace, name, condition and reason; at most 50 for each kind and namespace. Databases and Tenants also have database, instance_name, tenant, tenant_namespace and tenant_uid",
+                "1 for each problem, by kind, namespace, name, condition and reason; at most 50 for each kind and \
+                 namespace. Databases and Tenants also have the labels database, instance_name, tenant, tenant_namespace \
+                 and tenant_uid",
             ),
         };
         metrics.start_at_zero();

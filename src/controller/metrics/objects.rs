@@ -89,7 +89,7 @@ impl ObjectGauges {
             rotations: add(
                 registry,
                 "covenant_oldest_rotation_start_timestamp_seconds",
-                "When the oldest incomplete rotation began, by the reason that it waits for",
+                "When the oldest incomplete password rotation began, by the reason why it is waiting",
             ),
             revocations: add(
                 registry,
@@ -99,7 +99,8 @@ impl ObjectGauges {
             ca_expiry: add(
                 registry,
                 "covenant_instance_ca_expiry_timestamp_seconds",
-                "When the first CA of a PostgreSQL server expires, in seconds since the epoch; 0 if none is known",
+                "The earliest expiry among the CAs of all PostgreSQL servers, in seconds since the epoch; 0 if none is \
+                 known",
             ),
             server_ca_expiry: add(
                 registry,

@@ -47,9 +47,9 @@ fn tenants() {
                 "team-a",
                 json!({"provision": {"instanceRef": instance}}),
                 &[
-                    "spec.provision.database: Required value: the default, the name of the Tenant, cannot be used; set a name \
+                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; set a name \
                  that matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'team_a'",
-                    "spec.provision.loginRole: Required value: the default, the name of the Tenant, cannot be used; set a name \
+                    "spec.provision.loginRole: Required value: the name of the Tenant cannot serve as the default; set a name \
                  that matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'team_a'",
                 ],
             ),
@@ -63,7 +63,7 @@ fn tenants() {
                 "postgres",
                 json!({"provision": {"instanceRef": instance}}),
                 &[
-                    "spec.provision.database: Required value: the default, the name of the Tenant, cannot be used; set a name that \
+                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; set a name that \
                matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'db_postgres'",
                 ],
             ),
@@ -72,7 +72,7 @@ fn tenants() {
                 json!({"provision": {"instanceRef": instance, "database": "Team-A", "loginRole": "pg_app"}}),
                 &[
                     "spec.provision.database: Invalid value: \"Team-A\": must match ^[a-z][a-z0-9_]{0,62}$, for example 'team_a'",
-                    "spec.provision.loginRole: Invalid value: \"pg_app\": must not be a role name that PostgreSQL keeps",
+                    "spec.provision.loginRole: Invalid value: \"pg_app\": must not be a role name that PostgreSQL reserves",
                 ],
             ),
             (
@@ -132,7 +132,7 @@ fn databases() {
                 "d",
                 spec(json!({"database": "template1", "loginRole": "none"})),
                 &[
-                    "spec.database: Invalid value: \"template1\": must not be a database that the server has for itself",
+                    "spec.database: Invalid value: \"template1\": must not be one of the built-in databases of PostgreSQL",
                     "spec.loginRole: Invalid value: \"none\": must not be a role name",
                 ],
             ),
@@ -218,7 +218,7 @@ fn instances() {
     }
     for host in ["192.0.2.1", "1.2.3"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec(host, "::1"), &Installation::default());
-        assert!(found.len() == 1 && found[0].contains("an address belongs in hostaddr"), "{host}: {found:?}");
+        assert!(found.len() == 1 && found[0].contains("put an IP address in hostaddr"), "{host}: {found:?}");
     }
     for address in ["010.0.0.1", "10.0.0.256", "fe80::1%eth0", "[::1]", "10.0.0.1:5432", "db"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec("db", address), &Installation::default());

@@ -8,10 +8,10 @@ use super::{WebhookCluster, database, dynamic, existing, instance, invalid, refu
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
     see docs/postgresql-change.md";
 const ROLE: &str = "is taken on this Instance by another Tenant or Database; choose another role";
-const DATABASE_LEFT: &str = "is still reserved; choose another name. If its data is yours, an administrator can move it; \
-    see docs/postgresql-change.md";
-const ROLE_LEFT: &str = "is still reserved; choose another role. If its data is yours, an administrator can move it; \
-    see docs/postgresql-change.md";
+const DATABASE_LEFT: &str = "is still reserved; choose another name, or if the data is yours, ask the platform team to move \
+    it (docs/postgresql-change.md)";
+const ROLE_LEFT: &str = "is still reserved; choose another role, or if the data is yours, ask the platform team to move \
+    it (docs/postgresql-change.md)";
 
 fn with_secret(mut tenant: Value, name: &str) -> Value {
     tenant["spec"]["secretName"] = json!(name);
@@ -99,14 +99,14 @@ fn secret_names_and_credential_paths_must_be_unique() {
         covenant.create(&object).success();
     }
     let secret = "is delivered to another Tenant in this namespace; set another secretName";
-    let delivery = "is taken in this namespace by another Tenant; rename this one";
+    let delivery = "is taken in this namespace by another Tenant; rename this Tenant";
     let declared = format!("spec.secretName: Duplicate value: \"login\": {secret}");
     let derived = format!("spec.secretName: Duplicate value: \"main-a-b-postgresql\": {secret}");
     let of_existing = format!("spec.secretName: Duplicate value: \"main-legacy-postgresql\": {secret}");
     let same_name =
         format!("spec.provision.instanceRef.name: Duplicate value: \"main-a-b-postgresql\": {delivery}");
     let place = "spec.credentialRef.path: Duplicate value: \"team/imported\": is the location of another \
-                 Database's credential; each needs its own";
+                 Database's credential; give each Database its own";
     all_are_refused(
         &covenant,
         &[
@@ -147,7 +147,7 @@ fn instance_admin_database_cannot_be_claimed() {
         });
         let line = format!(
             "spec.endpoint.database: Duplicate value: \"{taken}\": belongs to a Tenant or Database on \
-             this Instance; connect to another one"
+             this Instance; choose another database"
         );
         assert_eq!(printed, invalid(&to, &[&line]));
     }

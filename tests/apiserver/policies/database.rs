@@ -77,9 +77,9 @@ fn creating_a_bound_or_reserved_database_requires_bind() {
         );
         assert!(answer.trim_end().ends_with(&expected), "{answer}\nexpected:\n{expected}");
     };
-    let set = "spec.tenantRef is set by the controller, a database is asked for by a PostgreSQLTenant";
+    let set = "spec.tenantRef is set by the controller; to request a database, create a PostgreSQLTenant";
     refused(&database("bind-create-1", Some(tenant_ref())), "bind-create-1", set);
-    let reserved = "names that start with \"tenant-\" are given by the controller, choose another one";
+    let reserved = "names that start with \"tenant-\" are reserved for the controller; choose another name";
     refused(&database("tenant-0b5f6dd5", None), "tenant-0b5f6dd5", reserved);
 
     let mut generated = database("", None);
@@ -131,7 +131,7 @@ fn removing_tenant_ref_requires_reopen() {
     let repair = User::new("reopen-repair").with_cluster_role("covenant-database-repair");
     let edit = json!({"spec": {"tenantRef": null}});
     let expected = format!(
-        "{}user \"reopen-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"reopen-1\": removing spec.tenantRef gives the database back for use by another tenant",
+        "{}user \"reopen-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"reopen-1\": removing spec.tenantRef makes the database available to another tenant",
         denied_by("covenant-database-reopen")
     );
     let answer = refusal(&repair, "reopen-1", &edit);
@@ -153,7 +153,7 @@ fn takeover_and_abandon_require_reopen() {
     for name in ["abandon", "former-uid"] {
         let answer = refusal(&repair, "annotate-1", &annotate(name, "one"));
         let expected = format!(
-            "{}user \"annotate-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"annotate-1\": the annotation {GROUP}/{name} decides what becomes of a database on its server",
+            "{}user \"annotate-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"annotate-1\": the annotation {GROUP}/{name} decides who gets the data on the server, or whether it is kept",
             denied_by("covenant-database-reopen")
         );
         assert!(answer.trim_end().ends_with(&expected), "{answer}\nexpected:\n{expected}");

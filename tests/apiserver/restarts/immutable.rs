@@ -49,6 +49,7 @@ fn blocked() -> (Application, Controller) {
     app.until_message(
         "SecretContract \"mail\" blocks the restart, because new Pods would get a faulty Secret",
     );
+    app.until_message("the Secret is immutable: to correct it, create a Secret with a new name");
     assert_eq!(app.generation(), 2);
     (app, controller)
 }

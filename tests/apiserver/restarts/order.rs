@@ -53,8 +53,7 @@ impl Application {
     pub(super) fn assert_ledger_is_held(&self) {
         let is_decided = |contract: &Value| {
             let ledger = &contract["status"]["workloads"][1];
-            ledger["restart"].is_object()
-                || ledger["message"].to_string().contains("waits for that of Deployment")
+            ledger["restart"].is_object() || ledger["message"].to_string().contains("waiting for Deployment")
         };
         let contract = self.cluster.wait_for("sctr", &self.namespace, "web", is_decided);
         assert_eq!(contract["status"]["workloads"][1]["restart"], Value::Null);

@@ -89,7 +89,7 @@ fn a_stuck_restart_of_another_team_holds_back_only_ordinary_restarts() {
     stuck.set_key("password", "wrong");
     stuck.until_generation(2);
     locked_out.set_key("password", "second");
-    locked_out.until_message("waits for its turn");
+    locked_out.until_message("the restart is queued");
     locked_out.close_old_login();
     locked_out.touch_secret("2");
     assert_eq!(locked_out.generation(), 1, "the other restart is still running");
@@ -97,7 +97,7 @@ fn a_stuck_restart_of_another_team_holds_back_only_ordinary_restarts() {
     stuck.change_deployment(&json!({"progressDeadlineSeconds": 1}));
     locked_out.until_generation(2);
     locked_out.write(&json!({"stringData": {"password": "third"}}));
-    locked_out.until_message("waits for its turn");
+    locked_out.until_message("the restart is queued");
     stuck.start_pod(FUTURE);
     locked_out.until_generation(3);
 }

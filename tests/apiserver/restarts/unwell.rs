@@ -177,7 +177,7 @@ fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
     app.write(&json!({"stringData": {"password": "second"}}));
     next_second();
     app.set_mail("second");
-    app.until_message_of("mail", 0, "for further changes");
+    app.until_message_of("mail", 0, "in case the Secret changes again");
     next_second();
     // This starts the restart for the first change alone.
     app.close_old_login();
@@ -189,7 +189,7 @@ fn a_second_secret_waits_for_a_rollout_as_long_as_that_creates_pods() {
     let renewed = format!("until {}", created + SignedDuration::from_mins(10));
     assert!(waiting["message"].to_string().contains(&renewed), "{waiting}");
     app.start_pod(FUTURE);
-    app.until_message_of("mail", 0, "no Pod runs with replaced content");
+    app.until_message_of("mail", 0, "no Pod runs with outdated Secret content");
     assert_eq!(app.generation(), 3, "2 after the setup, plus one restart for both changes");
 }
 
@@ -256,7 +256,7 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
     rolling.remove_node(&lost[0].0);
 
     recreating.revoke();
-    let blocked = recreating.until_message("Recreate would start no new Pod");
+    let blocked = recreating.until_message("Recreate, a restart would start no new Pod");
     assert!(blocked["message"].to_string().contains(&lost[1].0), "{blocked}");
     assert_eq!((&blocked["reason"], recreating.generation()), (&json!("RestartBlocked"), json!(2)));
     recreating.remove_node(&lost[1].0);

@@ -94,7 +94,7 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
     cluster().apply_folder("sync-guard");
     cluster()
         .wait_for("sctr", &team.namespace, "web", |contract| !contract["status"].to_string().contains(LABEL));
-    team.until_note("tenant", "never guarded");
+    team.until_note("tenant", "ignores that type");
 
     // `sync` and `refusal` return `None` for an admitted write. The key `bad` is invalid already, so it is not guarded.
     let refusal = team.until_guarded("web");

@@ -18,7 +18,7 @@ use crate::rules::text;
 pub(super) const KEYS_IN_MESSAGE: usize = 5;
 pub(super) const REPLACING: &str = "its Pods are being replaced";
 pub(super) const ALLOW_RESTARTS: &str =
-    "an administrator allows restarts with manifests/restarts or the Helm value restarts.enabled";
+    "ask a cluster administrator to apply manifests/restarts or set the Helm value restarts.enabled";
 
 impl Workload<'_> {
     /// Says who manages the Pods, if they must be restarted through an Argo Rollout or an owner.
@@ -54,7 +54,7 @@ pub(super) fn with_manager(workload: &Workload<'_>, message: String) -> String {
 /// A block may advise a rollout, which is wrong for Pods that another controller manages.
 pub(super) fn with_manager_of_block(workload: &Workload<'_>, message: String) -> String {
     match workload.manager() {
-        Some(manager) => format!("{manager}, so any restart must go through that; {message}"),
+        Some(manager) => format!("{manager}, so restart only through that object; {message}"),
         None => message,
     }
 }
@@ -77,8 +77,8 @@ pub(super) fn obstacle(workload: &Workload<'_>, rollout: &Rollout) -> Option<Str
             "the update strategy is OnDelete: unless an operator manages the Pods, delete them one by one"
         }
         Obstacle::Partition => {
-            "the update strategy has a partition: unless an operator manages the Pods, set it to 0, or delete them one \
-             by one"
+            "the update strategy has a partition: unless an operator manages the Pods, set the partition to 0, or delete \
+             the Pods one by one"
         }
     };
     Some(advice.to_owned())
@@ -88,18 +88,18 @@ pub(super) fn held(holder: &Workload<'_>, hold: Hold) -> String {
     let holder = format!("{} \"{}\"", holder.kind, holder.name);
     match hold {
         Hold::EarlierRestart(_) => format!(
-            "the restart waits for that of {holder} to finish. If it cannot, correct the Secret or that workload, or list \
+            "waiting for {holder} to finish restarting. If it cannot finish, correct the Secret or that workload, or list \
              that workload last in workloadRefs"
         ),
         Hold::EarlierRelease(end) => format!(
-            "the restart waits until {end} for the rollout of {holder} to end. If it cannot, correct the Secret or that \
-             workload"
+            "the restart waits until {end} for the rollout of {holder} to end. If that rollout is stuck, correct the \
+             Secret or that workload"
         ),
         Hold::LaterRestart => {
-            format!("the restart waits for that of {holder} to finish or to miss its progress deadline")
+            format!("waiting for {holder} to finish restarting or to exceed its progress deadline")
         }
-        Hold::GoesFirst => format!("the restart waits for that of {holder}, which goes first"),
-        Hold::Unread => format!("the restart waits for a successful read of {holder} and its Pods"),
+        Hold::GoesFirst => format!("waiting for {holder}, which restarts first"),
+        Hold::Unread => format!("the restart is delayed until Covenant can read {holder} and its Pods"),
     }
 }
 
@@ -114,7 +114,7 @@ pub(super) fn overdue(pod: &str) -> String {
 
 #[cfg(feature = "controller")]
 pub(super) fn cannot_recreate(pod: &str) -> String {
-    format!("the strategy Recreate would start no new Pod, because {}", overdue(pod))
+    format!("with the strategy Recreate, a restart would start no new Pod, because {}", overdue(pod))
 }
 
 pub(super) fn with_restart_command(workload: &Workload<'_>, message: &str) -> String {
@@ -124,8 +124,20 @@ pub(super) fn with_restart_command(workload: &Workload<'_>, message: &str) -> St
 
 pub(super) fn emptied(keys: &[&str]) -> String {
     format!(
-        "new Pods would get an empty value for {}: correct the Secret, or allow that with nonEmpty: false in requiredKeys",
+        "new Pods would get an empty value for {}: correct the Secret, or allow empty values with nonEmpty: false in \
+         requiredKeys",
         text::listed(keys.iter().copied(), KEYS_IN_MESSAGE)
+    )
+}
+
+/// Adds to the advice to correct a Secret how to do that if the Secret cannot be edited.
+pub(super) fn with_immutable_advice(message: String, is_immutable: bool) -> String {
+    if !is_immutable {
+        return message;
+    }
+    format!(
+        "{message} (the Secret is immutable: to correct it, create a Secret with a new name, and use that name first in \
+         the workloads and then in spec.secretRef)"
     )
 }
 
@@ -158,7 +170,7 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
         (PodsReason::AllPodsCurrent, _) => {
             let empty = plan.without_pods.iter().filter_map(|index| plan.workloads.get(*index));
             let empty = empty.map(|workload| format!("{} \"{}\" has no Pods", workload.kind, workload.name));
-            let current = "No Pod of the declared workloads runs with replaced content".to_owned();
+            let current = "No Pod of the declared workloads runs with outdated Secret content".to_owned();
             [current].into_iter().chain(empty).collect::<Vec<_>>().join("; ")
         }
         (_, Some((message, _))) => {

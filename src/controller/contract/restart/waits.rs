@@ -28,10 +28,10 @@ impl fmt::Display for Wait<'_> {
         match self {
             Self::Interval => formatter.write_str("because the last one was recent"),
             Self::Rollout => formatter.write_str("for a rollout to end"),
-            Self::Delay => formatter.write_str("for further changes"),
-            Self::Repair(None) => formatter.write_str("for further changes after the repair"),
+            Self::Delay => formatter.write_str("in case the Secret changes again"),
+            Self::Repair(None) => formatter.write_str("in case more changes follow the repair of the Secret"),
             Self::Repair(Some(contract)) => {
-                write!(formatter, "for further changes after the repair of SecretContract \"{contract}\"")
+                write!(formatter, "in case more changes follow the repair of SecretContract \"{contract}\"")
             }
         }
     }
@@ -112,7 +112,8 @@ impl Workload<'_> {
         wants_restart: bool,
     ) -> Option<String> {
         if !self.is_secret_usable {
-            return Some("new Pods would get a faulty Secret: correct that first".to_owned());
+            let message = "new Pods would get a faulty Secret: correct the Secret first".to_owned();
+            return Some(messages::with_immutable_advice(message, content.immutable));
         }
         // A block cannot stop a rollout that is already replacing the Pods.
         if (wants_restart || !rollout.is_running)
@@ -121,7 +122,8 @@ impl Workload<'_> {
             return Some(messages::with_manager_of_block(self, message));
         }
         if !self.emptied_keys.is_empty() {
-            return Some(messages::emptied(&self.emptied_keys));
+            let message = messages::emptied(&self.emptied_keys);
+            return Some(messages::with_immutable_advice(message, content.immutable));
         }
         if let Some(message) = messages::obstacle(self, rollout) {
             return Some(message);

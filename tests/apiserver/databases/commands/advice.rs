@@ -77,7 +77,7 @@ mod nightly {
             taken.contains("To keep it, set spec.secretName") && taken.contains("loses its content"),
             "{taken}"
         );
-        user.run(&status, 1, "correct the Secret where it is made");
+        user.run(&status, 1, "correct the Secret at its source");
         user.run(&check, 1, "add what is missing to the Secret");
 
         lab.follow(&taken, "delete secret");

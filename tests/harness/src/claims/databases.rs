@@ -9,8 +9,9 @@ const MOUNT: &str = "spec.credentialRef.mount";
 const PATH: &str = "spec.credentialRef.path";
 const SEGMENTS: &str = "must not begin or end with '/'";
 const CHARACTERS: &str = "must not hold '%'";
-const FROZEN: &str = "Forbidden: cannot be changed once the database was observed on its server or bound";
-const BINDING: (&str, &str) = ("spec.tenantRef", "Forbidden: may be set where there is none");
+const FROZEN: &str =
+    "Forbidden: cannot be changed once Covenant has seen the database on its server or bound it to a Tenant";
+const BINDING: (&str, &str) = ("spec.tenantRef", "Forbidden: may be added or removed");
 
 /// Cases that create a Database.
 pub fn cases() -> Vec<Case> {
@@ -49,8 +50,8 @@ pub fn cases() -> Vec<Case> {
             kind,
             database(json!({"database": "postgres", "loginRole": "pg_monitor"})),
             &[
-                ("spec.database", "must not be a database that the server has for itself"),
-                ("spec.loginRole", "must not be a role name that PostgreSQL keeps for itself"),
+                ("spec.database", "must not be one of the built-in databases of PostgreSQL"),
+                ("spec.loginRole", "must not be a role name that PostgreSQL reserves"),
             ],
         ),
         case(
@@ -58,8 +59,8 @@ pub fn cases() -> Vec<Case> {
             kind,
             database(json!({"database": "template1", "loginRole": "public"})),
             &[
-                ("spec.database", "must not be a database that the server has for itself"),
-                ("spec.loginRole", "must not be a role name that PostgreSQL keeps for itself"),
+                ("spec.database", "must not be one of the built-in databases of PostgreSQL"),
+                ("spec.loginRole", "must not be a role name that PostgreSQL reserves"),
             ],
         ),
         case(
@@ -86,7 +87,7 @@ pub fn cases() -> Vec<Case> {
             "the store's own prefix",
             kind,
             import(json!({"path": "data/orders"})),
-            &[(PATH, "must be the path inside the mount as people write it")],
+            &[(PATH, "must be the path inside the mount, without the")],
         ),
         case("a path that only looks like it", kind, import(json!({"path": "database/metadata"})), &[]),
         case(

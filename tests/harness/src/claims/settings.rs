@@ -7,7 +7,7 @@ use super::{Case, case, database, edit, instance, tenant};
 
 const LOCALE: &str = "must be the name of a locale";
 const IMPORT: &str = "may not be set with source Import";
-const FROZEN: &str = "cannot be changed once the database was observed";
+const FROZEN: &str = "cannot be changed once Covenant has seen the database";
 
 /// Returns the create and update test cases for `locale`, `encoding`, `connectionLimit` and `connectRole`.
 pub fn cases() -> Vec<Case> {

@@ -92,7 +92,7 @@ pub fn names() -> Vec<Case> {
             "a name that is reserved for databases",
             kind,
             tenant(json!({})),
-            &[(DATABASE, "Required value: the default, the name of the Tenant, cannot be used")],
+            &[(DATABASE, "Required value: the name of the Tenant cannot serve as the default")],
         )
         .named("postgres"),
         case(
@@ -113,7 +113,7 @@ pub fn names() -> Vec<Case> {
             "written names that are reserved or do not fit",
             kind,
             tenant(json!({"provision": {"database": "template0", "loginRole": "9"}})),
-            &[(DATABASE, "must not be a database"), (ROLE, "for example 'db_9'")],
+            &[(DATABASE, "must not be one of the built-in databases"), (ROLE, "for example 'db_9'")],
         ),
         case("names of 241 characters together", kind, instance_of(238), &[]).named("abc"),
         case(

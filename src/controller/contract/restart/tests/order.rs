@@ -24,7 +24,7 @@ fn a_stuck_restart_holds_later_workloads_while_its_retry_waits() {
     assert_eq!(due(&waiting), None);
     let message = &waiting.workloads[1].message;
     assert!(
-        message.contains("that of Deployment \"web\"") && message.contains("correct the Secret"),
+        message.contains("waiting for Deployment \"web\"") && message.contains("correct the Secret"),
         "{message}"
     );
     assert_eq!(due(&planned(&both, 800, 830)), Some(0));

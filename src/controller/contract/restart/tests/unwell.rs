@@ -56,7 +56,10 @@ fn a_proof_covers_neither_the_next_change_nor_the_next_restart() {
     let pods = [TestPod::of_restart(131).ready_since(140), TestPod::of_restart(131)];
     let changed_again = Moment { content: changed_at(5000), now: at(5010) };
     let plan = changed_again.plan_behind(&rollout, recorded(), &pods);
-    assert!(plan.workloads[1].message.contains("waits for that of Deployment \"web\" to finish"), "{plan:?}");
+    assert!(
+        plan.workloads[1].message.contains("waiting for Deployment \"web\" to finish restarting"),
+        "{plan:?}"
+    );
 
     let listed = Moment::at(5000).web(&rollout, recorded(), &pods).pods;
     assert_eq!(listed.restart_ready_since(&rollout), Some(at(140)));
@@ -146,7 +149,7 @@ fn a_refused_restart_holds_back_only_later_workloads_and_no_revocation() {
     let held = moment.plan(vec![refused(queue.clone()), web.clone()]);
     assert_eq!(outcome(&held), ("RestartBlocked", None));
     assert!(held.workloads[0].message.ends_with("; frozen"), "{held:?}");
-    assert!(held.workloads[1].message.contains("StatefulSet \"queue\", which goes first"), "{held:?}");
+    assert!(held.workloads[1].message.contains("StatefulSet \"queue\", which restarts first"), "{held:?}");
     assert_eq!(Moment::after_revocation(200, 300).due(vec![refused(queue), web]), Some(1));
 }
 

@@ -106,7 +106,7 @@ fn messages_say_what_and_where_and_what_to_do() {
     let message =
         |keys: Value, reference: Value, pod: Value| evaluated(&keys, reference, &pod).verdict.message();
     let k = || json!([{"name": "K"}]);
-    let bring = "bring it there with secretKeyRef, envFrom or a volume";
+    let bring = "add a reference with secretKeyRef, envFrom or a volume";
     let narrow = "or list only the containers that need the Secret in spec.workloadRefs[].containers.";
     let app = |fields: &Value| {
         let mut app = fields.clone();
@@ -168,7 +168,7 @@ fn messages_say_what_and_where_and_what_to_do() {
             app(&json!({"env": [from_key("K", "K")]})),
             "Deployment \"web\", container \"app\": key \"K\" of Secret \"web\" is not required by the contract, but \
              environment variable \"K\" must have it, so the pod cannot start while it is absent; mark the reference as \
-             optional, or require the key."
+             optional, or make the key required in the contract."
                 .to_owned(),
         ),
         (
