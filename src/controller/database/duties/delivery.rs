@@ -38,12 +38,14 @@ pub(crate) struct TestedLogins {
 }
 
 impl TestedLogins {
+    /// Records that the server has accepted `login`, which may therefore be written to the Tenant's Secret.
     pub(crate) const fn record_test(&mut self, login: LoginDigest) {
         self.tested = Some(login);
         self.is_confirmed = true;
     }
 
-    /// Uses up the test. If the Secret later has another password, someone may have changed it on the server too.
+    /// Records that the Tenant's Secret now holds `login`. It must be tested again before it may overwrite the Secret once
+    /// more: if someone changes the password in the Secret, they may have changed it on the server too.
     pub(crate) fn record_delivery(&mut self, login: LoginDigest, now: Timestamp) {
         self.tested.take_if(|tested| *tested == login);
         if self.delivered.replace(login) != Some(login) {

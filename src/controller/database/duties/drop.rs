@@ -15,15 +15,15 @@ use crate::format::sql::identifier;
 /// The type of the Database's condition that records the start of its drop.
 pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
 
-/// The message of that condition.
+/// The message of the DropStarted condition. It opens with a warning while the data still exists.
 pub(crate) fn started_message(is_data_gone: bool) -> String {
     let text = "The drop has started. Setting the annotation abandon stops the drop at its next step, but does not undo \
         earlier steps.";
     if is_data_gone { text.to_owned() } else { format!("{DROP_PENDING} {text}") }
 }
 
-/// Whether no database is left that a drop could remove. An undecided one counts as left, because the statement that settles
-/// whose it is lets the drop remove it.
+/// Whether the server has no database left that a drop could remove. A database whose ownership is undecided counts as
+/// left, because the drop would remove it once an administrator restores the owner role's comment.
 pub(crate) fn is_data_gone(ownership: &Ownership) -> bool {
     [&ownership.database, &ownership.renamed_database]
         .iter()
@@ -46,6 +46,8 @@ impl Database {
     }
 }
 
+/// Decides the next step of dropping a database. For a deleted Database, the first change on the server comes only after a
+/// search for another Database with the same data, and after the start is recorded in the status.
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
     let is_requested = cause != DropCause::Deletion || database.is_to_be_dropped() || database.is_abandoned;
@@ -54,12 +56,16 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
             .iter()
             .any(|entry| entry.attribution == Attribution::Undecided(UndecidedReason::Recreated));
     if !is_requested || is_replaced {
-        return conflict(
+        return blocked_by_conflict(
             "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
                 .to_owned(),
         );
     }
-    let next = if database.is_import() { imported(server) } else { provisioned(cluster, server) };
+    let next = if database.is_import() {
+        plan_imported_drop(server)
+    } else {
+        plan_provisioned_drop(cluster, server)
+    };
     if next == State::Done {
         return State::Done;
     }
@@ -84,15 +90,16 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     next
 }
 
-const fn conflict(message: String) -> State {
+const fn blocked_by_conflict(message: String) -> State {
     State::Blocked(Cause::Failed(DatabaseReason::ConflictOnDelete, message))
 }
 
-/// The logins are closed first, so that access ends even if a later step is blocked.
-fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+/// The next step of dropping a database that Covenant created. Its roles are disabled first, so that access ends even if a
+/// later step is blocked.
+fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
     if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
-        return conflict(message);
+        return blocked_by_conflict(message);
     }
     let step = next_drop(server.ownership);
     if step == DropAction::Done {
@@ -118,11 +125,12 @@ fn provisioned(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     State::Runnable(Action::Drop(step))
 }
 
-fn imported(server: &ServerView<'_>) -> State {
+/// The next step of dropping an imported database. Its role is never dropped.
+fn plan_imported_drop(server: &ServerView<'_>) -> State {
     if server.ownership.database.is_ours() { State::Runnable(Action::DropImported) } else { State::Done }
 }
 
-/// What the catalog shows as gone and as left.
+/// Describes which steps of the drop are done, and which objects are left on the server.
 fn progress(database: &Database, server: &ServerView<'_>) -> String {
     match &server.ownership.database.found {
         Some(found) if database.is_import() => Remains::of_import(&database.database, found).progress(),
@@ -200,6 +208,6 @@ pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> O
         "The role {} has lost Covenant's comment, so Covenant does not disable or drop the role or its database. To let \
          the drop proceed, ask an administrator of the PostgreSQL server to run: {}",
         identifier(claimant.owner),
-        ownership.marking(claimant)
+        ownership.comment_statements(claimant)
     ))
 }

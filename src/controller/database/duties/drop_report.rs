@@ -151,6 +151,7 @@ impl Remains {
         (reason, message)
     }
 
+    /// Describes `blocker`, and how to remove it. `user` is the role that runs the drop.
     fn advice(&self, blocker: &DropBlocker, user: &str) -> String {
         let user = identifier(user);
         let own = self.database.as_deref().unwrap_or_default();
@@ -188,12 +189,12 @@ impl Remains {
             }
             DropBlocker::PreparedTransaction { database, gid } => format!(
                 "A prepared transaction is open. {} ROLLBACK PREPARED {};",
-                self.superuser_in(database),
+                self.ask_superuser_in(database),
                 literal(gid)
             ),
             DropBlocker::Subscription(name) => format!(
                 "The database has a subscription. {} DROP SUBSCRIPTION {};",
-                self.superuser_in(own),
+                self.ask_superuser_in(own),
                 identifier(name)
             ),
             // This moves no object inside the database, and no code runs with the rights of a database's owner.
@@ -208,6 +209,8 @@ impl Remains {
         }
     }
 
+    /// The advice for roles that cannot be dropped because `database` depends on them. Their objects go to `new_owner`,
+    /// which is `None` if they have only privileges there.
     fn dependencies_advice(&self, database: &str, new_owner: Option<&str>) -> String {
         let database = identifier(database);
         let roles = self.roles.iter().map(|role| identifier(role)).collect::<Vec<_>>().join(", ");
@@ -235,7 +238,7 @@ impl Remains {
 
     /// Returns a phrase such as "Ask a superuser to connect to the database x and run:". If the drop has blocked connections
     /// to `database`, the phrase starts with the statement that unblocks them.
-    fn superuser_in(&self, database: &str) -> String {
+    fn ask_superuser_in(&self, database: &str) -> String {
         let name = identifier(database);
         if self.is_database_closed && self.database.as_deref() == Some(database) {
             format!(

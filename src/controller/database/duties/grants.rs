@@ -47,15 +47,17 @@ fn blocked(obstacle: impl Into<Obstacle>) -> State {
     State::Blocked(Cause::Grant(obstacle.into()))
 }
 
-/// The state of both duties until the members are read. A Database without grants needs no statement.
-fn unread(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+/// The first step in granting or revoking guests' access: read the group memberships from the server. That query is skipped
+/// if neither the server nor the Kubernetes objects show any sign of a grant.
+fn read_members_if_needed(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let is_on_server =
         server.ownership.is_guest || server.ownership.groups().any(|group| group.found.is_some());
     let is_in_objects = !server.guests.is_empty() || cluster.database.status.has_grants;
     if is_on_server || is_in_objects { run(GrantAction::ReadMembers) } else { State::Done }
 }
 
-fn compare<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<Comparison<'a>> {
+/// Collects the inputs for comparing the declared grants with the server. `None` until the memberships have been read.
+fn build_comparison<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<Comparison<'a>> {
     let ownership = server.ownership;
     let results = &server.results.grants;
     Some(Comparison {
@@ -71,18 +73,25 @@ fn compare<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> Option<Com
 
 /// Ends the access that no grant covers. Like a revocation, this needs no password and runs in every state.
 pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
+    let Some(comparison) = build_comparison(cluster, server) else {
+        return read_members_if_needed(cluster, server);
+    };
     match comparison.to_end() {
-        memberships if memberships.is_empty() => comparison.unended().map_or(State::Done, blocked),
+        memberships if memberships.is_empty() => {
+            comparison.revocation_obstacle().map_or(State::Done, blocked)
+        }
         memberships => run(GrantAction::End(memberships)),
     }
 }
 
-/// Prepares the groups, and admits the guests.
+/// Decides the next step in giving guest Tenants access: inspect the database's privileges, grant privileges to the reader
+/// and writer group roles, and then add the guests' roles to those groups.
 pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let ownership = server.ownership;
     let results = &server.results.grants;
-    let Some(comparison) = compare(cluster, server) else { return unread(cluster, server) };
+    let Some(comparison) = build_comparison(cluster, server) else {
+        return read_members_if_needed(cluster, server);
+    };
     // The groups are prepared before any guest consents, so that the owner can withhold a table in time.
     let awaits_preparation = !server.guests.guests.is_empty() && !comparison.is_prepared();
     if comparison.entitled().next().is_none() && !awaits_preparation {
@@ -109,7 +118,7 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
         return blocked(obstacle);
     }
     if !comparison.is_prepared() {
-        return prepare(comparison, &server.results.grants);
+        return plan_group_privileges(comparison, &server.results.grants);
     }
     let guests = comparison.to_admit();
     if is_untried(&guests) {
@@ -121,7 +130,9 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     }
 }
 
-fn prepare(comparison: Comparison<'_>, results: &GrantResults) -> State {
+/// Decides the next step in granting table privileges to the reader and writer group roles. A comment on each group records
+/// that this is done ("prepared"), so that privileges which the owner revokes later are not granted again.
+fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> State {
     let ownership = comparison.ownership;
     let was_prepared = ownership.prepared_groups() > 0;
     // One group has lost its record, or was dropped. Preparing again would share the tables that were withheld.
@@ -148,12 +159,13 @@ pub(super) fn report(
     if duties.next().is_some() {
         return None;
     }
-    let comparison = compare(cluster, server)?;
+    let comparison = build_comparison(cluster, server)?;
     Some(comparison.report(duties.obstacle(Duty::EndGrants), duties.obstacle(Duty::Admit)))
 }
 
 impl Duties {
-    /// What blocks one of the two duties, if the server has answered.
+    /// The grant problem that blocks `duty`. `None` if the duty is not blocked, or is blocked by something else, such as an
+    /// outage.
     pub(crate) fn obstacle(&self, duty: Duty) -> Option<&Obstacle> {
         match self.cause(duty)? {
             Cause::Grant(obstacle) => Some(obstacle),

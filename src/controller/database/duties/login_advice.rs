@@ -9,8 +9,8 @@ use crate::controller::database::server::CatalogRole;
 use crate::format::sql::identifier;
 use crate::rules::conditions::time;
 
-/// What to check before a new password completes a hand-back. If the server lacks the record of the Tenant, a changed
-/// password is the only trace of a re-opening after the backup.
+/// The warning to show before advising a new password for a Database that is being returned to its recreated Tenant. The
+/// old password may fail because another team was given the database after the backup was taken.
 pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
     database
         .is_being_handed_back()
@@ -48,7 +48,7 @@ pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: O
 
 /// The advice for roles whose `VALID UNTIL` has passed.
 pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
-    let statements = alter(ownership, |role| role.is_expired, "VALID UNTIL 'infinity'")?;
+    let statements = alter_role_statements(ownership, |role| role.is_expired, "VALID UNTIL 'infinity'")?;
     Some(format!(
         "A role's VALID UNTIL has passed, so a new password would not help. Ask an administrator of the PostgreSQL server \
          to run: {statements}"
@@ -57,14 +57,20 @@ pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
 
 /// The advice for roles that Covenant may not alter.
 pub(crate) fn privileges(ownership: &Ownership) -> Option<String> {
-    let statements = alter(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
+    let statements =
+        alter_role_statements(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
     Some(format!(
         "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated. Ask a superuser to run: \
          {statements}"
     ))
 }
 
-fn alter(ownership: &Ownership, is_affected: fn(&CatalogRole) -> bool, options: &str) -> Option<String> {
+/// An `ALTER ROLE` with `options` for each of the Database's roles that `is_affected`. `None` if there is no such role.
+fn alter_role_statements(
+    ownership: &Ownership,
+    is_affected: fn(&CatalogRole) -> bool,
+    options: &str,
+) -> Option<String> {
     let affected = ownership.roles().filter(|role| role.ours().is_some_and(is_affected));
     let statements: Vec<_> =
         affected.map(|role| format!("ALTER ROLE {} {options};", identifier(&role.name))).collect();

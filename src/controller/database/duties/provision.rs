@@ -12,7 +12,7 @@ use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::{CatalogDatabase, other_login};
 use crate::format::sql::identifier;
 
-const UNCREATED: Cause = Cause::Binding(
+const CREATION_MUST_WAIT: Cause = Cause::Binding(
     "Covenant must first create or take over the role or the database, and does so only once the Database is bound to a \
      Tenant or free to be bound",
 );
@@ -23,16 +23,16 @@ pub(super) fn lacks_attempt(cluster: &ClusterView<'_>, server: &ServerView<'_>) 
 }
 
 /// The next part to create, or `None` if the database is complete.
-pub(super) fn creation(
+pub(super) fn next_missing_part(
     cluster: &ClusterView<'_>,
     server: &ServerView<'_>,
 ) -> Result<Option<Creation>, Blocker> {
     next_creation(&cluster.claimant(server.login()), server.ownership)
 }
 
-/// Whether the credential may have been restored later than the Database. It must be looked for before any request is
-/// considered, because it records which annotations are answered already.
-pub(super) fn may_be_restored(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
+/// Whether a restored Database has no stored credential, but may get the one that was backed up under its former UID. This
+/// comes before any `rotate` or `revoke` request, because that credential records which requests were handled already.
+pub(super) fn may_inherit_credential(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     let ownership = server.ownership;
     cluster.scope == Scope::Provision
         && cluster.database.is_being_handed_back()
@@ -41,66 +41,74 @@ pub(super) fn may_be_restored(cluster: &ClusterView<'_>, server: &ServerView<'_>
         && (ownership.inquiry.is_some() || ownership.inherits_from.is_some())
 }
 
+/// Decides the next step of provisioning: settle who owns the roles, update the stored state, create what is missing, test
+/// the credentials, and record the Tenant on the server.
 pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
     if let Err(cause) = server.stored {
         // The catalog alone shows that a verified database is gone.
         if server.ownership.database.found.is_none()
-            && let Err(lost @ Blocker::Lost(_)) = creation(cluster, server)
+            && let Err(lost @ Blocker::Lost(_)) = next_missing_part(cluster, server)
         {
-            return State::Blocked(blocked(lost, database));
+            return State::Blocked(cause_of(lost, database));
         }
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
     if let Some(inquiry) = &server.ownership.inquiry {
         return State::Runnable(Action::Inquire(inquiry.clone()));
     }
-    if may_be_restored(cluster, server) {
+    if may_inherit_credential(cluster, server) {
         return State::Runnable(Action::InheritCredential);
     }
-    if let Some(rotation) = outdated_state(cluster, server) {
+    if let Some(rotation) = updated_rotation_state(cluster, server) {
         return State::Runnable(Action::StoreState(rotation));
     }
-    let is_resetting = password::is_owed(cluster, server);
-    match creation(cluster, server) {
+    let is_resetting = password::is_reset_required(cluster, server);
+    match next_missing_part(cluster, server) {
         Ok(None) | Err(Blocker::CredentialLost) if is_resetting => {
             State::Blocked(Cause::After(Duty::SetPassword))
         }
-        Err(blocker) => State::Blocked(blocked(blocker, database)),
-        Ok(Some(step)) if !may_create(cluster, step) => State::Blocked(UNCREATED),
+        Err(blocker) => State::Blocked(cause_of(blocker, database)),
+        Ok(Some(step)) if !may_create(cluster, step) => State::Blocked(CREATION_MUST_WAIT),
         Ok(Some(_)) if lacks_attempt(cluster, server) => State::Blocked(Cause::NoAttempt),
         Ok(Some(step)) => State::Runnable(Action::Create(step)),
         Ok(None) if !server.results.has_logged_in => State::Runnable(Action::Verify),
         Ok(None) => match successor::unrecorded_tenant(cluster, server) {
             Some(tenant) => State::Runnable(Action::RecordTenant(tenant)),
-            None => compared_with_secret(cluster, server),
+            None => compare_with_secret(cluster, server),
         },
     }
 }
 
+/// Whether `step` may run now. A bound or free Database allows every step. A released one allows only restricting access to
+/// the owner, and a take-over that the annotation `former-uid` requests. A deleted one allows that take-over if a
+/// revocation needs it.
 fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
     let database = cluster.database;
-    let is_named = database.former_uid.is_some() && !database.is_being_handed_back();
+    let is_take_over_requested = database.former_uid.is_some() && !database.is_being_handed_back();
     // A kept database that was loaded from a dump is open to everyone, and nothing needs to be created to restrict it.
-    let is_for_kept = step == Creation::Open || (step == Creation::TakeOver && is_named);
+    let is_allowed_when_released =
+        step == Creation::Open || (step == Creation::TakeOver && is_take_over_requested);
     // A deletion waits for a revocation, which in turn may wait for the take-over.
-    let ends_a_wait = step == Creation::TakeOver
-        && is_named
+    let unblocks_deletion = step == Creation::TakeOver
+        && is_take_over_requested
         && database.metadata.is_deleting
         && cluster.asks_for(Duty::Revoke);
-    cluster.scope == Scope::Provision || (is_for_kept && cluster.is_released()) || ends_a_wait
+    cluster.scope == Scope::Provision
+        || (is_allowed_when_released && cluster.is_released())
+        || unblocks_deletion
 }
 
 /// The rotation state to store, if the stored one has a former Tenant's answers or outdated overlap limits. The stored
 /// limits apply once the Tenant or its `spec.rotation` is gone.
-fn outdated_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Rotation> {
+fn updated_rotation_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Rotation> {
     let login = server.login()?;
     let mut rotation = server.rotation(cluster);
     let requests = cluster.requests(&rotation, Some(login));
     if requests.uses_twin || rotation.overlap.is_some() {
         rotation.limits = requests.limits();
     }
-    if let Some(uid) = successor::rotated_out(cluster, server) {
+    if let Some(uid) = successor::tenant_locked_out_by_rotation(cluster, server) {
         rotation.locked_out = Some(uid.to_owned());
     }
     (rotation != *login.rotation).then_some(rotation)
@@ -108,7 +116,7 @@ fn outdated_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<
 
 /// Detects a stored credential from before a rotation, as after a restore. It still works during the overlap, but the
 /// Tenant's Secret has the newer login and must keep it.
-fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
+fn compare_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
     let Some(login) = server.login().filter(|login| login.rotation.overlap.is_none()) else {
         return State::Done;
@@ -136,7 +144,8 @@ fn compared_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     }
 }
 
-fn blocked(blocker: Blocker, database: &Database) -> Cause {
+/// Converts `blocker` into the reason and the message for the Ready condition.
+fn cause_of(blocker: Blocker, database: &Database) -> Cause {
     match blocker {
         Blocker::Foreign(text) => Cause::Failed(DatabaseReason::Conflict, text),
         Blocker::Lost(text) => Cause::Failed(DatabaseReason::DatabaseLost, text),
@@ -199,26 +208,26 @@ pub(crate) fn next_creation(
         return Ok(Some(Creation::TakeOver));
     }
     // Such a role reaches the data, and no new password would end that.
-    let mut intruders = ownership.disputed_logins().filter(|role| role.is_member_of_owner());
-    if let Some(conflict) = intruders.find_map(|role| ownership.conflict(role, claimant)) {
+    let mut foreign_members = ownership.disputed_logins().filter(|role| role.is_member_of_owner());
+    if let Some(conflict) = foreign_members.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
     }
     let has_owner = ownership.owner.found.is_some();
     if !has_owner && claimant.has_existed() {
-        return Err(lost("role", claimant.owner));
+        return Err(lost_error("role", claimant.owner));
     }
     let found = ownership.database.found.as_ref();
     if found.is_none()
         && let Some(name) = &ownership.moved_to
     {
-        return Err(renamed(claimant.database, name));
+        return Err(renamed_error(claimant.database, name));
     }
     let is_database_lost = match found {
         Some(database) => database.is_half_dropped,
         None => claimant.has_existed(),
     };
     if is_database_lost {
-        return Err(lost("database", claimant.database));
+        return Err(lost_error("database", claimant.database));
     }
     if !has_owner {
         let step = if claimant.has_credential { Creation::CreateRole } else { Creation::StoreCredential };
@@ -244,7 +253,7 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
             Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated),
             Attribution::Absent,
         ) => {
-            return Err(lost("database", claimant.database));
+            return Err(lost_error("database", claimant.database));
         }
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),
     }
@@ -255,7 +264,7 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
         return Err(Blocker::Foreign(ownership.foreign_database(found)));
     }
     if owner.attribution == Attribution::Absent {
-        return Err(lost("role", claimant.owner));
+        return Err(lost_error("role", claimant.owner));
     }
     Err(Blocker::Lost(reassigned(claimant.database, claimant.owner, found)))
 }
@@ -266,7 +275,7 @@ impl CatalogDatabase {
     }
 }
 
-fn renamed(wanted: &str, found: &str) -> Blocker {
+fn renamed_error(wanted: &str, found: &str) -> Blocker {
     let wanted = identifier(wanted);
     let found = identifier(found);
     Blocker::Lost(format!(
@@ -275,7 +284,7 @@ fn renamed(wanted: &str, found: &str) -> Blocker {
     ))
 }
 
-fn lost(what: &str, name: &str) -> Blocker {
+fn lost_error(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
         "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the \
          server was restored from an older backup. Covenant never puts an empty database in its place. Ask an \

@@ -6,8 +6,8 @@ use crate::api::postgresql_database::Release;
 use crate::controller::database::objects::Target;
 use crate::format::rfc3339;
 
-/// The Tenant to record on the server, unless it is recorded already. A database that has only served the Tenant for which
-/// it was created needs no record, because no backup can name another.
+/// The Tenant's `namespace/name`, if it still has to be written into the database's comment. That comment keeps an old
+/// backup from returning the database to a former Tenant, so a database that has had only one Tenant does not need it.
 pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<String> {
     let database = cluster.database;
     let recorded = server.ownership.database.ours()?.tenant.as_ref();
@@ -21,9 +21,12 @@ pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'
     cluster.claimant(None).tenant_name().filter(|tenant| Some(tenant) != recorded)
 }
 
-/// The UID of the former Tenant, once rotations between two logins have ended its password. It must be stored, because a
-/// later overlap looks the same as the one during which that password still worked.
-pub(super) fn rotated_out<'a>(cluster: &ClusterView<'a>, server: &ServerView<'_>) -> Option<&'a str> {
+/// The UID of the Database's former Tenant, if the new Tenant's rotations have invalidated the former Tenant's password.
+/// The caller stores it, because this can no longer be worked out once another rotation is in progress.
+pub(super) fn tenant_locked_out_by_rotation<'a>(
+    cluster: &ClusterView<'a>,
+    server: &ServerView<'_>,
+) -> Option<&'a str> {
     let release = cluster.reopened_release()?;
     let has_rotated = cluster.tenant.is_some() && server.ownership.twin.is_ours();
     if has_rotated && cluster.has_only_newer_password(server.login()?, release) {
@@ -46,8 +49,8 @@ impl<'a> ClusterView<'a> {
         })
     }
 
-    /// The release before the re-opening. `None` if the new Tenant has the former Tenant's namespace and name, because that
-    /// is the same team.
+    /// The record of the former Tenant's deletion, if the Database has since been re-opened for another team. `None` if the
+    /// new Tenant has the former Tenant's namespace and name, because that is the same team.
     fn reopened_release(&self) -> Option<&'a Release> {
         let database = self.database;
         if database.status.release.is_some() || database.former_tenant_uid().is_some() {
@@ -56,6 +59,7 @@ impl<'a> ClusterView<'a> {
         database.status.last_release.as_ref()
     }
 
+    /// Whether the only valid password was set after `release`, so that the former Tenant's team cannot know it.
     fn has_only_newer_password(&self, login: StoredLogin<'_>, release: &Release) -> bool {
         // Compare whole seconds, because `releasedAt` is stored without fractions.
         let released_at = release.released_at.as_deref().and_then(rfc3339::parse);

@@ -24,7 +24,7 @@ impl Obstacle {
 
 impl From<GrantReason> for Obstacle {
     fn from(reason: GrantReason) -> Self {
-        Self::new(reason, texts::standard(reason))
+        Self::new(reason, texts::default_message(reason))
     }
 }
 
@@ -76,21 +76,24 @@ pub(crate) struct Comparison<'a> {
 }
 
 impl Guest {
+    /// Whether `role` is this guest's own role: it has the expected name, and its comment has the UID of the guest's
+    /// Database.
     fn is_entitled(&self, role: &GuestRole) -> bool {
         self.login
             .as_ref()
             .is_ok_and(|login| login.role == role.name && database_of_guest(role) == Some(&login.uid))
     }
 
-    /// Whether `role` has the marker from before a restore of the cluster. The role of a guest that was simply deleted still
-    /// has the UID of its Database.
+    /// Whether `role` belongs to a Database that was restored from a backup, and is still to be returned to this guest. A
+    /// restore gives the Database a new UID, so the UID in the role's comment differs. If the guest was simply deleted, the
+    /// two match.
     fn awaits_hand_back(&self, role: &GuestRole) -> bool {
         let marked = database_of_guest(role);
         let mut kept = self.kept.iter().filter(|kept| kept.role == role.name).peekable();
         kept.peek().is_some() && kept.all(|kept| marked.is_some_and(|uid| uid != kept.uid))
     }
 
-    /// Whether `role` is in a group, and in none that is wider than the granted one.
+    /// Whether `role` is a member of a guest group, and has no more access than this guest was granted.
     fn covers(&self, role: &GuestRole) -> bool {
         role.groups.iter().max().is_some_and(|widest| *widest <= self.access)
     }
@@ -105,7 +108,7 @@ impl<'a> Comparison<'a> {
     /// The memberships to end now: in the Database's groups, and those of its own role once its Tenant is gone.
     pub(crate) fn to_end(self) -> Vec<Membership> {
         let mut memberships: Vec<Membership> = self
-            .unwanted()
+            .unwanted_roles()
             .filter(|role| self.may_change(role))
             .map(|role| self.membership(role, &role.groups))
             .collect();
@@ -116,18 +119,19 @@ impl<'a> Comparison<'a> {
         memberships
     }
 
-    /// What is still in the way when there is nothing more [to end](Self::to_end).
-    pub(crate) fn unended(self) -> Option<Obstacle> {
-        if self.unwanted().any(|role| role.can_connect || role.has_sessions) {
+    /// Why a former guest still has access after Covenant has revoked [all that it may](Self::to_end). `None` if no former
+    /// guest has access, or if this Database does not have to report it.
+    pub(crate) fn revocation_obstacle(self) -> Option<Obstacle> {
+        if self.unwanted_roles().any(|role| role.can_connect || role.has_sessions) {
             // A restored Database without a record of grants owes nothing until it is handed back.
             let is_responsible = self.ownership.owner.is_ours() || self.database.status.has_grants;
-            return is_responsible.then(|| self.dispute());
+            return is_responsible.then(|| self.ownership_obstacle());
         }
         // While there is an owner, its status reports this.
         if self.is_in_use {
             return None;
         }
-        self.remaining().next().map(|(_, obstacle)| obstacle)
+        self.former_guests_with_access().next().map(|(_, obstacle)| obstacle)
     }
 
     /// The guests that are entitled to access, with their roles.
@@ -184,33 +188,42 @@ impl<'a> Comparison<'a> {
         Some(texts::open_schema(self.survey?.open_schemas.first()?, &self.database.database))
     }
 
-    /// Sums up the check. `unended` and `unadmitted` are what has stopped the two duties, if anything.
-    pub(crate) fn report(self, unended: Option<&Obstacle>, unadmitted: Option<&Obstacle>) -> GrantReport {
+    /// Builds the report for the status: the state of each declared grant, the roles that still have to lose access, and a
+    /// note about group members without a grant. The arguments say what has blocked revoking and granting, if anything.
+    pub(crate) fn report(
+        self,
+        revoke_obstacle: Option<&Obstacle>,
+        admit_obstacle: Option<&Obstacle>,
+    ) -> GrantReport {
         let or_pending = |obstacle: Option<&Obstacle>| {
             obstacle.cloned().unwrap_or_else(|| GrantReason::GrantPending.into())
         };
-        let unwanted =
-            self.unwanted().filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
-        let unwanted = unwanted.map(|role| (role.name.clone(), or_pending(unended)));
-        let finding = |guest: &Guest| (guest.name.clone(), self.finding(guest, or_pending(unadmitted)));
-        let is_stranger = |role: &&GuestRole| {
+        let unwanted = self
+            .unwanted_roles()
+            .filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
+        let unwanted = unwanted.map(|role| (role.name.clone(), or_pending(revoke_obstacle)));
+        let finding =
+            |guest: &Guest| (guest.name.clone(), self.grant_state(guest, or_pending(admit_obstacle)));
+        let is_other_member = |role: &&GuestRole| {
             !role.groups.is_empty()
                 && self.may_change(role)
                 && !self.is_wanted(role)
                 && !self.is_unwanted(role)
         };
-        let strangers: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_stranger).collect();
+        let other_members: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_other_member).collect();
         let is_guest = self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
         GrantReport {
             list: self.list.clone(),
             guests: self.list.guests.iter().map(finding).collect(),
-            ending: self.remaining().chain(unwanted).collect(),
-            has_grants: is_guest || unended.is_some() || self.list.is_in_effect(),
-            note: texts::other_members(&strangers, self.ownership),
+            ending: self.former_guests_with_access().chain(unwanted).collect(),
+            has_grants: is_guest || revoke_obstacle.is_some() || self.list.is_in_effect(),
+            note: texts::other_members(&other_members, self.ownership),
         }
     }
 
-    fn finding(self, guest: &Guest, unadmitted: Obstacle) -> Finding {
+    /// Whether the grant to `guest` is active, or why it is not. `admit_obstacle` is reported if there is no more specific
+    /// cause.
+    fn grant_state(self, guest: &Guest, admit_obstacle: Obstacle) -> Finding {
         let roles = &self.catalog.roles;
         if let Some(role) = roles.iter().find(|role| guest.awaits_hand_back(role) && guest.covers(role)) {
             return Finding {
@@ -219,8 +232,10 @@ impl<'a> Comparison<'a> {
             };
         }
         let state = match (&guest.login, roles.iter().find(|role| guest.is_entitled(role))) {
-            (Err(GrantReason::NoConsent), _) if self.is_prepared() => Err(texts::prepared(self.ownership)),
-            (Err(GrantReason::NoConsent), _) => Err(texts::unprepared(&unadmitted)),
+            (Err(GrantReason::NoConsent), _) if self.is_prepared() => {
+                Err(texts::no_consent_when_prepared(self.ownership))
+            }
+            (Err(GrantReason::NoConsent), _) => Err(texts::no_consent_when_unprepared(&admit_obstacle)),
             (Err(reason), _) => Err((*reason).into()),
             (_, None) => Err(GrantReason::GuestNotReady.into()),
             (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
@@ -229,11 +244,12 @@ impl<'a> Comparison<'a> {
             (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
                 Err(texts::membership_remains(role, self.ownership))
             }
-            (_, Some(_)) => Err(unadmitted),
+            (_, Some(_)) => Err(admit_obstacle),
         };
         Finding { role: guest.role().map(str::to_owned), state }
     }
 
+    /// Whether a declared grant justifies the group memberships of `role`.
     fn is_wanted(self, role: &GuestRole) -> bool {
         let mut guests = self.list.guests.iter();
         guests.any(|guest| guest.covers(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
@@ -251,12 +267,12 @@ impl<'a> Comparison<'a> {
             && !self.ended.iter().any(|ended| ended.role == role.name)
     }
 
-    fn unwanted(self) -> impl Iterator<Item = &'a GuestRole> {
+    fn unwanted_roles(self) -> impl Iterator<Item = &'a GuestRole> {
         self.catalog.roles.iter().filter(move |role| self.is_unwanted(role))
     }
 
-    /// The former guests that something other than a grant still lets in.
-    fn remaining(self) -> impl Iterator<Item = (String, Obstacle)> {
+    /// The former guests' roles that can still connect or still have sessions, each with a message that says why.
+    fn former_guests_with_access(self) -> impl Iterator<Item = (String, Obstacle)> {
         let remains = move |role: &&GuestRole| {
             (role.can_connect || role.has_sessions)
                 && !self.is_wanted(role)
@@ -275,7 +291,9 @@ impl<'a> Comparison<'a> {
             && role.groups.iter().all(|group| self.ownership.group(*group).is_ours())
     }
 
-    fn dispute(self) -> Obstacle {
+    /// Explains why Covenant may not revoke a guest's access: a group role or the database does not belong to this
+    /// Database.
+    fn ownership_obstacle(self) -> Obstacle {
         let Ownership { database, owner, .. } = self.ownership;
         if database.is_ours() {
             return self.group_conflict().unwrap_or_else(|| GrantReason::OwnerNotReady.into());
@@ -290,6 +308,7 @@ impl<'a> Comparison<'a> {
         GrantReason::OwnerNotReady.into()
     }
 
+    /// Describes the membership of `role` in `groups`, with the names that are needed to grant or revoke it.
     fn membership(self, role: &GuestRole, groups: &[Access]) -> Membership {
         let Ownership { database, owner, .. } = self.ownership;
         Membership {

@@ -50,7 +50,9 @@ impl Login {
 }
 
 impl GuestList {
-    /// `owner` is the Tenant that `database` is bound to. `find` returns the Tenant of a name, and the Databases that name it.
+    /// Builds the list of guests from `spec.grants` of `owner`, the Tenant that `database` is bound to. Without an owner,
+    /// there are no guests, only the roles that the status has recorded. `find` looks up a Tenant, and the Databases that
+    /// refer to it.
     pub(crate) fn new<'a>(
         database: &Database,
         owner: Option<&Tenant>,
@@ -75,7 +77,7 @@ impl GuestList {
             Guest {
                 name: name.clone(),
                 access: *access,
-                login: login(database, tenant, &databases),
+                login: guest_login(database, tenant, &databases),
                 kept: databases.iter().copied().filter(is_kept).map(Login::of).collect(),
                 databases: databases.iter().map(|own| own.metadata.name.clone()).collect(),
             }
@@ -114,7 +116,11 @@ impl Guest {
 
 /// The login with which `guest` may use the database `shared`. Consent is checked before anything else about the guest, so
 /// that an owner cannot use grants to find out which Tenants exist.
-fn login(shared: &Database, guest: Option<&Tenant>, databases: &[&Database]) -> Result<Login, GrantReason> {
+fn guest_login(
+    shared: &Database,
+    guest: Option<&Tenant>,
+    databases: &[&Database],
+) -> Result<Login, GrantReason> {
     if shared.is_import() {
         return Err(GrantReason::ImportNotSupported);
     }

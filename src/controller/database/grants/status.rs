@@ -17,14 +17,16 @@ pub(crate) fn entries(owner: &Tenant, list: &GuestList, report: Option<&GrantRep
         let guest = list.guest(name);
         let stored = owner.grant_status(name);
         match report.filter(|report| report.list == *list) {
-            Some(report) => confirmed(guest, stored, report),
-            None => unconfirmed(guest, stored),
+            Some(report) => entry_from_report(guest, stored, report),
+            None => entry_without_report(guest, stored),
         }
     };
     owner.named_guests().iter().filter_map(entry).collect()
 }
 
-fn confirmed(
+/// One entry of `status.grants`, from an up-to-date check of the server. The `stored` entry becomes Ending while its role
+/// still has to lose access. `None` removes the entry.
+fn entry_from_report(
     guest: Option<&Guest>,
     stored: Option<&GrantStatus>,
     report: &GrantReport,
@@ -32,12 +34,14 @@ fn confirmed(
     if let Some(stored) = stored
         && let Some(obstacle) = stored.role.as_ref().and_then(|role| report.ending.get(role))
     {
-        return Some(ending(stored, obstacle.clone()));
+        return Some(ending_entry(stored, obstacle.clone()));
     }
-    Some(declared(guest?, report.guests.get(&guest?.name)?.clone()))
+    Some(declared_entry(guest?, report.guests.get(&guest?.name)?.clone()))
 }
 
-fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<GrantStatus> {
+/// One entry of `status.grants` while there is no up-to-date check of the server, as in an outage. The `stored` entry stays
+/// if the grant is unchanged. A new or widened grant becomes Waiting, and a removed or narrowed one becomes Ending.
+fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<GrantStatus> {
     let Some(stored) = stored.filter(|stored| stored.role.is_some()) else {
         let guest = guest?;
         let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
@@ -48,7 +52,7 @@ fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<Gr
         {
             return Some(GrantStatus { access: guest.access.to_string(), ..stored.clone() });
         }
-        return Some(declared(
+        return Some(declared_entry(
             guest,
             Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) },
         ));
@@ -70,13 +74,17 @@ fn unconfirmed(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<Gr
             } else {
                 GrantReason::AwaitingHandBack
             };
-            return Some(declared(guest, Finding { role: stored.role.clone(), state: Err(reason.into()) }));
+            return Some(declared_entry(
+                guest,
+                Finding { role: stored.role.clone(), state: Err(reason.into()) },
+            ));
         }
     }
-    Some(ending(stored, GrantReason::GrantPending.into()))
+    Some(ending_entry(stored, GrantReason::GrantPending.into()))
 }
 
-fn declared(guest: &Guest, finding: Finding) -> GrantStatus {
+/// The status entry of a grant in `spec.grants`: Active, or Waiting with the cause.
+fn declared_entry(guest: &Guest, finding: Finding) -> GrantStatus {
     let (state, reason, message) = match finding.state {
         Ok(notes) => (GrantState::Active, GrantReason::Granted, notes),
         Err(Obstacle { reason, message }) => (GrantState::Waiting, reason, message),
@@ -91,7 +99,8 @@ fn declared(guest: &Guest, finding: Finding) -> GrantStatus {
     }
 }
 
-fn ending(stored: &GrantStatus, obstacle: Obstacle) -> GrantStatus {
+/// Marks the `stored` entry as Ending. `obstacle` says why the access is not revoked yet.
+fn ending_entry(stored: &GrantStatus, obstacle: Obstacle) -> GrantStatus {
     GrantStatus {
         state: GrantState::Ending.to_string(),
         reason: obstacle.reason.to_string(),

@@ -11,7 +11,7 @@ use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
 
 /// The message for a reason that needs no details.
-pub(super) const fn standard(reason: GrantReason) -> &'static str {
+pub(super) const fn default_message(reason: GrantReason) -> &'static str {
     match reason {
         GrantReason::NoConsent => {
             "The guest Tenant does not exist, or its spec.delivery.database does not name this database. If it is in \
@@ -43,28 +43,29 @@ pub(super) const fn standard(reason: GrantReason) -> &'static str {
     }
 }
 
-/// The wait for a guest's consent, once the owner can withhold tables.
-pub(super) fn prepared(ownership: &Ownership) -> Obstacle {
+/// The message for a guest that has not named this database yet, once the group roles have their privileges.
+pub(super) fn no_consent_when_prepared(ownership: &Ownership) -> Obstacle {
     let message = format!(
         "{} The group roles {} and {} are prepared for guests. To withhold a table, revoke their privileges on it before \
          the guest sets spec.delivery.database.",
-        standard(GrantReason::NoConsent),
+        default_message(GrantReason::NoConsent),
         identifier(&ownership.readers.name),
         identifier(&ownership.writers.name)
     );
     Obstacle::new(GrantReason::NoConsent, message)
 }
 
-/// The wait for a guest's consent, while `cause` holds up the preparation.
-pub(super) fn unprepared(cause: &Obstacle) -> Obstacle {
+/// The message for a guest that has not named this database yet, while `cause` delays the group roles' privileges.
+pub(super) fn no_consent_when_unprepared(cause: &Obstacle) -> Obstacle {
     let message = format!(
         "{} The group roles for guests are not ready, so you cannot withhold a table from them yet. {}",
-        standard(GrantReason::NoConsent),
+        default_message(GrantReason::NoConsent),
         cause.message
     );
     Obstacle::new(GrantReason::NoConsent, message)
 }
 
+/// The message for group roles whose comments do not name the Database `uid`, with the SQL that sets those comments.
 pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
     let statement = |group: &&Role| {
         let comment = group.found.as_ref().and_then(|found| found.comment.as_deref());
@@ -109,7 +110,7 @@ pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
 
 /// Says who can take `role` out of the groups from `narrowest` up. Since PostgreSQL 16, a REVOKE removes only its own role's
 /// grant, and `pg_upgrade` attributes older grants to the first superuser.
-fn revocations(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> String {
+fn revoke_advice(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> String {
     let mut sentences = Vec::new();
     for (access, grantor) in role.grantors.iter().filter(|(access, _)| *access >= narrowest).take(2) {
         let grantor = identifier(grantor);
@@ -125,11 +126,12 @@ fn revocations(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> St
 pub(super) fn membership_remains(role: &GuestRole, ownership: &Ownership) -> Obstacle {
     let message = format!(
         "The guest would keep write access, because Covenant's admin role cannot revoke what another role has granted. {}",
-        revocations(role, Access::ReadWrite, ownership)
+        revoke_advice(role, Access::ReadWrite, ownership)
     );
     Obstacle::new(GrantReason::MembershipRemains, message)
 }
 
+/// Explains why a former guest's `role` can still use the database, and how to stop that.
 pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) -> Obstacle {
     let name = identifier(&role.name);
     let database = identifier(database);
@@ -216,6 +218,7 @@ fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String
     )
 }
 
+/// The note for `kinds` of object, such as TABLES, for which `group` has no default privileges.
 fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) -> Option<String> {
     if kinds.is_empty() {
         return None;
@@ -232,6 +235,7 @@ fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) ->
     ))
 }
 
+/// The note about `roles`, which are members of the guest groups although no grant names them.
 pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Option<String> {
     if roles.is_empty() {
         return None;
@@ -243,7 +247,7 @@ pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Opti
     );
     // Any other member may be a former admin role, on whose membership those of the guests depend.
     Some(match roles.iter().find(|role| database_of_guest(role).is_some()) {
-        Some(guest) => format!("{note} {}", revocations(guest, Access::ReadOnly, ownership)),
+        Some(guest) => format!("{note} {}", revoke_advice(guest, Access::ReadOnly, ownership)),
         None => note,
     })
 }

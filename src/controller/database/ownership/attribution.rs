@@ -152,7 +152,7 @@ impl Ownership {
         (self.owner.is_ours() && !before.owner.is_ours()) || (self.twin.is_ours() && !before.twin.is_ours())
     }
 
-    /// The Tenant whose record on the server keeps this Database from its roles.
+    /// The Tenant that the database's comment names, if that is not this Database's Tenant and so prevents a take-over.
     pub(crate) fn other_tenant(&self) -> Option<&str> {
         match &self.owner.attribution {
             Attribution::Undecided(UndecidedReason::ChangedHands { tenant, .. }) => Some(tenant),

@@ -49,7 +49,7 @@ impl Ownership {
                 return Some(format!(
                     "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
                      PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: {}",
-                    self.marking(claimant)
+                    self.comment_statements(claimant)
                 ));
             }
             Attribution::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
@@ -90,8 +90,8 @@ impl Ownership {
         ))
     }
 
-    /// What a take-over does to the former team's password. Any team may bind a free Database next, so taking over one with a
-    /// twin counts as a re-opening.
+    /// Says what taking over the roles does to the former team's password. It stays valid, unless the Database is free for
+    /// any team to bind and has a twin (second login role).
     const fn password_warning(&self, claimant: &Claimant<'_>) -> &'static str {
         if claimant.is_free && self.twin.is_disputed() {
             " A take-over revokes both old passwords and sets a new one, as any team may bind it next."
@@ -100,8 +100,8 @@ impl Ownership {
         }
     }
 
-    /// The statements that give the Database's marker to all roles that may be its own.
-    pub(crate) fn marking(&self, claimant: &Claimant<'_>) -> String {
+    /// The `COMMENT ON ROLE` statements that mark each role of uncertain ownership as belonging to this Database.
+    pub(crate) fn comment_statements(&self, claimant: &Claimant<'_>) -> String {
         let marker = literal(&marker(claimant.uid));
         let roles = self.roles().filter(|role| {
             matches!(role.attribution, Attribution::Undecided(_) | Attribution::AfterTakeOver)

@@ -42,6 +42,7 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
     blockers
 }
 
+/// The message for Pods that read the password but not the user name, and so would break at a rotation.
 pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
     let lacking: Vec<&str> =
         pods.iter().filter(|pod| pod.lacks_username).map(|pod| pod.name.as_str()).collect();

@@ -77,6 +77,7 @@ impl RoleSettings {
         self.parameters.iter().filter(move |parameter| parameter.name == name)
     }
 
+    /// The setting of `name` that applies: a setting for the database overrides one for all databases.
     fn effective(&self, name: &str) -> Option<&Parameter> {
         self.named(name).max_by_key(|parameter| parameter.is_in_database)
     }
@@ -112,7 +113,8 @@ impl Logins<'_> {
     /// Returns a message that names the differing settings, or `None` if there are none. It includes the SQL to fix as many
     /// settings as fit in `room` bytes.
     pub(super) fn blocker(&self, room: usize) -> Option<String> {
-        let differences: Vec<Difference> = self.parameters().chain(self.attributes()).collect();
+        let differences: Vec<Difference> =
+            self.parameter_differences().chain(self.attribute_differences()).collect();
         if differences.is_empty() {
             return None;
         }
@@ -120,7 +122,7 @@ impl Logins<'_> {
         let head = format!("The roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
         let text = |shown| {
             let more = if shown < differences.len() { " More statements follow after that." } else { "" };
-            Some(format!("{head}{}{more}", fixes(differences.get(..shown)?)))
+            Some(format!("{head}{}{more}", format_fixes(differences.get(..shown)?)))
         };
         // Each fix is longer than 30 bytes, so at most `room / 30` can fit. This bounds the work for a role with thousands
         // of parameters.
@@ -131,10 +133,16 @@ impl Logins<'_> {
 
     /// The names of the settings that differ, without quotes.
     pub(crate) fn differing_names(&self) -> Vec<String> {
-        self.parameters().chain(self.attributes()).map(|it| it.name.trim_matches('"').to_owned()).collect()
+        self.parameter_differences()
+            .chain(self.attribute_differences())
+            .map(|it| it.name.trim_matches('"').to_owned())
+            .collect()
     }
 
-    fn parameters(&self) -> impl Iterator<Item = Difference> {
+    /// The parameters whose effective values differ between the two roles, each with its fix. A parameter that any user may
+    /// set is moved to the database, unless that would change another Tenant's database. Others are copied from role to
+    /// role.
+    fn parameter_differences(&self) -> impl Iterator<Item = Difference> {
         let all = self.current.parameters.iter().chain(&self.next.parameters);
         let names: BTreeSet<&str> = all.map(|parameter| parameter.name.as_str()).collect();
         names.into_iter().filter_map(|name| {
@@ -164,7 +172,9 @@ impl Logins<'_> {
             // The team can alter the owner role, because its sessions act as that role. Altering the second login role needs
             // an administrator.
             let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
-            let reset = |set: &Parameter| format!("{} RESET {quoted}", self.alter(role, set.is_in_database));
+            let reset = |set: &Parameter| {
+                format!("{} RESET {quoted}", self.alter_role_prefix(role, set.is_in_database))
+            };
             statements.extend(role.named(name).map(reset));
         }
         difference
@@ -179,19 +189,21 @@ impl Logins<'_> {
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);
         let value = if source.context.is_some() { source.sql() } else { HIDDEN.to_owned() };
         let name = identifier(&source.name);
-        let statement = format!("{} SET {name} = {value}", self.alter(target, is_in_database));
+        let statement = format!("{} SET {name} = {value}", self.alter_role_prefix(target, is_in_database));
         let needs_superuser = source.context.as_deref() != Some("user");
         Difference { name, by_administrator: vec![statement], needs_superuser, ..Difference::default() }
     }
 
-    fn attributes(&self) -> impl Iterator<Item = Difference> {
+    /// The role attributes that differ between the two roles, each with its fix. A value is copied from the current role if
+    /// that has one, and otherwise to it.
+    fn attribute_differences(&self) -> impl Iterator<Item = Difference> {
         let attribute = |name: &str, value: fn(&RoleSettings) -> Option<String>| {
             let (value, target) = match (value(self.current), value(self.next)) {
                 (current, next) if current == next => return None,
                 (Some(current), _) => (current, self.next),
                 (None, next) => (next?, self.current),
             };
-            let statement = format!("{} {name}{value}", self.alter(target, false));
+            let statement = format!("{} {name}{value}", self.alter_role_prefix(target, false));
             Some(Difference {
                 name: name.to_owned(),
                 by_administrator: vec![statement],
@@ -216,7 +228,8 @@ impl Logins<'_> {
             return None;
         }
         let expiring = [self.current, self.next].into_iter().filter(|role| role.valid_until.is_some());
-        let statements = expiring.map(|role| format!("{} {VALID_UNTIL} 'infinity'", self.alter(role, false)));
+        let statements =
+            expiring.map(|role| format!("{} {VALID_UNTIL} 'infinity'", self.alter_role_prefix(role, false)));
         Some(Difference {
             name: VALID_UNTIL.to_owned(),
             by_administrator: statements.collect(),
@@ -224,7 +237,7 @@ impl Logins<'_> {
         })
     }
 
-    fn alter(&self, role: &RoleSettings, is_in_database: bool) -> String {
+    fn alter_role_prefix(&self, role: &RoleSettings, is_in_database: bool) -> String {
         let role = identifier(&role.role);
         if is_in_database {
             format!("ALTER ROLE {role} IN DATABASE {}", identifier(self.database))
@@ -234,7 +247,8 @@ impl Logins<'_> {
     }
 }
 
-fn fixes(differences: &[Difference]) -> String {
+/// Formats the statements that fix `differences`: first those for the team, then those for an administrator.
+fn format_fixes(differences: &[Difference]) -> String {
     let joined = |statements: fn(&Difference) -> &Vec<String>| {
         differences.iter().flat_map(statements).map(String::as_str).collect::<Vec<_>>().join("; ")
     };

@@ -49,6 +49,7 @@ impl RotationPlanner<'_> {
         Rotation { database: self.database.or(&self.stored.database), ..stored }
     }
 
+    /// Whether a second role or password may be valid: the twin is in use, or a password change is in progress.
     pub(crate) const fn has_two_logins(&self) -> bool {
         self.uses_twin || self.stored.overlap.is_some() || self.has_next
     }

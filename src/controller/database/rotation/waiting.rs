@@ -69,6 +69,7 @@ pub(super) fn after(time: Timestamp, duration: SignedDuration) -> Timestamp {
     time.saturating_add(duration).unwrap_or(time)
 }
 
+/// When to poll again: after an eighth of the time waited so far, within fixed bounds.
 pub(super) fn next_check(since: Timestamp, now: Timestamp) -> Timestamp {
     after(now, (now.duration_since(since) / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE))
 }

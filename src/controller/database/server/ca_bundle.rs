@@ -16,7 +16,7 @@ impl Endpoint {
         delivered(self) == delivered(other)
     }
 
-    /// The Instance's note about what the teams do not get.
+    /// The warning for the Instance if part of its CA bundle is withheld from the Tenants' Secrets.
     pub(super) fn ca_note(&self) -> Option<String> {
         let public = self.public_ca()?;
         if self.authorities.as_ref() == Some(&public) {
@@ -32,11 +32,12 @@ impl Endpoint {
     }
 }
 
-/// A sound bundle keeps its comments and line endings, because a changed byte can restart every team's Pods.
+/// The part of a CA bundle that teams may see. A bundle with certificates and no private key is returned unchanged, because
+/// a changed byte can restart every team's Pods. Otherwise, only its certificates are returned.
 fn public_part(bundle: &str) -> String {
     let certificates: String = bundle.split("-----BEGIN ").skip(1).filter_map(certificate).collect();
-    let is_sound = !certificates.is_empty() && !bundle.contains("PRIVATE KEY-");
-    if is_sound || bundle.trim().is_empty() { bundle.to_owned() } else { certificates }
+    let is_safe = !certificates.is_empty() && !bundle.contains("PRIVATE KEY-");
+    if is_safe || bundle.trim().is_empty() { bundle.to_owned() } else { certificates }
 }
 
 /// The PEM block whose label opens `text`, if it is a certificate. A block that is indented or escaped does not count: it is
