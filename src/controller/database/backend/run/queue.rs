@@ -98,7 +98,8 @@ impl<'a> Run<'a> {
 
     /// Whether a password must be revoked, a grant must end, or a rotation's `maxOverlap` has passed. Such work is urgent.
     pub(super) fn must_end_access(&self, state: &RunState) -> bool {
-        // A database that was never verified has no users yet. After a restore without status, `credential_uid` shows that it was.
+        // A database that was never verified has no users yet. After a restore without status, `credential_uid`
+        // shows that it was verified.
         let database = &self.job.database;
         let was_verified = database.status.identity.is_some() || database.credential_uid.is_some();
         was_verified

@@ -25,8 +25,8 @@ impl Run<'_> {
     }
 
     /// Invalidates the results of earlier actions that the newly read catalog in `state` contradicts, so that those actions are
-    /// repeated. `before` says which roles were Covenant's in the previous catalog. A *closing* is the wait for the login attempts
-    /// that were in progress when roles were disabled.
+    /// repeated. `before` says which roles were Covenant's in the previous catalog. A *closing* is the wait for the login
+    /// attempts that were in progress when roles were disabled.
     fn invalidate_stale_results(&self, before: &Ownership, state: &mut RunState) {
         let worker = self.worker();
         let ownership = worker.ownership(state);
