@@ -187,14 +187,14 @@ impl Graph {
 /// - `Continue(None)` once `database` holds both Leases.
 ///
 /// - `Continue(Some((claim, holder)))` if someone else has reserved one of the names.
-pub(super) fn hold<'a>(
+pub(super) fn acquire_leases<'a>(
     claims: &'a Claims<'a>,
     database: &Database,
 ) -> ControlFlow<Step, Option<(&'a Claim<'a>, &'a Holder)>> {
     for claim in claims {
         match &claim.state {
             ClaimState::Held => {}
-            ClaimState::Free => return Break(take(claim, database)),
+            ClaimState::Free => return Break(create_lease(claim, database)),
             ClaimState::Stale(lease) => return Break(delete(StepName::DropStaleClaim, lease)),
             ClaimState::Taken(holder) => return Continue(Some((claim, holder))),
         }
@@ -203,7 +203,7 @@ pub(super) fn hold<'a>(
 }
 
 /// Plans the creation of the Lease that reserves a database or role name. The Lease is in the controller's namespace.
-fn take(claim: &Claim<'_>, database: &Database) -> Step {
+fn create_lease(claim: &Claim<'_>, database: &Database) -> Step {
     let owner = Kind::PostgreSQLDatabase;
     let body = json!({
         "apiVersion": "coordination.k8s.io/v1",

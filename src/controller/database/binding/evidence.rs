@@ -19,7 +19,8 @@ pub(crate) enum LoginResult {
 }
 
 impl LoginResult {
-    /// `None` if the check could not look, or has failed for a reason that leaves the login alone.
+    /// Extracts the result of the test login from a check of the database. Returns `None` if the check says nothing about
+    /// the login, for example because the server was unreachable.
     pub(crate) fn of(observation: &Observation) -> Option<Self> {
         match observation {
             Observation::Verified { verification, .. } => Some(Self::Verified(verification.clone().into())),

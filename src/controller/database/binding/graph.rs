@@ -129,7 +129,11 @@ impl Graph {
                 self.keys()
             }
             (Object::Lease(_), _) => BTreeSet::new(),
-            _ => [&object].into_iter().chain(before).flat_map(|version| self.concerned(version)).collect(),
+            _ => [&object]
+                .into_iter()
+                .chain(before)
+                .flat_map(|version| self.affected_objects(version))
+                .collect(),
         };
         self.index.replace(&key, before, Some(&object));
         self.objects.insert(key, object);
@@ -152,16 +156,17 @@ impl Graph {
                 self.keys()
             }
             Some(Object::Lease(_)) | None => BTreeSet::new(),
-            Some(gone) => self.concerned(&gone),
+            Some(gone) => self.affected_objects(&gone),
         }
     }
 
     /// All objects except Leases, which are not reconciled. The range relies on Lease keys sorting last.
-    fn planned(&self) -> impl Iterator<Item = (&ObjectKey, &Object)> {
+    fn reconciled_objects(&self) -> impl Iterator<Item = (&ObjectKey, &Object)> {
         self.objects.range(..Resource::Lease.key(""))
     }
 
-    fn concerned(&self, object: &Object) -> BTreeSet<ObjectKey> {
+    /// The keys of the objects to enqueue when `object` changes, because their plans may depend on it.
+    fn affected_objects(&self, object: &Object) -> BTreeSet<ObjectKey> {
         let is_instance = matches!(object, Object::Instance(_));
         let mut concerned = self.across_grants(object);
         for link in Link::all(object) {
@@ -210,7 +215,7 @@ impl Graph {
 
     /// The keys of all Instances, Databases and Tenants.
     pub fn keys(&self) -> BTreeSet<ObjectKey> {
-        self.planned().map(|(key, _)| key.clone()).collect()
+        self.reconciled_objects().map(|(key, _)| key.clone()).collect()
     }
 
     /// Every object of one kind.

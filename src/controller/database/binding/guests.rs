@@ -21,6 +21,8 @@ pub(crate) struct Sharing {
 }
 
 impl Graph {
+    /// Collects what other objects say about the grants that `database` gives and receives. When the result changes, the
+    /// Database must be checked on its server again.
     #[cfg(feature = "controller")]
     pub(crate) fn sharing(&self, database: &Database) -> Sharing {
         let role = &database.login_role;
@@ -37,7 +39,8 @@ impl Graph {
         }
     }
 
-    /// What the cached objects say about the guests of `database`.
+    /// Lists the *guests* of `database`, the other Tenants that are granted access to it, from the cached Tenants and
+    /// Databases.
     pub(super) fn guest_list(&self, database: &Database) -> GuestList {
         GuestList::new(database, self.bound_tenant(database), |name| {
             (
@@ -52,8 +55,10 @@ impl Graph {
         self.tenants_by(Link::Guest(guest))
     }
 
-    /// The Database that the Tenant of `own` names in `spec.delivery.database`, with its owner unless that is being deleted.
-    /// A Database that only asks for the same name has never been verified, and does not count.
+    /// Finds the shared Database that the Tenant of `own` asks to use in `spec.delivery.database`. Also returns the Tenant
+    /// that owns it, unless that Tenant is being deleted.
+    ///
+    /// Several Databases may ask for the same name on the server, so only a verified one counts.
     pub(super) fn host_of(&self, own: &Database) -> Option<(&Database, Option<&Tenant>)> {
         let name = self.bound_tenant(own)?.shared_database(own)?;
         let mut named = self.databases_by(Link::claim(&own.instance, ClaimKind::Database, name));
@@ -61,7 +66,8 @@ impl Graph {
         Some((host, self.bound_tenant(host).filter(|owner| !owner.metadata.is_deleting)))
     }
 
-    /// The Tenants on the other side of a grant from or to `object`, and their Databases.
+    /// The keys of the Tenants that grant database access to `object` or receive it from `object`, and of their Databases.
+    /// They must be reconciled when `object` changes.
     pub(super) fn across_grants(&self, object: &Object) -> BTreeSet<ObjectKey> {
         let mut tenants: Vec<&Tenant> = Vec::new();
         match object {

@@ -33,6 +33,7 @@ impl Link {
         Self::Claim { instance: instance.to_owned(), kind, name: name.to_owned() }
     }
 
+    /// The index keys for a database on a server: its Instance, its database name and its role name.
     fn on_server(instance: &str, database: &str, login_role: &str) -> [Self; 3] {
         [
             Self::Instance(instance.to_owned()),

@@ -36,12 +36,12 @@ pub(crate) fn plan(
         if is_protected && crds == Crds::NotRead && !only_waits {
             return Step::Act(Act::ReadCrds);
         }
-        return deleting(graph, instance, observation, crds, now);
+        return plan_deletion(graph, instance, observation, crds, now);
     }
     if !is_protected {
         return add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER);
     }
-    match observed(observation, instance) {
+    match status_from_inspection(observation, instance) {
         Some((phase, fields, ready)) => instance.report(phase, fields, ready, now),
         None => Step::Act(Act::Inspect),
     }
@@ -49,7 +49,7 @@ pub(crate) fn plan(
 
 /// Plans the deletion of an Instance. Its finalizer stays while a Database or an unbound Tenant refers to it, unless
 /// Covenant's CRDs are being deleted. Until then its server is inspected as usual, because its Databases still need it.
-fn deleting(
+fn plan_deletion(
     graph: &Graph,
     instance: &Instance,
     observation: &InstanceObservation,
@@ -77,7 +77,7 @@ fn deleting(
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
     // Report the deletion first, because the inspection may take long.
     let may_inspect = !databases.is_empty() && (instance.reports_deletion() || instance.is_another_server());
-    let (fields, ready) = match observed(observation, instance) {
+    let (fields, ready) = match status_from_inspection(observation, instance) {
         None if may_inspect => return Step::Act(Act::Inspect),
         None => (instance.status.clone(), Ready::no(InstanceReason::DeletionBlocked, in_use)),
         // The Databases rely on this reason, so that they trust nothing on the other server.
@@ -87,37 +87,38 @@ fn deleting(
         Some((_, fields, ready)) => {
             let is_unusable =
                 !matches!(ready.reason, InstanceReason::Ready | InstanceReason::ServerNotObserved);
-            let cause = is_unusable.then(|| sentence(ready.text().trim_end_matches('.')));
+            let cause = is_unusable.then(|| with_full_stop(ready.text().trim_end_matches('.')));
             (fields, Ready::no(InstanceReason::DeletionBlocked, in_use).with_notes(cause))
         }
     };
     instance.report(InstancePhase::Deleting, fields, ready, now)
 }
 
-/// The status that the last inspection calls for. `None` if the server must be inspected first.
-fn observed(
+/// Computes the Instance's phase, status fields and Ready condition from the last inspection of its server. Returns `None`
+/// if the server must be inspected first.
+fn status_from_inspection(
     observation: &InstanceObservation,
     instance: &Instance,
 ) -> Option<(InstancePhase, PostgreSQLInstanceStatus, Ready<InstanceReason>)> {
     if instance.fault.is_none() && *observation == InstanceObservation::Due {
         return None;
     }
-    let note = instance.note.as_deref().map(sentence);
+    let note = instance.note.as_deref().map(with_full_stop);
     let mut fields = instance.status.clone();
     let (phase, ready) = if instance.fault.is_none()
         && let InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen } =
             observation
         && *generation == instance.metadata.generation
     {
-        let found = identifier(system_identifier);
+        let found = sanitize_identifier(system_identifier);
         if let Some(known) = conflicting_identifier(instance, &found) {
             identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
         } else {
-            fields.postgresql_version = Some(texts::foreign_within(version, VERSION_BYTES));
+            fields.postgresql_version = Some(texts::sanitize_within(version, VERSION_BYTES));
             fields.system_identifier = Some(found);
             fields.available_extensions.clone_from(extensions);
             let ready = Ready::yes(InstanceReason::Ready, texts::instance::SERVER_READY);
-            (InstancePhase::Ready, ready.with_notes(note).with_notes(seen.as_deref().map(sentence)))
+            (InstancePhase::Ready, ready.with_notes(note).with_notes(seen.as_deref().map(with_full_stop)))
         }
     } else if instance.is_another_server() {
         // Keep reporting InstanceIdentityChanged until an inspection finds the recorded server, or a server that an
@@ -134,12 +135,12 @@ fn observed(
     Some((phase, fields, ready))
 }
 
-fn sentence(text: &str) -> String {
+fn with_full_stop(text: &str) -> String {
     format!("{text}.")
 }
 
 /// Reduces a server's system identifier to letters and digits, because it is stored and printed in a suggested command.
-fn identifier(text: &str) -> String {
+fn sanitize_identifier(text: &str) -> String {
     text.chars().filter(char::is_ascii_alphanumeric).take(IDENTIFIER_CHARS).collect()
 }
 

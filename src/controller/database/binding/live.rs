@@ -51,8 +51,8 @@ impl LiveReads {
         }
         let mut reads = Vec::new();
         match graph.get(&self.key) {
-            Some(Object::Tenant(tenant)) => self.of_tenant(graph, tenant, &mut reads),
-            Some(Object::Database(database)) => self.of_database(graph, database, &mut reads),
+            Some(Object::Tenant(tenant)) => self.add_tenant_reads(graph, tenant, &mut reads),
+            Some(Object::Database(database)) => self.add_database_reads(graph, database, &mut reads),
             Some(Object::Instance(instance)) if instance.metadata.is_deleting => {
                 let name = &instance.metadata.name;
                 reads.push(list(Resource::Database, "spec.instanceRef.name", name));
@@ -108,7 +108,9 @@ impl LiveReads {
         self.is_invalidated = true;
     }
 
-    fn of_tenant(&self, graph: &Graph, tenant: &Tenant, reads: &mut Vec<Read>) {
+    /// Adds the objects that must be read from the API server before a Tenant's reconcile writes: its Databases, other
+    /// Tenants that may refer to them, conflicting Leases and, until it is bound, its namespace.
+    fn add_tenant_reads(&self, graph: &Graph, tenant: &Tenant, reads: &mut Vec<Read>) {
         let Tenant { metadata, .. } = tenant;
         if metadata.is_deleting {
             reads.push(list(Resource::Database, "spec.tenantRef.uid", &metadata.uid));
@@ -119,7 +121,7 @@ impl LiveReads {
         for name in databases {
             reads.push(Read::Object(Resource::Database.key(&name)));
             if let Some(database) = graph.database(&name)
-                && database.may_change_hands()
+                && database.may_be_assigned_or_removed()
                 && !is_hand_back_accepted(database)
             {
                 reads.push(list(Resource::Tenant, "status.databaseRef.uid", &database.metadata.uid));
@@ -128,13 +130,15 @@ impl LiveReads {
         if metadata.is_deleting {
             return;
         }
-        self.of_claims(graph, graph.tenant_claims(tenant), reads);
+        self.add_claim_reads(graph, graph.tenant_claims(tenant), reads);
         if tenant.recorded_database().is_none() {
             reads.push(Read::Namespace(metadata.namespace.clone()));
         }
     }
 
-    fn of_database(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
+    /// Adds the objects that must be read from the API server before a Database's reconcile writes: the Tenants that refer
+    /// to it or may bind it, other Databases of the same Tenant, and conflicting Leases.
+    fn add_database_reads(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
         let Database { metadata, .. } = database;
         if is_hand_back_accepted(database) {
             // A deleted Lease stays in the cache until the watch or a read says otherwise.
@@ -142,7 +146,7 @@ impl LiveReads {
             return;
         }
         let mut tenants: Vec<ObjectName> = Vec::new();
-        if database.may_change_hands() {
+        if database.may_be_assigned_or_removed() {
             reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
         }
         tenants.extend(graph.referrers(database).map(|tenant| tenant.metadata.key().1));
@@ -174,14 +178,14 @@ impl LiveReads {
             let kept = graph.databases_by(Link::Tenant(tenant.metadata.key().1));
             reads.extend(kept.map(|kept| Read::Object(kept.metadata.key())));
         }
-        self.of_claims(graph, graph.database_claims(database), reads);
+        self.add_claim_reads(graph, graph.database_claims(database), reads);
     }
 
     /// Adds the reads that confirm a conflict over a database or role name: the name's Lease, and the other Database that
     /// holds the Lease.
     ///
     /// A name that looks free in the cache normally needs no read. If it is in fact taken, creating the Lease fails.
-    fn of_claims(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
+    fn add_claim_reads(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = if claim.state == ClaimState::Held { None } else { graph.lease(&claim.lease) };
             if self.is_invalidated || foreign.is_some() {

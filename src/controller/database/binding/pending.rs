@@ -38,14 +38,16 @@ impl PendingChange {
         }
     }
 
-    /// Appends the note. It is more urgent than `message`, which gives up its command and its end if necessary.
+    /// Appends the note to `message`. The note is more urgent, so `message` is truncated if both do not fit. If both have a
+    /// shell command, only the note's is kept.
     pub(super) fn append_to(&self, message: &mut String) {
         let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE_SEPARATOR.len() + self.note.len());
         *message = commands::cut(commands::yield_to(std::mem::take(message), &self.note), room);
         message.extend([NOTE_SEPARATOR, &self.note]);
     }
 
-    /// Adds the condition, with its transition time from `stored`. Ready stays the first condition.
+    /// Adds the condition PasswordChangePending to `conditions`, with its transition time from `stored`. Ready stays the
+    /// first condition.
     pub(super) fn record(
         self,
         conditions: &mut Vec<Condition>,
@@ -65,6 +67,7 @@ impl PendingChange {
     }
 }
 
+/// The condition PasswordChangePending, if it is set.
 pub(super) fn find(conditions: &[Condition]) -> Option<&Condition> {
     conditions.iter().find(|condition| condition.type_ == TYPE)
 }
@@ -78,7 +81,7 @@ pub(super) fn plain_message(conditions: &[Condition]) -> String {
     plain.unwrap_or(message).to_owned()
 }
 
-/// Removes the condition, and its note from the Ready message.
+/// Removes the condition PasswordChangePending, and its note from the Ready message.
 pub(super) fn remove(conditions: &mut Vec<Condition>) {
     let plain = plain_message(conditions);
     conditions.retain(|condition| condition.type_ != TYPE);

@@ -74,10 +74,10 @@ fn write(step: StepName, metadata: &Metadata, status: Status) -> Step {
 
 /// The desired ServerReachable condition of a bound Tenant, or `None` if `observation` does not show whether the server is
 /// up.
-fn reachable(observation: &Observation) -> Option<Wanted<'static>> {
+fn reachability_condition(observation: &Observation) -> Option<Wanted<'static>> {
     let (status, reason, message) = match observation {
         Observation::Unreachable { message } => {
-            (ConditionStatus::False, ReachabilityReason::ServerUnreachable.as_str(), texts::foreign(message))
+            (ConditionStatus::False, ReachabilityReason::ServerUnreachable.as_str(), texts::sanitize(message))
         }
         // These results can only come from a server that responded.
         Observation::Verified { .. }
@@ -116,7 +116,7 @@ impl Tenant {
         now: Timestamp,
     ) -> Step {
         let generation = self.metadata.generation;
-        let wanted = [ready.wanted(TenantReason::as_str)].into_iter().chain(reachable(server));
+        let wanted = [ready.wanted(TenantReason::as_str)].into_iter().chain(reachability_condition(server));
         let status = PostgreSQLTenantStatus {
             observed_generation: Some(generation),
             phase: Some(phase.as_str().to_owned()),

@@ -52,30 +52,12 @@ pub(super) fn record_on_database(database: &Database) -> Option<Step> {
     Some(database.write_status(StepName::RecordRequest, status))
 }
 
-/// The steps, in order, by which a deleted Tenant hands its `revoke` over to its Database. The Tenant may disappear at any
-/// time, so the Database gets the request first. A request that the Tenant has recorded is therefore complete once the
-/// Database has none pending.
-enum Handover {
-    MoveToDatabase,
-    RecordOnTenant,
-    AwaitRevocation,
-    ReportDone,
-}
-
-impl Handover {
-    const fn next(is_on_tenant: bool, is_on_database: bool) -> Self {
-        if is_on_tenant {
-            if is_on_database { Self::AwaitRevocation } else { Self::ReportDone }
-        } else if is_on_database {
-            Self::RecordOnTenant
-        } else {
-            Self::MoveToDatabase
-        }
-    }
-}
-
-/// The next write for a `revoke` on a Tenant whose release is recorded, if one is needed.
-pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Step> {
+/// Passes the `revoke` request of a terminating Tenant to its Database, so that the password is revoked even if the Tenant
+/// disappears. Applies once the Database's `status.release` records the deletion.
+///
+/// Each call plans one status write, or returns `None` if there is none to make. The request goes to the Database first, and
+/// then into the Tenant's status. So a request that only the Tenant still lists has been carried out.
+pub(super) fn hand_over_revocation(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     if !tenant.awaits_revocation() {
         return None;
     }
@@ -83,16 +65,21 @@ pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Ste
     let mut carrying = graph.carrying(&tenant.metadata.uid);
     let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
     let mut status = tenant.status.clone();
-    let is_recorded = status.pending_requests.revoke.as_ref() == Some(&value);
-    match Handover::next(is_recorded, database.pending_requests().revoke.is_some()) {
-        Handover::MoveToDatabase => {
-            let pending_requests = after_release(database, Some(tenant));
+    let is_on_tenant = status.pending_requests.revoke.as_ref() == Some(&value);
+    let is_on_database = database.pending_requests().revoke.is_some();
+    match (is_on_tenant, is_on_database) {
+        // 1. Copy the request to the Database.
+        (false, false) => {
+            let pending_requests = pending_after_release(database, Some(tenant));
             let status = PostgreSQLDatabaseStatus { pending_requests, ..database.status.clone() };
             return Some(database.write_status(StepName::RecordRequest, status));
         }
-        Handover::RecordOnTenant => status.pending_requests.revoke = Some(value),
-        Handover::AwaitRevocation => return None,
-        Handover::ReportDone => {
+        // 2. Record it on the Tenant.
+        (false, true) => status.pending_requests.revoke = Some(value),
+        // 3. Wait for the Database's reconcile to revoke the password.
+        (true, true) => return None,
+        // 4. Report on the Tenant that the revocation is done.
+        (true, false) => {
             let owner = || LoginStatus { username: database.login_role.clone(), ..LoginStatus::default() };
             status.login.get_or_insert_with(owner).revoked = Some(value);
             status.pending_requests.revoke = None;
@@ -104,8 +91,9 @@ pub(super) fn record_after_release(tenant: &Tenant, graph: &Graph) -> Option<Ste
 /// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
 ///
 /// A pending `revoke` request of the Tenant is moved to the Database, so that the password is still revoked after the Tenant
-/// is gone. The moved request uses the Tenant's UID as its value, and a repeated one its resourceVersion too.
-pub(super) fn after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
+/// is gone. A request needs a value that differs from the last completed one. That is the Tenant's UID, with its
+/// resourceVersion appended if the UID was used before.
+pub(super) fn pending_after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
     let revoke = tenant.map(|Tenant { metadata: Metadata { uid, resource_version, .. }, .. }| {
         let is_repeated = database.status.revocation.as_ref().is_some_and(|last| last.starts_with(uid));

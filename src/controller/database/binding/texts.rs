@@ -26,7 +26,7 @@ use crate::controller::database::objects::{Database, Target, Tenant};
 use crate::rules::{commands, text};
 
 /// The maximum number of bytes to quote from a server's message.
-const FOREIGN_BYTES: usize = 512;
+const QUOTE_BYTES: usize = 512;
 /// The maximum number of object names that one message lists.
 const NAMES: usize = 5;
 
@@ -54,12 +54,12 @@ impl Conflict<'_> {
 }
 
 /// Sanitizes external text: replaces control characters and truncates it.
-pub(super) fn foreign(message: &str) -> String {
-    foreign_within(message, FOREIGN_BYTES)
+pub(super) fn sanitize(message: &str) -> String {
+    sanitize_within(message, QUOTE_BYTES)
 }
 
 /// Replaces control characters in external text, and truncates it to `limit` bytes.
-pub(super) fn foreign_within(message: &str, limit: usize) -> String {
+pub(super) fn sanitize_within(message: &str, limit: usize) -> String {
     let plain: String =
         message.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
     commands::cut(plain, limit)
@@ -97,6 +97,8 @@ pub(super) fn secret_name_is_taken(wanted: &WantedSecret) -> String {
     )
 }
 
+/// The message for a Tenant that was restored from a backup before its Database. `unused` was created for it in the
+/// meantime.
 pub(super) fn superseded(unused: &str) -> String {
     format!(
         "A former PostgreSQLTenant of this name already has a PostgreSQLDatabase. Covenant is therefore deleting {}, which \
@@ -186,19 +188,19 @@ pub(super) fn claim_lost_when_bound(claim: &Claim<'_>, lost: &Database) -> Strin
 }
 
 /// The message for when the references between a Tenant and its Database contradict each other. `recorded` is the Database
-/// in the Tenant's `status.databaseRef`, and `carrying` lists the Databases whose `spec.tenantRef` names the Tenant.
-pub(super) fn records_of_tenant(recorded: Option<&str>, carrying: Vec<&str>) -> String {
+/// in the Tenant's `status.databaseRef`, and `assigned` lists the Databases whose `spec.tenantRef` names the Tenant.
+pub(super) fn records_of_tenant(recorded: Option<&str>, assigned: Vec<&str>) -> String {
     let recorded = recorded.map_or_else(|| "no PostgreSQLDatabase".to_owned(), database);
-    let carrying = if carrying.is_empty() {
+    let assigned = if assigned.is_empty() {
         "no PostgreSQLDatabase".to_owned()
     } else {
-        format!("PostgreSQLDatabase {}", text::listed(carrying.into_iter(), NAMES))
+        format!("PostgreSQLDatabase {}", text::listed(assigned.into_iter(), NAMES))
     };
     Conflict {
         target: "the right database",
         step: "identify",
         sure: &format!(
-            "status.databaseRef of this tenant names {recorded}, and spec.tenantRef of {carrying} names this tenant. Nothing \
+            "status.databaseRef of this tenant names {recorded}, and spec.tenantRef of {assigned} names this tenant. Nothing \
              is delivered or created"
         ),
         unsure: "which field is right",
@@ -240,7 +242,8 @@ pub(super) fn identity_changed(instance: &str) -> String {
     )
 }
 
-/// Adapts a Database's `message` about its password for the team of `tenant`, which may not make requests on a Database.
+/// Adapts a Database's `message` for the team of `tenant`. The team may not run commands on a Database, so the command to
+/// revoke the password is replaced by the same command for the Tenant.
 pub(super) fn for_team(message: &str, tenant: &Tenant) -> String {
     if tenant.status.binding.is_some()
         && let Some(database) = tenant.recorded_database()
@@ -257,7 +260,7 @@ pub(super) fn for_team(message: &str, tenant: &Tenant) -> String {
 
 /// The message for a write that the API server refused. `what` names the step, and `message` is the API server's error.
 pub(super) fn refused(what: &str, message: &str) -> String {
-    format!("{what} was refused: {}. Covenant retries.", foreign(message))
+    format!("{what} was refused: {}. Covenant retries.", sanitize(message))
 }
 
 pub(super) const TIMED_OUT: &str = "A write to the API server timed out, probably because an admission webhook is slow or \
@@ -321,12 +324,13 @@ pub(super) fn delivered(secret: &str) -> String {
 pub(super) const PASSWORD_NOT_DELIVERED: &str =
     "The password was replaced on the server, and the new one is not in the Secret yet. Covenant retries.";
 
-/// `cause` says why the last attempt has failed, if there was one.
+/// The message for a Tenant whose old password was disabled before a new one works. `cause` is the last attempt's error, if
+/// any.
 pub(super) fn login_ended(cause: Option<&str>) -> String {
     let text =
         "Covenant has disabled the old password, and has not logged in with a new one yet. Covenant retries.";
     match cause {
-        Some(cause) => format!("{text} The last attempt failed: {}", foreign(cause)),
+        Some(cause) => format!("{text} The last attempt failed: {}", sanitize(cause)),
         None => text.to_owned(),
     }
 }

@@ -62,7 +62,7 @@ impl Database {
     ///
     /// Both steps are unsafe if a Tenant still refers to the Database, and a stale cache could miss that Tenant. So the
     /// caller must first list such Tenants from the API server.
-    pub(crate) const fn may_change_hands(&self) -> bool {
+    pub(crate) const fn may_be_assigned_or_removed(&self) -> bool {
         self.tenant_ref.is_none() || self.metadata.is_deleting
     }
 

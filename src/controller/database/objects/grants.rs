@@ -53,8 +53,9 @@ impl Tenant {
 }
 
 impl Database {
-    /// Whether the Database was re-opened, and neither it nor its new `tenant` has completed a revocation since the release.
-    /// A rotation is not enough, because a session that outlives it can set the old password again.
+    /// Whether a former team may still have access: the Database was re-opened for other Tenants, and no revocation has been
+    /// completed on it or on its new `tenant` since. A rotation is not enough, because a session that stays open can set the
+    /// old password again.
     pub(crate) fn needs_revocation(&self, tenant: Option<&Tenant>) -> bool {
         let is_inherited = match self.status.former_password.as_deref() {
             Some(word) => word != REVOKED,

@@ -60,11 +60,11 @@ impl Tenant {
                 Target::Invalid
             }
         };
-        let mut fault = fault(findings);
+        let mut fault = join_errors(findings);
         if fault.is_none() && target == Target::Invalid {
             fault = Some("spec: Invalid value: names no target".to_owned());
         }
-        let status: PostgreSQLTenantStatus = status(object);
+        let status: PostgreSQLTenantStatus = parse_status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
@@ -99,7 +99,7 @@ impl Database {
             name: text(tenant.name),
             uid: text(tenant.uid),
         });
-        let status: PostgreSQLDatabaseStatus = status(object);
+        let status: PostgreSQLDatabaseStatus = parse_status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Database, object)?,
             instance: text(effective.instance),
@@ -117,7 +117,7 @@ impl Database {
                 ReclaimPolicy::Retain
             },
             tenant_ref,
-            fault: fault(findings),
+            fault: join_errors(findings),
             confirmed_instance: annotation(object, names::CONFIRMED_INSTANCE_ANNOTATION),
             requests: status.requests(object),
             unrecorded: Requests::default(),
@@ -138,12 +138,12 @@ impl Instance {
             findings.warnings().filter(|finding| finding.rule == RuleId::InstanceInsecureTransport);
         Some(Self {
             metadata: Metadata::of_object(Resource::Instance, object)?,
-            fault: fault(findings),
+            fault: join_errors(findings),
             note: notes.next().map(Finding::line),
             spec: object.get("spec").and_then(|spec| Deserialize::deserialize(spec).ok()).unwrap_or_default(),
             own_database: EffectiveInstance::of_object(object).database.to_owned(),
             confirmed_server: annotation(object, names::CONFIRMED_SERVER_ANNOTATION),
-            status: status(object),
+            status: parse_status(object),
         })
     }
 }
@@ -156,11 +156,13 @@ pub(crate) fn annotation(object: &Value, name: &str) -> Option<String> {
     raw::text(object.pointer("/metadata/annotations"), name).map(str::to_owned)
 }
 
-fn fault(findings: &Findings) -> Option<String> {
+/// The validation errors as one message, or `None` if there are none.
+fn join_errors(findings: &Findings) -> Option<String> {
     findings.has_errors().then(|| findings.errors().map(Finding::line).collect::<Vec<_>>().join("; "))
 }
 
-fn status<S: DeserializeOwned + Default>(object: &Value) -> S {
+/// Parses the object's status. A missing or malformed status is read as empty.
+fn parse_status<S: DeserializeOwned + Default>(object: &Value) -> S {
     object.get("status").and_then(|status| S::deserialize(status).ok()).unwrap_or_default()
 }
 

@@ -1,7 +1,7 @@
 //! Plans for a Database that is being deleted. The finalizer stays while a Tenant uses the Database. After that, the data is
 //! dropped if the reclaim policy says so, and the finalizer is removed.
 
-use super::{Planner, TenantState, record_release, releasing, removal};
+use super::{Planner, TenantState, record_release, releasing_status, removal};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::{DatabasePhase, TenantPhase};
@@ -14,6 +14,8 @@ use crate::controller::database::binding::texts;
 use crate::controller::database::duties::{Cause, DROP_STARTED, Duty, Server, started_message};
 use crate::controller::database::objects::Tenant;
 
+/// Plans the next step for a Database that is being deleted. The deletion is blocked while a Tenant uses or may use the
+/// Database, unless Covenant's CRDs are being deleted too. After that, `finalize` drops or retains the data.
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
@@ -25,23 +27,23 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Crds::Installed | Crds::Unreadable => {}
     }
     let Some(tenant) = &database.tenant_ref else {
-        return if planner.has_referrers() { blocked(planner) } else { finalize(planner) };
+        return if planner.has_referrers() { report_deletion_blocked(planner) } else { finalize(planner) };
     };
     let tenant_state = planner.tenant_state(&tenant.uid);
     let is_released = database.release_of(&tenant.uid).is_some();
     if is_released && matches!(tenant_state, TenantState::Deleting(_)) {
-        let (phase, ready) = releasing(tenant, database, database.awaits_drop());
-        return planner.stay(phase, ready);
+        let (phase, ready) = releasing_status(tenant, database, database.awaits_drop());
+        return planner.report_status(phase, ready);
     }
     if planner.has_referrers() {
-        return blocked(planner);
+        return report_deletion_blocked(planner);
     }
-    let was_begun = database.has_provisioning_record() && !database.is_import();
+    let may_have_data = database.has_provisioning_record() && !database.is_import();
     match tenant_state {
-        TenantState::Live(_) | TenantState::Deleting(_) if was_begun => blocked(planner),
-        TenantState::Live(live) if may_be_bound_to_it(planner, live) => blocked(planner),
+        TenantState::Live(_) | TenantState::Deleting(_) if may_have_data => report_deletion_blocked(planner),
+        TenantState::Live(live) if may_be_bound_to_it(planner, live) => report_deletion_blocked(planner),
         TenantState::Live(live) if !has_acknowledged_deletion(live) => Step::Idle,
-        TenantState::Gone if was_begun && !is_released => {
+        TenantState::Gone if may_have_data && !is_released => {
             record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
         TenantState::Live(_) | TenantState::Deleting(_) | TenantState::Gone => finalize(planner),
@@ -49,13 +51,13 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
 }
 
 /// Reports that the deletion is blocked, because a Tenant uses or may use the Database.
-fn blocked(planner: &Planner<'_>) -> Step {
+fn report_deletion_blocked(planner: &Planner<'_>) -> Step {
     let mut tenants: Vec<TenantRef> =
         planner.graph.referrers(planner.database).map(Tenant::identity).collect();
     if tenants.is_empty() {
         tenants.extend(planner.database.tenant_ref.clone());
     }
-    planner.stay(
+    planner.report_status(
         DatabasePhase::Deleting,
         Ready::no(DatabaseReason::DeletionBlocked, texts::deletion_blocked(&tenants, planner.database)),
     )
@@ -95,10 +97,10 @@ fn finalize(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let is_uninstalling = planner.context.crds == Crds::Deleted;
     if database.is_to_be_dropped() && !is_uninstalling {
-        return dropped(planner);
+        return plan_drop(planner);
     }
     if database.has_started_drop() {
-        return stopped(planner);
+        return plan_cancelled_drop(planner);
     }
     if !database.has_provisioning_record() && !database.is_import() {
         if is_known_to_be_empty(planner) {
@@ -110,8 +112,9 @@ fn finalize(planner: &Planner<'_>) -> Step {
     removal::plan(planner, Some(texts::retained(database)))
 }
 
-/// Whether a Database without a record of provisioning cannot have lost that record in a restore from backup. A restore
-/// would have changed the UID of the Tenant that it was created for.
+/// Whether a Database whose status shows no provisioning really has nothing on the server. A restore from backup can erase
+/// the status, so this rules a restore out: the UID in the Database's name must still be its Tenant's, and the annotation
+/// `credential-uid` must be absent.
 fn is_known_to_be_empty(planner: &Planner<'_>) -> bool {
     let database = planner.database;
     let has_first_tenant =
@@ -122,23 +125,26 @@ fn is_known_to_be_empty(planner: &Planner<'_>) -> bool {
 }
 
 /// Removes the finalizer if the drop has finished.
-fn finished(planner: &Planner<'_>) -> Option<Step> {
+fn remove_finalizer_if_dropped(planner: &Planner<'_>) -> Option<Step> {
     let Observation::Dropped { kept_role, kept_database } = &planner.context.observation else { return None };
     let has_kept = kept_role.is_some() || *kept_database;
     let kept = has_kept.then(|| texts::not_dropped(planner.database, kept_role.as_deref(), *kept_database));
     Some(removal::plan(planner, kept))
 }
 
-/// Ends a drop that was given up after its start. If the server answers, first looks at what is left.
-fn stopped(planner: &Planner<'_>) -> Step {
+/// Finishes the deletion of a Database whose drop had started, and was then cancelled, usually with the `abandon`
+/// annotation. Before the finalizer is removed, the backend is asked what is left on the server, so that the Event can
+/// report it. For an abandoned Database, `Act::Drop` makes that request.
+fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    if let Some(end) = finished(planner) {
+    if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
-    let can_look = database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
+    let can_inspect =
+        database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
     let left = match planner.server {
-        Server::Due if can_look => return Step::Act(Act::Drop),
-        Server::Unusable(_) if can_look && planner.context.observation == Observation::NotYet => {
+        Server::Due if can_inspect => return Step::Act(Act::Drop),
+        Server::Unusable(_) if can_inspect && planner.context.observation == Observation::NotYet => {
             return Step::Idle;
         }
         Server::Checked(duties) if let Some(Cause::Abandoned(left)) = duties.cause(Duty::Drop) => {
@@ -150,20 +156,20 @@ fn stopped(planner: &Planner<'_>) -> Step {
 }
 
 /// Plans the drop, or reports why it cannot proceed. Removes the finalizer once the drop has finished.
-fn dropped(planner: &Planner<'_>) -> Step {
+fn plan_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let stay = |reason, message: String| report_drop(planner, Ready::no(reason, message), false);
-    let waits = |reason, cause: &str| stay(reason, texts::drop_waits(cause, database));
+    let report = |reason, message: String| report_drop(planner, Ready::no(reason, message), false);
+    let waits = |reason, cause: &str| report(reason, texts::drop_waits(cause, database));
     if planner.context.crds != Crds::Installed {
         let message = texts::with_drop_warning(true, texts::CRDS_UNREADABLE);
-        return stay(DatabaseReason::DeletionBlocked, message).or_wait();
+        return report(DatabaseReason::DeletionBlocked, message).or_wait();
     }
-    if let Some(end) = finished(planner) {
+    if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
     let observation = &planner.context.observation;
     if *observation == Observation::NotObserved {
-        return stay(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
+        return report(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
     }
     if let Err(blocker) = planner.instance() {
         return waits(blocker.reason, &blocker.message);

@@ -20,7 +20,11 @@ use crate::controller::database::duties::{
 use crate::controller::database::objects::{Database, REVOKED};
 use crate::controller::database::server::Exposure;
 
-/// The next step for a Database, and what the backend may do if that step calls it.
+/// Plans the next step for a Database, and returns it with the `Scope` that limits what the backend may do.
+///
+/// `plan_by_state` plans binding, provisioning and deletion. This function adds the *duties*, the work on the server that is
+/// owed in every state, such as a revocation. A duty that can run takes precedence over a write, and a blocked one is noted
+/// in the status.
 pub(crate) fn plan(
     database: &Database,
     graph: &Graph,
@@ -34,15 +38,15 @@ pub(crate) fn plan(
     }
     let planner = Planner { database, graph, context, server, exposure, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
-    let is_concerned = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
-    let untrusted = if is_concerned { planner.instance().err() } else { None };
+    let needs_server = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
+    let untrusted = if needs_server { planner.instance().err() } else { None };
     let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
     let duties = duties::list(&cluster, server);
 
-    let mut plain = without_notes(database, &duties);
+    let mut prepared = prepare_for_planning(database, &duties);
     let planner = Planner { duties: &duties, ..planner };
-    grants::record(&planner, &mut plain);
-    let planner = Planner { database: &plain, ..planner };
+    grants::update_status(&planner, &mut prepared);
+    let planner = Planner { database: &prepared, ..planner };
     let step = plan_by_state(&planner);
     match step {
         Step::Act(Act::Drop) => return (step, Scope::Drop(DropCause::Deletion)),
@@ -55,39 +59,45 @@ pub(crate) fn plan(
     if duties.next().is_some() || is_check_due {
         return (Step::Act(Act::Provision), Scope::Access);
     }
-    (with_notes(step, database, &plain.status, &notes(&cluster, &duties), now), Scope::Access)
+    let notes = blocked_password_changes(&cluster, &duties);
+    (add_notes_to_step(step, database, &prepared.status, &notes, now), Scope::Access)
 }
 
-/// The Database as the planners of the states see it: with the answered requests in its status, and without the notes about
-/// blocked ones.
-fn without_notes<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
-    let mut plain = Cow::Borrowed(database);
+/// Returns the Database with its status prepared for `plan_by_state`. The `rotate` and `revoke` requests that the backend
+/// has completed (`duties.answered`) are marked as done. The note about blocked requests is removed; the caller adds it
+/// again if it still applies.
+fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
+    let mut prepared = Cow::Borrowed(database);
     if pending::find(&database.status.conditions).is_some() {
-        pending::remove(&mut plain.to_mut().status.conditions);
+        pending::remove(&mut prepared.to_mut().status.conditions);
     }
     if database.message().is_some()
         && let Some(answered) = &duties.answered
     {
         let pending = database.pending_requests();
         if pending.rotate.is_some() && pending.rotate == answered.rotate {
-            plain.to_mut().status.rotation = pending.rotate;
+            prepared.to_mut().status.rotation = pending.rotate;
         }
         if pending.revoke.is_some() && pending.revoke == answered.revoke {
-            let status = &mut plain.to_mut().status;
+            let status = &mut prepared.to_mut().status;
             status.revocation = pending.revoke;
             if database.awaits_revocation() && (status.release.is_some() || status.last_release.is_some()) {
                 status.former_password = Some(REVOKED.to_owned());
             }
         }
         if database.status.login_was_open {
-            plain.to_mut().status.login_was_open = false;
+            prepared.to_mut().status.login_was_open = false;
         }
     }
-    plain
+    prepared
 }
 
-/// The blocked duties that the Ready message must name, with their causes.
-fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(PasswordChangeReason, &'a str)> {
+/// Lists the password changes that are blocked, each with its cause, for the Ready message: a revocation or else a new
+/// password, and disabling the old role after a rotation.
+fn blocked_password_changes<'a>(
+    cluster: &ClusterView<'_>,
+    duties: &'a Duties,
+) -> Vec<(PasswordChangeReason, &'a str)> {
     let is_blocked = |duty| cluster.asks_for(duty) && !duties.is_done(duty);
     let cause = |duty| duties.cause(duty).map_or("", Cause::message);
     let mut notes = Vec::new();
@@ -105,11 +115,14 @@ fn notes<'a>(cluster: &ClusterView<'_>, duties: &'a Duties) -> Vec<(PasswordChan
     notes
 }
 
-/// Adds `notes` to the status that `step` writes. If it writes none, first brings the stored status up to date from `plain`.
-fn with_notes(
+/// Makes sure that `notes` about blocked password changes reach the Database's status.
+///
+/// If `step` writes the status, the notes are added to that write. Otherwise, a write of `prepared` (the up-to-date status
+/// without notes) with the notes replaces `step`, unless it would change nothing. Removing the finalizer is never delayed.
+fn add_notes_to_step(
     mut step: Step,
     stored: &Database,
-    plain: &PostgreSQLDatabaseStatus,
+    prepared: &PostgreSQLDatabaseStatus,
     notes: &[(PasswordChangeReason, &str)],
     now: Timestamp,
 ) -> Step {
@@ -123,7 +136,7 @@ fn with_notes(
             change.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);
         }
     };
-    if notes.is_empty() && *plain == stored.status {
+    if notes.is_empty() && *prepared == stored.status {
         return step;
     }
     if let Step::Write(write) = &mut step {
@@ -135,7 +148,7 @@ fn with_notes(
             return if **status == stored.status { Step::Idle } else { step };
         }
     }
-    let mut status = plain.clone();
+    let mut status = prepared.clone();
     add(&mut status);
     match stored.write_status(StepName::ReportStatus, status) {
         Step::Idle => step,

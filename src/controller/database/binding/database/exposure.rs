@@ -7,7 +7,11 @@ use crate::controller::database::binding::observation::Observation;
 use crate::controller::database::server::Exposure;
 use crate::rules::commands;
 
-/// The notes of an Available or Bound Database, except the one about PUBLIC.
+/// The warnings of an Available or Bound Database about access that Covenant has not granted. The caller adds the one about
+/// PUBLIC.
+///
+/// While the Database has its first Tenant, other roles that can connect are listed only after a revocation, or if the
+/// access of an imported role could not be checked.
 pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
     let Some(exposure) = planner.exposure else { return Vec::new() };
     let database = planner.database;
@@ -21,8 +25,9 @@ pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
     notes
 }
 
-/// The notes of a Released Database. Only a reading from after the release replaces the stored ones, so they outlast an outage
-/// and a restart of the controller.
+/// The warnings of a Released Database about who else can connect to it. They come from the last check, if that succeeded
+/// after the Tenant was deleted. Otherwise the warnings in the stored message are kept, so that an outage or a restart of
+/// the controller does not erase them.
 pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
     if let Some(exposure) = planner.exposure
         && !exposure.had_tenant
@@ -42,7 +47,8 @@ pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
     notes
 }
 
-/// Whether a check has failed that will be repeated, and can then remove the note about its failure.
+/// Whether the last attempt to find out who else can connect has failed. False for an imported, unverified or lost database:
+/// no later check would remove the warning about the failure.
 fn has_check_failed(planner: &Planner<'_>) -> bool {
     if planner.database.is_import() || planner.database.status.identity.is_none() {
         return false;

@@ -13,7 +13,7 @@ const ENDING: &str = DatabaseCondition::GrantsEnding.as_str();
 
 /// Brings `status.hasGrants`, `status.guestRoles` and the condition GrantsEnding of `database` up to date. Only a check of the
 /// server changes the two fields.
-pub(super) fn record(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
+pub(super) fn update_status(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
     if database.status.identity.is_some()
         && let Some(report) = &planner.duties.grants
     {
@@ -22,7 +22,7 @@ pub(super) fn record(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
         status.guest_roles =
             if report.has_grants { report.list.recorded.iter().cloned().collect() } else { Vec::new() };
     }
-    let wanted = ending(planner);
+    let wanted = grants_ending_condition(planner);
     if wanted.as_ref() != database.status.conditions.iter().find(|stored| stored.type_ == ENDING) {
         let conditions = &mut database.to_mut().status.conditions;
         conditions.retain(|stored| stored.type_ != ENDING);
@@ -30,7 +30,9 @@ pub(super) fn record(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
     }
 }
 
-fn ending(planner: &Planner<'_>) -> Option<Condition> {
+/// The condition GrantsEnding, which says why another Tenant's access to this database could not be revoked yet. `None` if
+/// no such revocation is blocked.
+fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
     let Planner { database, duties, .. } = *planner;
     let cause = duties.cause(Duty::EndGrants)?;
     let reason = match duties.obstacle(Duty::EndGrants) {

@@ -21,6 +21,9 @@ use crate::controller::database::binding::step::{EventReason, Operation, Step, S
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::{Database, Tenant};
 
+/// Plans the next write for a Database with the `hand-back` annotation, which asks to give it to a recreated Tenant of the
+/// same name. That takes three writes: record the new Tenant in the status, remove the old `spec.tenantRef`, and set the new
+/// one. If no Tenant qualifies, the annotation is only removed.
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let write = |step, tenant_ref| {
@@ -46,7 +49,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         && is_released(planner)
         && !database.was_never_provisioned()
     {
-        return begin(planner, &tenant.identity());
+        return begin_hand_back(planner, &tenant.identity());
     }
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
     // A Tenant is using this Database, so the `hand-back` annotation probably came from `kubectl annotate --all`. Remove the
@@ -83,7 +86,8 @@ fn is_released(planner: &Planner<'_>) -> bool {
         && claims.is_some_and(|claims| claims.iter().all(|claim| claim.state == ClaimState::Held))
 }
 
-/// Whether only the last two writes of a hand-back are left. They depend on no other Tenant or Database.
+/// Whether the status already records the recreated Tenant that the `hand-back` annotation gives this Database to. The
+/// remaining writes only replace `spec.tenantRef`, and depend on no other Tenant or Database.
 pub(crate) fn is_hand_back_accepted(database: &Database) -> bool {
     database.wants_hand_back && !database.metadata.is_deleting && accepted_tenant(database).is_some()
 }
@@ -99,7 +103,9 @@ fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     is_under_way.then_some(new)
 }
 
-fn begin(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
+/// Plans the first write of giving a Released Database to the recreated `tenant`: records that Tenant and `handBackPending`
+/// in the status.
+fn begin_hand_back(planner: &Planner<'_>, tenant: &TenantRef) -> Step {
     let database = planner.database;
     let mut fields =
         PostgreSQLDatabaseStatus { hand_back_pending: Some(true), ..status_with_tenant(database, tenant) };

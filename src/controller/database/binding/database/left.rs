@@ -20,7 +20,7 @@ use crate::controller::database::objects::Database;
 /// needed.
 ///
 /// To save a second write, this also sets the Database's phase and Ready condition.
-pub(crate) fn binding_left(
+pub(crate) fn restore_tenant_record(
     database: &Database,
     tenant: &TenantRef,
     graph: &Graph,

@@ -11,48 +11,54 @@ use crate::controller::database::binding::step::{EventReason, Step, StepName, re
 use crate::controller::database::binding::texts;
 use crate::controller::database::duties::{ClusterView, Duty, Scope, Server, Spared};
 
-/// `kept` says what stays on the server. The Event repeats it, and adds each duty that was given up.
+/// Removes the finalizer of a deleted Database, or reports why that must wait. `kept` describes what stays on the server,
+/// for the final Event.
 pub(super) fn plan(planner: &Planner<'_>, kept: Option<String>) -> Step {
-    match blocker(planner) {
-        Some(message) => {
-            planner.stay(DatabasePhase::Deleting, Ready::no(DatabaseReason::DeletionBlocked, message))
-        }
-        None => remove(planner, EventReason::DatabaseRetained, kept),
+    match explain_blocked_deletion(planner) {
+        Some(message) => planner
+            .report_status(DatabasePhase::Deleting, Ready::no(DatabaseReason::DeletionBlocked, message)),
+        None => remove_finalizer_with_event(planner, EventReason::DatabaseRetained, kept),
     }
 }
 
-/// Ends a deletion with the policy Delete as one with Retain. Waiting instead would drop the data as soon as the other
-/// Database is deleted, even with Retain.
+/// Finishes a deletion without dropping the data, despite the policy Delete, because another Database object names the same
+/// database or role on the server.
+///
+/// The deletion does not wait for the other Database to go: deleting that one would then trigger this drop, even if its own
+/// policy is Retain.
 pub(super) fn plan_spared(planner: &Planner<'_>, spared: &Spared) -> Step {
     let Planner { database, duties, .. } = *planner;
-    let report = |reason, message| planner.stay(DatabasePhase::Deleting, Ready::no(reason, message));
-    if let Some(blocker) = blocker(planner) {
+    let report = |reason, message| planner.report_status(DatabasePhase::Deleting, Ready::no(reason, message));
+    if let Some(blocker) = explain_blocked_deletion(planner) {
         return report(DatabaseReason::ConflictOnDelete, texts::spared_for_now(spared, &blocker));
     }
     // The status has warned the team of the drop, and a foreign finalizer may keep it in view. So correct it first.
     let message = texts::spared(database, spared, duties.is_data_gone);
     let event = texts::spared_event(&message, spared);
     match report(DatabaseReason::Conflict, message) {
-        Step::Idle => remove(planner, EventReason::Conflict, Some(event)),
+        Step::Idle => remove_finalizer_with_event(planner, EventReason::Conflict, Some(event)),
         write => write,
     }
 }
 
-/// The message for a deletion that must wait.
-fn blocker(planner: &Planner<'_>) -> Option<String> {
+/// Says why the finalizer must stay: a revocation is unfinished on a reachable server, or other Tenants still have access.
+/// Returns `None` if nothing blocks the deletion, if the `abandon` annotation is set, or if the CRDs are being deleted.
+fn explain_blocked_deletion(planner: &Planner<'_>) -> Option<String> {
     let database = planner.database;
     if database.is_abandoned || planner.context.crds == Crds::Deleted {
         return None;
     }
-    if owes_revocation(planner) && server_answers(planner) {
+    if has_unfinished_revocation(planner) && is_server_reachable(planner) {
         return Some(texts::deletion_waits_for_revocation(database));
     }
     has_grants_left(planner).then(|| texts::deletion_waits_for_grants(database))
 }
 
-fn remove(planner: &Planner<'_>, reason: EventReason, mut kept: Option<String>) -> Step {
+/// Plans the removal of the finalizer. Its Event has `kept`, which describes what stays on the server, and a warning for
+/// each password change or grant that is left unfinished. If there is nothing to say, there is no Event.
+fn remove_finalizer_with_event(planner: &Planner<'_>, reason: EventReason, mut kept: Option<String>) -> Step {
     let Planner { database, duties, .. } = *planner;
-    if owes_revocation(planner) {
+    if has_unfinished_revocation(planner) {
         let has_closed_logins = duties.is_done(Duty::Revoke) && database.status.identity.is_some();
         kept = Some(texts::revocation_given_up(kept.as_deref(), has_closed_logins));
     } else if may_be_locking_out(planner) {
@@ -73,11 +79,14 @@ const fn is_dropped(planner: &Planner<'_>) -> bool {
     matches!(planner.context.observation, Observation::Dropped { .. })
 }
 
+/// Whether the database still exists, and other Tenants' access to it has yet to be revoked.
 fn has_grants_left(planner: &Planner<'_>) -> bool {
     !is_dropped(planner) && !planner.duties.is_done(Duty::EndGrants)
 }
 
-fn owes_revocation(planner: &Planner<'_>) -> bool {
+/// Whether a requested revocation has yet to end the old access or to set a new password. False for a database that was
+/// dropped, imported or never provisioned.
+fn has_unfinished_revocation(planner: &Planner<'_>) -> bool {
     let Planner { database, graph, duties, now, .. } = *planner;
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
     cluster.asks_for(Duty::Revoke)
@@ -87,8 +96,9 @@ fn owes_revocation(planner: &Planner<'_>) -> bool {
         && !database.is_import()
 }
 
-/// Whether a re-opening, or `rotate` without a Tenant, may be half done. Each disables the owner until its new password is set.
-/// Unlike a revocation, neither delays the deletion.
+/// Whether Covenant may be halfway through locking the former team out of a retained database. That happens when the
+/// Database is re-opened for other Tenants, or gets a `rotate` request without a Tenant. Both disable the owner role until
+/// its new password is set. Unlike a revocation, neither delays the deletion, so the caller only warns.
 fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     let Planner { database, duties, now, .. } = *planner;
     if database.is_import()
@@ -106,7 +116,9 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     is_reopening || is_rotating
 }
 
-fn server_answers(planner: &Planner<'_>) -> bool {
+/// Whether the Database's Instance is valid and still points to the recorded server, and that server is not known to be
+/// down.
+fn is_server_reachable(planner: &Planner<'_>) -> bool {
     let is_down = matches!(
         (planner.server, &planner.context.observation),
         (Server::Unusable(_), Observation::Unreachable { .. })

@@ -5,14 +5,14 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
-use super::unbound::{begin, has_frozen_names};
+use super::unbound::{begin_binding, has_frozen_names};
 use super::{Planner, differences};
 use crate::api::conditions::{DatabaseReason, TenantReason};
 use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::refs::DatabaseIdentity;
-use crate::controller::database::binding::claims::hold;
+use crate::controller::database::binding::claims::acquire_leases;
 use crate::controller::database::binding::outcome::Outcome;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{
@@ -27,20 +27,22 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     let metadata = &database.metadata;
     let fields = differences(tenant, database);
     if metadata.is_deleting {
-        return Break(deleting(planner, database, fields.is_empty()));
+        return Break(plan_for_deleting_database(planner, database, fields.is_empty()));
     }
     if !fields.is_empty() {
-        return Break(planner.pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)));
+        return Break(
+            planner.report_pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)),
+        );
     }
     if planner.graph.contradicts(database, tenant) {
-        return Break(planner.contradiction(None));
+        return Break(planner.report_reference_conflict(None));
     }
     if database.status.release.is_some() {
         // The Tenant still exists, so `status.release` is forged or left over from a former Tenant. Wait for the Database's
         // reconcile to remove it.
         return Break(Step::Idle);
     }
-    refusals(planner)?;
+    stop_if_write_failed(planner)?;
     planner.ensure_finalizer()?;
     // If the Tenant already had this Database and only lost its `status.databaseRef`, skip the phase Binding. That phase
     // would suggest that the two were never fully linked.
@@ -53,16 +55,20 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
         if let Some(claim) = planner.taken_claim()
             && !is_unprovisioned(planner, database)
         {
-            return Break(planner.name_is_taken(claim));
+            return Break(planner.report_name_taken(claim));
         }
-        return Break(begin(planner, &metadata.name, &database.database, &database.login_role));
+        return Break(begin_binding(planner, &metadata.name, &database.database, &database.login_role));
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Break(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
     }
-    trusted_instance(planner, database, if was_bound { TenantPhase::Bound } else { TenantPhase::Binding })?;
-    claims(planner, database, was_bound)?;
-    Break(complete(planner, database))
+    stop_if_instance_is_untrusted(
+        planner,
+        database,
+        if was_bound { TenantPhase::Bound } else { TenantPhase::Binding },
+    )?;
+    acquire_claims(planner, database, was_bound)?;
+    Break(complete_binding(planner, database))
 }
 
 /// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared.
@@ -81,14 +87,14 @@ fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
 }
 
 /// Stops planning if an earlier write in this reconcile was refused or admission was unavailable.
-fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
+fn stop_if_write_failed(planner: &Planner<'_>) -> ControlFlow<Step> {
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
             let phase = planner.tenant.phase().unwrap_or(TenantPhase::Pending);
             let text = texts::refused("A write that is needed to bind the tenant to its database", message);
-            Break(planner.stay(phase, TenantReason::AdmissionDenied, text).or_wait())
+            Break(planner.report_not_ready(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
-        Some(Outcome::TimedOut) => Break(planner.timed_out()),
+        Some(Outcome::TimedOut) => Break(planner.report_timeout()),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Break(Step::Wait),
         Some(Outcome::Admitted | Outcome::Changed) | None => Continue(()),
     }
@@ -96,14 +102,14 @@ fn refusals(planner: &Planner<'_>) -> ControlFlow<Step> {
 
 /// Stops planning and reports the reason if the Database's Instance is missing, was recreated, or points to a different
 /// server.
-pub(super) fn trusted_instance(
+pub(super) fn stop_if_instance_is_untrusted(
     planner: &Planner<'_>,
     database: &Database,
     phase: TenantPhase,
 ) -> ControlFlow<Step> {
     let Some(instance) = planner.graph.instance(&database.instance) else {
         let message = texts::instance_gone(&database.instance);
-        return Break(planner.stay(phase, TenantReason::InstanceNotFound, message));
+        return Break(planner.report_not_ready(phase, TenantReason::InstanceNotFound, message));
     };
     // The Database's own reconcile can also detect a recreated Instance, so check the Database's Ready reason too. That
     // status is safe to trust: a forged reason can block the Tenant, but cannot grant access.
@@ -112,7 +118,7 @@ pub(super) fn trusted_instance(
         || !database.is_on(instance);
     if is_untrusted {
         let message = texts::identity_changed(&database.instance);
-        return Break(planner.stay(phase, TenantReason::InstanceIdentityChanged, message));
+        return Break(planner.report_not_ready(phase, TenantReason::InstanceIdentityChanged, message));
     }
     Continue(())
 }
@@ -124,18 +130,18 @@ pub(super) fn trusted_instance(
 /// - Otherwise, if the Tenant's Database is still unprovisioned, that Database is deleted.
 ///
 /// - Otherwise, the Tenant returns to Pending and reports a Conflict.
-fn claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
+fn acquire_claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
-    match hold(claims, database)? {
+    match acquire_leases(claims, database)? {
         None => Continue(()),
         Some((lost, _)) if was_bound => {
             let text = texts::claim_lost_when_bound(lost, database);
-            Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, text))
+            Break(planner.report_not_ready(TenantPhase::Bound, TenantReason::Conflict, text))
         }
         Some(_) if is_unprovisioned(planner, database) => {
             Break(delete(StepName::DeleteDatabase, &database.metadata))
         }
-        Some((lost, _)) => Break(planner.name_is_taken(lost)),
+        Some((lost, _)) => Break(planner.report_name_taken(lost)),
     }
 }
 
@@ -149,11 +155,11 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
 ///
 /// The Tenant may instead have been bound already, and only lost its `status.databaseRef`. In that case the field is
 /// restored, which blocks the Database's deletion until the Tenant is deleted.
-fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
+fn plan_for_deleting_database(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(database);
     if planner.tenant.may_be_bound() {
         if planner.graph.contradicts(database, planner.tenant) {
-            return planner.contradiction(Some(TenantPhase::Bound));
+            return planner.report_reference_conflict(Some(TenantPhase::Bound));
         }
         let ready = Ready::no(TenantReason::DatabaseDeleting, message);
         return planner.report(
@@ -164,7 +170,7 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
         );
     }
     if matches_spec && let Some(claim) = planner.taken_claim() {
-        return planner.name_is_taken(claim);
+        return planner.report_name_taken(claim);
     }
     // Report DatabaseDeleting, so that the Database's reconcile knows that this Tenant will not finish the binding. The
     // phase must be Binding or Pending: any other phase would suggest that the Tenant was already bound.
@@ -172,11 +178,11 @@ fn deleting(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> S
         Some(TenantPhase::Binding) => TenantPhase::Binding,
         _ => TenantPhase::Pending,
     };
-    planner.stay(phase, TenantReason::DatabaseDeleting, message)
+    planner.report_not_ready(phase, TenantReason::DatabaseDeleting, message)
 }
 
 /// Completes the link between Tenant and Database by writing the Tenant's `status.databaseRef`.
-fn complete(planner: &Planner<'_>, database: &Database) -> Step {
+fn complete_binding(planner: &Planner<'_>, database: &Database) -> Step {
     let ready = Ready::no(TenantReason::BindingComplete, texts::binding_complete(&database.metadata.name));
     let message = ready.message.clone();
     let step =

@@ -6,7 +6,7 @@
 
 use std::ops::ControlFlow::Break;
 
-use super::bind::trusted_instance;
+use super::bind::stop_if_instance_is_untrusted;
 use super::{Planner, differences, restored, status};
 use crate::api::conditions::TenantReason;
 use crate::api::phases::TenantPhase;
@@ -14,21 +14,25 @@ use crate::controller::database::binding::step::Decided;
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::Database;
 
+/// Plans the next step for a Tenant whose `status.databaseRef` names the Database `recorded`. The binding is valid only if
+/// that Database, and no other, names the Tenant in `spec.tenantRef`.
 pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
-    let on_record = planner.carrying.iter().find(|database| planner.tenant.records(database));
-    match (on_record, planner.carrying.as_slice()) {
+    let on_record = planner.assigned_databases.iter().find(|database| planner.tenant.records(database));
+    match (on_record, planner.assigned_databases.as_slice()) {
         (Some(database), [_]) => plan_mutual_binding(planner, database),
         // The hand-back was quicker than this Tenant's reconcile, so the status still has the Database's former UID.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(restored::plan(planner))
         }
         // Another Database names this Tenant in `spec.tenantRef`, so report Conflict instead of DatabaseLost.
-        (None, [_, ..]) => Break(planner.contradiction(planner.phase_when_bound())),
+        (None, [_, ..]) => Break(planner.report_reference_conflict(planner.phase_when_bound())),
         // No Database has the UID in `status.databaseRef`. UIDs are never reused, so the loss is permanent.
-        (None, []) if planner.recorded().is_none() => {
-            Break(planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, texts::lost(recorded)))
-        }
-        _ => Break(planner.contradiction(Some(TenantPhase::Bound))),
+        (None, []) if planner.find_recorded_database().is_none() => Break(planner.report_not_ready(
+            TenantPhase::Lost,
+            TenantReason::DatabaseLost,
+            texts::lost(recorded),
+        )),
+        _ => Break(planner.report_reference_conflict(Some(TenantPhase::Bound))),
     }
 }
 
@@ -40,7 +44,7 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     if !fields.is_empty() {
         // The Tenant's spec now asks for another database. Admission allows that edit if someone has cleared `status.phase`.
         // Keep the Tenant linked to its current Database, but report Pending so that the team can revert the edit.
-        return Break(planner.stay(
+        return Break(planner.report_not_ready(
             TenantPhase::Pending,
             TenantReason::Conflict,
             texts::differs(name, &fields),
@@ -48,15 +52,15 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
     }
     if database.metadata.is_deleting {
         let message = texts::database_deleting(database);
-        return Break(planner.stay(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
+        return Break(planner.report_not_ready(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
     planner.ensure_finalizer()?;
-    trusted_instance(planner, database, TenantPhase::Bound)?;
+    stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound)?;
     // Report a Conflict if another Database has reserved the database or role name. A missing Lease needs no action here,
     // because the Database's reconcile creates it again.
     if let Some(claim) = planner.taken_claim() {
         let message = texts::claim_lost_when_bound(claim, database);
-        return Break(planner.stay(TenantPhase::Bound, TenantReason::Conflict, message));
+        return Break(planner.report_not_ready(TenantPhase::Bound, TenantReason::Conflict, message));
     }
     Break(status::deliver_and_report(planner, database))
 }

@@ -16,17 +16,19 @@ use crate::rules::text::first_of;
 /// The maximum number of guests that one Event names.
 const NAMES: usize = 3;
 
-/// The write that brings the status up to date, if one is needed.
-pub(super) fn record(planner: &Planner<'_>) -> Option<Step> {
+/// Plans the write that updates the grants in the Tenant's status: first those that it gives to other Tenants, then the one
+/// that it receives. Returns `None` if both are up to date.
+pub(super) fn plan_status_update(planner: &Planner<'_>) -> Option<Step> {
     let tenant = planner.tenant;
-    let Some(own) = planner.carrying.iter().find(|database| tenant.records(database)) else {
-        return without_database(tenant);
+    let Some(own) = planner.assigned_databases.iter().find(|database| tenant.records(database)) else {
+        return mark_grants_waiting(tenant);
     };
-    as_owner(planner, own).or_else(|| as_guest(planner, own))
+    update_given_grants(planner, own).or_else(|| update_received_grant(planner, own))
 }
 
-/// A Tenant that has lost its Database cannot tell whether its grants are still active.
-fn without_database(tenant: &Tenant) -> Option<Step> {
+/// Plans the write that changes each Active entry of `status.grants` to Waiting, for a Tenant that has lost its Database and
+/// so cannot verify them. Returns `None` if no entry is Active.
+fn mark_grants_waiting(tenant: &Tenant) -> Option<Step> {
     let mut grants = tenant.status.grants.clone();
     for entry in grants.iter_mut().filter(|entry| entry.is(GrantState::Active)) {
         let Obstacle { reason, message } = GrantReason::OwnerNotReady.into();
@@ -41,7 +43,9 @@ fn without_database(tenant: &Tenant) -> Option<Step> {
     Some(tenant.write_status(StepName::ReportStatus, status))
 }
 
-fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
+/// Plans the write of `status.grants`, which lists the other Tenants (guests) with access to the Database `own`. An Event
+/// names the guests whose access has begun or ended. Returns `None` if nothing has changed.
+fn update_given_grants(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     let tenant = planner.tenant;
     let stored = &tenant.status.grants;
     let grants = entries(tenant, &planner.graph.guest_list(own), planner.context.grants.as_ref());
@@ -57,8 +61,8 @@ fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         new.is(GrantState::Active)
             && !stored.iter().any(|old| old.is(GrantState::Active) && is_same(old, new))
     });
-    let ended = sentence("Access has ended for", ended);
-    let begun = sentence("Access is active for", begun);
+    let ended = list_guests("Access has ended for", ended);
+    let begun = list_guests("Access is active for", begun);
     let reason = if begun.is_some() { EventReason::GrantActive } else { EventReason::GrantEnded };
     let message = begun.into_iter().chain(ended).collect::<Vec<_>>().join(" ");
     let step = tenant
@@ -66,7 +70,8 @@ fn as_owner(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     Some(if message.is_empty() { step } else { step.with_event(reason, message) })
 }
 
-fn sentence<'a>(opening: &str, entries: impl Iterator<Item = &'a GrantStatus>) -> Option<String> {
+/// A sentence that starts with `opening`, and lists the Tenants in `entries` with their access. `None` if there are none.
+fn list_guests<'a>(opening: &str, entries: impl Iterator<Item = &'a GrantStatus>) -> Option<String> {
     let guests: Vec<String> = entries.map(|entry| format!("{} ({})", entry.guest(), entry.access)).collect();
     if guests.is_empty() {
         return None;
@@ -74,53 +79,63 @@ fn sentence<'a>(opening: &str, entries: impl Iterator<Item = &'a GrantStatus>) -
     Some(format!("{opening} {}.", first_of(guests.into_iter(), NAMES)))
 }
 
-fn as_guest(planner: &Planner<'_>, own: &Database) -> Option<Step> {
+/// Plans the write of `status.grantedAccess`, this Tenant's access to another Tenant's database, with an Event. The field is
+/// set when the owner's grant becomes active, and cleared only once the access is confirmed to have ended. Returns `None` if
+/// no write is due.
+fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     let tenant = planner.tenant;
     let stored = tenant.status.granted_access.as_ref();
-    let with = |granted_access| {
+    let write_access = |granted_access| {
         tenant.write_status(
             StepName::ReportStatus,
             PostgreSQLTenantStatus { granted_access, ..tenant.status.clone() },
         )
     };
-    if let Some(Ok(GrantStatus { access, .. })) = declared(planner, own) {
+    if let Some(Ok(GrantStatus { access, .. })) = find_received_grant(planner, own) {
         if stored == Some(access) {
             return None;
         }
         let message =
             format!("The Tenant has {access} access to the database {:?}.", tenant.shared_database(own)?);
-        return Some(with(Some(access.clone())).with_event(EventReason::GrantActive, message));
+        return Some(write_access(Some(access.clone())).with_event(EventReason::GrantActive, message));
     }
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
     // The host's Database may have been abandoned, so the Tenant's own last check must agree.
-    let is_out = !own.status.has_grants
+    let has_lost_access = !own.status.has_grants
         || tenant.shared_database(own).is_none()
         || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
     // This field is what shows that the access has ended, so Ready must report that first.
     let is_unreported = tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
-    if is_named(planner, own) || !is_out || is_unreported {
+    if is_listed_as_guest(planner, own) || !has_lost_access || is_unreported {
         return None;
     }
-    Some(with(None).with_event(EventReason::GrantEnded, message))
+    Some(write_access(None).with_event(EventReason::GrantEnded, message))
 }
 
-/// Whether a Database names the Tenant's role as a guest, as it does until the server has confirmed that the role is out.
-fn is_named(planner: &Planner<'_>, own: &Database) -> bool {
+/// Whether any Database on the Instance lists the Tenant's role in `status.guestRoles`. A role stays listed until the server
+/// has confirmed that its access is revoked.
+fn is_listed_as_guest(planner: &Planner<'_>, own: &Database) -> bool {
     planner.graph.databases_on(&own.instance).any(|host| host.status.guest_roles.contains(&own.login_role))
 }
 
-/// Whether Covenant has ended the grant to this Tenant, and the check since then could not try the login.
+/// Whether this Tenant's access to another Tenant's database was revoked, but no test login could confirm that. Its status
+/// then still shows `grantedAccess`, although neither the owner nor any Database records the grant.
 pub(super) fn has_ended_unchecked(planner: &Planner<'_>, own: &Database) -> bool {
     planner.tenant.status.granted_access.is_some()
         && planner.tenant.shared_database(own).is_some()
         && planner.context.observation.verification().is_none()
         && !own.status.has_grants
-        && declared(planner, own).is_none()
-        && !is_named(planner, own)
+        && find_received_grant(planner, own).is_none()
+        && !is_listed_as_guest(planner, own)
 }
 
-/// The owner's active entry for this Tenant, or why it is not active. `None` if the owner declares no grant to it.
-pub(super) fn declared<'a>(planner: &Planner<'a>, own: &Database) -> Option<Result<&'a GrantStatus, String>> {
+/// Looks up the grant to this Tenant from the owner of the database in `spec.delivery.database`. Returns the owner's status
+/// entry if the grant is active, `Err` with a message if it is not active yet, and `None` if the owner's spec has no such
+/// grant.
+pub(super) fn find_received_grant<'a>(
+    planner: &Planner<'a>,
+    own: &Database,
+) -> Option<Result<&'a GrantStatus, String>> {
     let name = planner.tenant.metadata.key().1;
     let Some((_, Some(owner))) = planner.graph.host_of(own) else { return None };
     let access = owner.grants.get(&name)?;

@@ -47,10 +47,17 @@ pub(crate) fn plan(
     evidence: &ReadyEvidence,
     now: Timestamp,
 ) -> Step {
-    let carrying = graph.carrying(&tenant.metadata.uid).collect();
-    let planner =
-        Planner { tenant, graph, context, evidence, carrying, claims: graph.tenant_claims(tenant), now };
-    let Break(step) = decide(&planner);
+    let assigned_databases = graph.carrying(&tenant.metadata.uid).collect();
+    let planner = Planner {
+        tenant,
+        graph,
+        context,
+        evidence,
+        assigned_databases,
+        claims: graph.tenant_claims(tenant),
+        now,
+    };
+    let Break(step) = plan_by_state(&planner);
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
         is_same && !matches!(tried.outcome, Outcome::Admitted | Outcome::Changed)
@@ -58,11 +65,13 @@ pub(crate) fn plan(
     if context.tried.as_ref().is_some_and(has_failed) { Step::Wait } else { step }
 }
 
-fn decide(planner: &Planner<'_>) -> Decided {
+/// Chooses the Tenant's next step. Deletion comes first, then password requests, grants, an invalid spec and a restore from
+/// backup. Otherwise the step depends on how far the binding to a Database has got.
+fn plan_by_state(planner: &Planner<'_>) -> Decided {
     let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
         return Break(
-            requests::record_after_release(tenant, planner.graph).unwrap_or_else(|| release::plan(planner)),
+            requests::hand_over_revocation(tenant, planner.graph).unwrap_or_else(|| release::plan(planner)),
         );
     }
     if let Some(step) = requests::record_on_tenant(tenant, planner.graph) {
@@ -71,7 +80,7 @@ fn decide(planner: &Planner<'_>) -> Decided {
     if rotation::must_deliver(planner) {
         return Break(Step::Act(Act::Deliver));
     }
-    if let Some(step) = grants::record(planner) {
+    if let Some(step) = grants::plan_status_update(planner) {
         return Break(step);
     }
     if let Some(fault) = &tenant.fault {
@@ -81,19 +90,19 @@ fn decide(planner: &Planner<'_>) -> Decided {
             fault.clone(),
         ));
     }
-    if let [one] = planner.carrying.as_slice()
+    if let [one] = planner.assigned_databases.as_slice()
         && planner.graph.is_superseded(one, tenant)
     {
         return Break(restored::plan_superseded(planner, one));
     }
-    if planner.carrying.is_empty() && planner.graph.has_restored_status(tenant) {
+    if planner.assigned_databases.is_empty() && planner.graph.has_restored_status(tenant) {
         return Break(restored::plan(planner));
     }
-    match (tenant.recorded_database(), planner.carrying.as_slice()) {
+    match (tenant.recorded_database(), planner.assigned_databases.as_slice()) {
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
         (None, [one]) => bind::plan(planner, one),
-        (None, _) => Break(planner.contradiction(None)),
+        (None, _) => Break(planner.report_reference_conflict(None)),
     }
 }
 
@@ -104,7 +113,7 @@ struct Planner<'a> {
     context: &'a Context,
     evidence: &'a ReadyEvidence,
     /// The Databases whose `spec.tenantRef` has the Tenant's UID, sorted by name.
-    carrying: Vec<&'a Database>,
+    assigned_databases: Vec<&'a Database>,
     /// The state of the two Leases that reserve the Tenant's database and role names. `None` if the Instance is unknown.
     claims: Option<Claims<'a>>,
     now: Timestamp,
@@ -112,7 +121,7 @@ struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     /// The Database in `status.databaseRef`. Both name and UID must match.
-    fn recorded(&self) -> Option<&'a Database> {
+    fn find_recorded_database(&self) -> Option<&'a Database> {
         self.graph.database(self.tenant.recorded_database()?).filter(|database| self.tenant.records(database))
     }
 
@@ -129,7 +138,7 @@ impl<'a> Planner<'a> {
     /// The policy of the Database that `status` names, if that Database is bound to the Tenant.
     fn reclaim_policy(&self, status: &PostgreSQLTenantStatus) -> Option<String> {
         let uid = &status.database_ref.as_ref()?.uid;
-        let database = self.carrying.iter().find(|database| database.metadata.uid == *uid)?;
+        let database = self.assigned_databases.iter().find(|database| database.metadata.uid == *uid)?;
         Some(database.reclaim_policy.as_str().to_owned())
     }
 
@@ -141,7 +150,7 @@ impl<'a> Planner<'a> {
         fields: PostgreSQLTenantStatus,
         ready: Ready<TenantReason>,
     ) -> Step {
-        let (mut fields, ready) = rotation::with_requests(self, fields, ready);
+        let (mut fields, ready) = rotation::add_request_progress(self, fields, ready);
         fields.reclaim_policy = self.reclaim_policy(&fields);
         // Only a bound Tenant gets the ServerReachable condition.
         let is_bound = fields.database_ref.is_some();
@@ -150,20 +159,20 @@ impl<'a> Planner<'a> {
     }
 
     /// Reports why the Tenant is not Ready, and keeps the other status fields.
-    fn stay(&self, phase: TenantPhase, reason: TenantReason, message: impl Into<String>) -> Step {
+    fn report_not_ready(&self, phase: TenantPhase, reason: TenantReason, message: impl Into<String>) -> Step {
         let ready = Ready::no(reason, message);
         self.report(StepName::ReportStatus, phase, self.tenant.status.clone(), ready)
     }
 
     /// Reports a write that has timed out. The phase stays, because the write may have been applied.
-    fn timed_out(&self) -> Step {
+    fn report_timeout(&self) -> Step {
         let phase = self.tenant.phase().unwrap_or(TenantPhase::Pending);
-        self.stay(phase, TenantReason::AdmissionUnavailable, texts::TIMED_OUT).or_wait()
+        self.report_not_ready(phase, TenantReason::AdmissionUnavailable, texts::TIMED_OUT).or_wait()
     }
 
     /// Sets the phase Pending and reports why the Tenant cannot be bound yet. In Pending, the spec can be edited again, and
     /// the Tenant's Database can be deleted without waiting for the Tenant.
-    fn pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
+    fn report_pending(&self, reason: TenantReason, message: impl Into<String>) -> Step {
         let step = if self.tenant.is_frozen() { StepName::BackToPending } else { StepName::ReportStatus };
         let fields =
             PostgreSQLTenantStatus { database: None, login_role: None, ..self.tenant.status.clone() };
@@ -184,27 +193,27 @@ impl<'a> Planner<'a> {
     /// Reports an error with the given phase. If `phase` is `None`, the Tenant returns to Pending.
     fn report_error(&self, phase: Option<TenantPhase>, reason: TenantReason, message: String) -> Step {
         match phase {
-            Some(phase) => self.stay(phase, reason, message),
-            None => self.pending(reason, message),
+            Some(phase) => self.report_not_ready(phase, reason, message),
+            None => self.report_pending(reason, message),
         }
     }
 
     /// Reports a Conflict because the references between this Tenant and the Databases contradict each other.
-    fn contradiction(&self, phase: Option<TenantPhase>) -> Step {
-        let carrying = self.carrying.iter().map(|database| database.metadata.name.as_str());
-        let message = texts::records_of_tenant(self.tenant.recorded_database(), carrying.collect());
+    fn report_reference_conflict(&self, phase: Option<TenantPhase>) -> Step {
+        let assigned = self.assigned_databases.iter().map(|database| database.metadata.name.as_str());
+        let message = texts::records_of_tenant(self.tenant.recorded_database(), assigned.collect());
         self.report_error(phase, TenantReason::Conflict, message)
     }
 
     /// Reports a Conflict because another Database has reserved the database or role name.
-    fn name_is_taken(&self, claim: &Claim<'_>) -> Step {
+    fn report_name_taken(&self, claim: &Claim<'_>) -> Step {
         let kept = match &claim.state {
             ClaimState::Taken(Holder::Rival(holder)) => {
-                self.awaited_deletion(holder).or_else(|| self.hand_back_advice(holder))
+                self.describe_predecessor_deletion(holder).or_else(|| self.hand_back_advice(holder))
             }
             _ => None,
         };
-        self.pending(
+        self.report_pending(
             TenantReason::Conflict,
             kept.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim)),
         )
@@ -226,9 +235,9 @@ impl<'a> Planner<'a> {
         Some(text(name))
     }
 
-    /// If the Database `name` belonged to this Tenant's predecessor and is being deleted or about to be, says how far that is
-    /// and what blocks it.
-    fn awaited_deletion(&self, name: &str) -> Option<String> {
+    /// The message for a recreated Tenant that must wait until the Database `name` of the former Tenant is deleted. Returns
+    /// `None` if that Database belongs to someone else, or is neither being deleted nor about to be.
+    fn describe_predecessor_deletion(&self, name: &str) -> Option<String> {
         self.left_by_predecessor(name)
             .filter(|database| database.metadata.is_deleting || database.awaits_drop())
             .map(texts::former_is_being_deleted)

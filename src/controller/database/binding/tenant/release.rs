@@ -17,7 +17,7 @@ use crate::api::conditions::TenantReason;
 use crate::api::names;
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
-use crate::controller::database::binding::database::{binding_left, record_release};
+use crate::controller::database::binding::database::{record_release, restore_tenant_record};
 use crate::controller::database::binding::observation::{Crds, Withdrawal};
 use crate::controller::database::binding::step::{Act, Step, StepName, delete, remove_finalizer};
 use crate::controller::database::binding::texts;
@@ -27,6 +27,8 @@ use crate::controller::database::objects::Database;
 const REQUIRED_STEPS: [StepName; 3] =
     [StepName::RecordRelease, StepName::RecordBinding, StepName::RemoveTenantFinalizer];
 
+/// Plans the next step for a Tenant that is being deleted: delete its ExternalSecrets (`Withdraw`), record the deletion in
+/// its Database's `status.release`, and remove the finalizer.
 pub(super) fn plan(planner: &Planner<'_>) -> Step {
     let Planner { tenant, graph, context, .. } = *planner;
     if !tenant.metadata.has_finalizer(names::TENANT_FINALIZER) {
@@ -50,9 +52,10 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     }
     // Skip a Database if its own status, or another Tenant's status, says that it belongs to another Tenant. The Database's
     // reconcile reports that as a Conflict.
-    for database in planner.carrying.iter().filter(|database| !graph.contradicts(database, tenant)) {
+    for database in planner.assigned_databases.iter().filter(|database| !graph.contradicts(database, tenant))
+    {
         if database.release_of(&tenant.metadata.uid).is_none() {
-            return record(planner, database);
+            return plan_release_record(planner, database);
         }
         // Delete a Database that was never used. If admission or RBAC refuses that, keep the Database and go on deleting the
         // Tenant.
@@ -63,8 +66,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         }
     }
     let left = planner
-        .recorded()
-        .and_then(|database| binding_left(database, &tenant.identity(), graph, planner.now));
+        .find_recorded_database()
+        .and_then(|database| restore_tenant_record(database, &tenant.identity(), graph, planner.now));
     left.unwrap_or_else(|| {
         remove_finalizer(StepName::RemoveTenantFinalizer, &tenant.metadata, names::TENANT_FINALIZER)
     })
@@ -77,16 +80,18 @@ fn report_releasing(planner: &Planner<'_>, message: &str) -> Step {
         Some(phase @ (TenantPhase::Pending | TenantPhase::Binding)) => phase,
         _ => TenantPhase::Releasing,
     };
-    let drops = planner.carrying.iter().any(|database| leads_to_drop(planner, database));
-    planner.stay(phase, TenantReason::Releasing, texts::with_drop_warning(drops, message))
+    let drops = planner.assigned_databases.iter().any(|database| leads_to_drop(planner, database));
+    planner.report_not_ready(phase, TenantReason::Releasing, texts::with_drop_warning(drops, message))
 }
 
-/// Whether the Tenant's deletion will drop the database, also if that is not recorded yet.
+/// Whether deleting the Tenant will drop the database, even if the Database's status does not record the deletion yet.
+/// Nothing is dropped while Covenant's CRDs are being deleted.
 fn leads_to_drop(planner: &Planner<'_>, database: &Database) -> bool {
     if planner.context.crds == Crds::Deleted {
         return false;
     }
-    let is_own = !planner.graph.contradicts(database, planner.tenant) && Tie::of(planner, database).is_owner;
+    let is_own =
+        !planner.graph.contradicts(database, planner.tenant) && BindingState::of(planner, database).is_owner;
     database.awaits_drop() || (is_own && database.is_dropped_on_deletion())
 }
 
@@ -103,19 +108,21 @@ fn is_left_by_incomplete_binding(planner: &Planner<'_>, database: &Database) -> 
         && !database.metadata.is_deleting
 }
 
-/// How a Database that names the Tenant is tied to it.
-struct Tie {
+/// How certain it is that a Database that names the Tenant belongs to it.
+struct BindingState {
     /// Whether the Database is the Tenant's beyond doubt. Only then does the policy Delete apply.
     is_owner: bool,
     /// Whether the binding had finished, or `None` if that is unknown.
     completed: Option<bool>,
 }
 
-impl Tie {
+impl BindingState {
+    /// Works out whether `database`, whose `spec.tenantRef` names the Tenant, certainly belongs to that Tenant, and whether
+    /// their binding had finished. The result decides whether deleting the Tenant may drop the data.
     fn of(planner: &Planner<'_>, database: &Database) -> Self {
         let is_on_record = planner.tenant.records(database);
-        let is_unambiguous =
-            is_on_record || (planner.tenant.recorded_database().is_none() && planner.carrying.len() == 1);
+        let is_unambiguous = is_on_record
+            || (planner.tenant.recorded_database().is_none() && planner.assigned_databases.len() == 1);
         let uid = &planner.tenant.metadata.uid;
         let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
         let is_incomplete =
@@ -141,8 +148,8 @@ impl Tie {
 ///
 /// If the Database might belong to another Tenant, this records the policy Retain and leaves `status.release.completed`
 /// unset.
-fn record(planner: &Planner<'_>, database: &Database) -> Step {
-    let Tie { is_owner, completed } = Tie::of(planner, database);
+fn plan_release_record(planner: &Planner<'_>, database: &Database) -> Step {
+    let BindingState { is_owner, completed } = BindingState::of(planner, database);
     let policy = if !is_owner || database.reclaim_policy == ReclaimPolicy::Retain {
         ReclaimPolicy::Retain
     } else {

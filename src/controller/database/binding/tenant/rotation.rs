@@ -2,7 +2,7 @@
 //! and what waits. Also computes the RotationComplete condition.
 
 use super::Planner;
-use super::bind::trusted_instance;
+use super::bind::stop_if_instance_is_untrusted;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, DatabaseReason, PasswordChangeReason, READY,
     RotationReason, TenantReason,
@@ -33,8 +33,9 @@ const NOT_CONFIRMED: &str = "the requested revocation cannot be confirmed until 
     the request may be old and already done. To end access now, ask a resource administrator to revoke the \
     PostgreSQLDatabase's password.";
 
-/// The Database of a Tenant that has had a Secret, if the two name each other.
-fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
+/// The Database whose credentials the Tenant has received. `None` if no Secret was ever delivered, or if the Tenant and the
+/// Database do not refer to each other.
+fn find_delivered_database<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
     let tenant = planner.tenant;
     tenant.status.binding.as_ref()?;
     let database = planner.graph.database_of(tenant)?;
@@ -45,16 +46,18 @@ fn delivered_from<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
 /// has a problem that otherwise stops deliveries.
 pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
     let tenant = planner.tenant;
-    let Some(database) = delivered_from(planner) else { return false };
+    let Some(database) = find_delivered_database(planner) else { return false };
     let is_behind = database.status.answered().is_pending(&tenant.status.answered_of_database());
     planner.context.delivery == Delivery::Due
         && (tenant.awaits_revocation() || is_behind)
         && tenant.fault.is_none()
-        && trusted_instance(planner, database, TenantPhase::Bound).is_continue()
+        && stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound).is_continue()
 }
 
-/// Adds the state of the requests to any status that is about to be written.
-pub(super) fn with_requests(
+/// Adds the progress of the `rotate` and `revoke` requests to a status that is about to be written. It records which
+/// requests the delivered Secret satisfies, and updates RotationComplete. An unfinished request gets the condition
+/// PasswordChangePending, and a note in the Ready message.
+pub(super) fn add_request_progress(
     planner: &Planner<'_>,
     mut status: PostgreSQLTenantStatus,
     mut ready: Ready<TenantReason>,
@@ -62,7 +65,7 @@ pub(super) fn with_requests(
     pending::remove(&mut status.conditions);
     let tenant = planner.tenant;
     if !tenant.metadata.is_deleting
-        && let Some(database) = delivered_from(planner)
+        && let Some(database) = find_delivered_database(planner)
     {
         if let Delivery::Delivered { answered, login, .. } = &planner.context.delivery {
             status.rotation.clone_from(&answered.rotate);
@@ -85,7 +88,9 @@ pub(super) fn with_requests(
     (status, ready)
 }
 
-/// The Tenant's request that `status` does not answer yet.
+/// Describes the Tenant's `revoke` or `rotate` request that `status` does not show as done, with what it is waiting for. A
+/// revocation takes precedence. Returns `None` if there is nothing to report, as for an imported database, whose password
+/// Covenant never changes.
 fn pending_change(
     planner: &Planner<'_>,
     status: &PostgreSQLTenantStatus,
@@ -117,20 +122,22 @@ fn pending_change(
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
             PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
         }
-        _ => PendingChange::new(RevocationPending, not_revoked(database)),
+        _ => PendingChange::new(RevocationPending, pending_revocation_note(database)),
     })
 }
 
-/// The note for a revocation that no check has answered yet.
-fn not_revoked(database: Option<&Database>) -> String {
-    if database.is_some_and(gives_cause) {
+/// The note for a revocation that has not been carried out yet. It refers to the Database's status if that explains the
+/// delay.
+fn pending_revocation_note(database: Option<&Database>) -> String {
+    if database.is_some_and(status_explains_delay) {
         return format!("{NOT_REVOKED}. If this persists, the status of the PostgreSQLDatabase says why.");
     }
     format!("{NOT_REVOKED}.")
 }
 
-/// Whether the Database's status names an obstacle. It names none while its check only waits or runs.
-fn gives_cause(database: &Database) -> bool {
+/// Whether the Database's status reports an error or a blocked password change. Merely waiting for the first check of the
+/// server does not count.
+fn status_explains_delay(database: &Database) -> bool {
     let conditions = &database.status.conditions;
     let is_unready =
         conditions.iter().any(|stored| stored.type_ == READY && stored.status == ConditionStatus::False);
@@ -164,7 +171,7 @@ pub(super) fn conditions(
 /// The reason and the message of RotationComplete.
 type Progress = (RotationReason, String);
 
-/// How far the rotation is. `None` if nothing newer than the stored condition is known.
+/// The reason and message for the condition RotationComplete, or `None` to keep the stored condition.
 fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenantStatus) -> Option<Progress> {
     let tenant = planner.tenant;
     if database.is_import() {
@@ -185,7 +192,8 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     if is_unfinished { progress_while_unfinished(planner, status) } else { progress_once_finished(planner) }
 }
 
-/// The progress of a rotation or a revocation that `status` shows as unfinished.
+/// The reason and message for RotationComplete during a rotation or revocation. It is blocked if the last check of the
+/// server failed. Otherwise, a stored condition that is already False is kept, by returning `None`.
 fn progress_while_unfinished(planner: &Planner<'_>, status: &PostgreSQLTenantStatus) -> Option<Progress> {
     let observation = &planner.context.observation;
     if let Observation::Unreachable { message } | Observation::Failed { message, .. } = observation {
@@ -204,7 +212,8 @@ fn progress_while_unfinished(planner: &Planner<'_>, status: &PostgreSQLTenantSta
     Some(progress_of_delivery(planner.tenant, status))
 }
 
-/// The progress of a rotation that the status shows as finished. It is complete only if the server has confirmed that.
+/// The reason and message for RotationComplete when the status shows no rotation in progress. Complete also requires a
+/// verification on the server. Until then, `None` keeps the stored condition.
 fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
     let observation = &planner.context.observation;
     // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
@@ -235,14 +244,14 @@ fn progress_of_delivery(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> Pro
     }
 }
 
-/// Whether the login that the Secret had before its current one is still open.
+/// Whether the role that the Secret had before the last rotation can still log in.
 fn has_overlap(status: &PostgreSQLTenantStatus) -> bool {
     status.login.as_ref().is_some_and(|login| login.previous_username.is_some())
 }
 
 /// A warning for the Ready message if a `rotate` or `revoke` annotation has had no effect. The webhook cannot give this
 /// warning, because it is not called for annotation changes.
-pub(super) fn note(
+pub(super) fn ignored_request_note(
     planner: &Planner<'_>,
     database: &Database,
     status: &PostgreSQLTenantStatus,

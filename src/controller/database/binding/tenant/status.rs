@@ -14,21 +14,25 @@ use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
 use crate::controller::database::objects::Database;
 
+/// Plans for a correctly bound Tenant: updates its Secret if that is due, and otherwise writes its status. Requeues with a
+/// backoff if the Secret could not be checked, or still has a password that was replaced.
 pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> Step {
     let verdicts = evaluate::verdicts(planner, database);
     if planner.context.delivery == Delivery::Due && may_deliver(planner, verdicts.login.as_ref()) {
         return Step::Act(Act::Deliver);
     }
     let step = match verdicts.ready() {
-        Some(verdict) => report(planner, database, &evaluate::for_the_present(planner, verdict)),
+        Some(verdict) => report_verdict(planner, database, &evaluate::mark_as_last_seen(planner, verdict)),
         None => report_unknown(planner, database),
     };
     let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.evidence.fits_spec;
     let awaits_password = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested)
-        && evaluate::is_replaced(planner, database);
+        && evaluate::is_password_replaced(planner, database);
     if has_failed_to_read || awaits_password { step.or_wait() } else { step }
 }
 
+/// Whether the Secret may be written, given the result of the last test login. After a failed test, it may only if the
+/// server refused the credentials and the Tenant already has a Secret.
 fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
     match login {
         None | Some(ReadyVerdict::Holds) => true,
@@ -39,8 +43,9 @@ fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
     }
 }
 
-fn report(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) -> Step {
-    let phase = phase(verdict);
+/// Plans the status write that reports `verdict` as the Tenant's phase and Ready condition, with any warnings as notes.
+fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) -> Step {
+    let phase = phase_for_verdict(verdict);
     let fields = if phase == TenantPhase::Bound {
         bound_fields(planner, database)
     } else {
@@ -51,8 +56,8 @@ fn report(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) ->
         notes.push(texts::EARLIER_ENDPOINT.to_owned().into());
     }
     if phase != TenantPhase::Bound {
-        notes.extend(rotation::note(planner, database, &fields).map(Note::from));
-        notes.extend(inherited_password(planner));
+        notes.extend(rotation::ignored_request_note(planner, database, &fields).map(Note::from));
+        notes.extend(inherited_password_note(planner));
         notes.extend(planner.evidence.exposure_notes.iter().cloned().map(Note::from));
     }
     let ready = match verdict {
@@ -70,7 +75,9 @@ fn report(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) ->
     planner.report(StepName::ReportStatus, phase, fields, ready)
 }
 
-const fn phase(verdict: &ReadyVerdict) -> TenantPhase {
+/// The phase of a bound Tenant: Ready if all checks pass, Provisioning if only an extension or the access to a shared
+/// database is missing, and otherwise Bound.
+const fn phase_for_verdict(verdict: &ReadyVerdict) -> TenantPhase {
     let (ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)) = verdict else {
         return TenantPhase::Ready;
     };
@@ -82,13 +89,15 @@ const fn phase(verdict: &ReadyVerdict) -> TenantPhase {
     }
 }
 
-/// Without a verdict, Ready keeps its value and its generation. If it is False, it says why the last check could not look.
+/// Plans the status write when it is unknown whether the Tenant is Ready. If the last check of the server failed, and the
+/// phase shows no working Secret, Ready reports that error. Otherwise the stored Ready condition is kept, and only the
+/// reclaim policy and RotationComplete are updated.
 fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     let tenant = planner.tenant;
     let fields = bound_fields(planner, database);
     let failure = match &planner.context.observation {
         Observation::Unreachable { message } => {
-            Some((evaluate::awaited_verification(planner, database).0, message))
+            Some((evaluate::explain_unverified(planner, database).0, message))
         }
         Observation::Failed { message, .. } => Some((TenantReason::ProvisioningFailed, message)),
         _ => None,
@@ -106,7 +115,7 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     tenant.write_status(StepName::ReportStatus, status)
 }
 
-/// The status of a Tenant whose login and Secret hold.
+/// The status fields of a Tenant whose credentials work and whose Secret is up to date.
 fn delivered_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTenantStatus {
     let mut fields = bound_fields(planner, database);
     if let Delivery::Delivered { secret, credential_url, answered, login, .. } = &planner.context.delivery {
@@ -125,7 +134,8 @@ fn delivered_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTen
     fields
 }
 
-fn inherited_password(planner: &Planner<'_>) -> Option<Note> {
+/// A warning with the command to revoke the password, if the database's former Tenant can still log in with it.
+fn inherited_password_note(planner: &Planner<'_>) -> Option<Note> {
     if !planner.evidence.verification()?.is_password_inherited {
         return None;
     }

@@ -37,26 +37,30 @@ struct Bindable<'a> {
     login_role: &'a str,
 }
 
+/// Plans the next step for a Tenant without a Database: checks that the new or existing Database in its spec can be bound,
+/// and then starts the binding.
 pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     if planner.tenant.has_lost_its_record() {
-        return Break(record_lost(planner));
+        return Break(report_lost_references(planner));
     }
     let bindable = match &planner.tenant.target {
-        Target::Provision { instance, database, login_role } => new(planner, instance, database, login_role),
-        Target::Existing { name } => existing(planner, name),
-        Target::Invalid => Break(planner.pending(TenantReason::InvalidSpec, "spec names no target")),
+        Target::Provision { instance, database, login_role } => {
+            check_new_database(planner, instance, database, login_role)
+        }
+        Target::Existing { name } => check_existing_database(planner, name),
+        Target::Invalid => Break(planner.report_pending(TenantReason::InvalidSpec, "spec names no target")),
     };
     next_step(planner, bindable?)
 }
 
 /// Reports that the Tenant was bound, but its `status.databaseRef` and the Database's `spec.tenantRef` are both gone. The
 /// Tenant does not get a new Database. It recovers if an administrator restores `spec.tenantRef`.
-fn record_lost(planner: &Planner<'_>) -> Step {
+fn report_lost_references(planner: &Planner<'_>) -> Step {
     if planner.tenant.phase() == Some(TenantPhase::Lost) {
         let message = texts::records_of_tenant(None, Vec::new());
-        return planner.stay(TenantPhase::Lost, TenantReason::DatabaseLost, message);
+        return planner.report_not_ready(TenantPhase::Lost, TenantReason::DatabaseLost, message);
     }
-    planner.contradiction(Some(TenantPhase::Bound))
+    planner.report_reference_conflict(Some(TenantPhase::Bound))
 }
 
 /// Checks whether a Database can be created for the Tenant.
@@ -66,7 +70,7 @@ fn record_lost(planner: &Planner<'_>) -> Step {
 ///
 /// This cannot expose existing data. The new Database needs database and role names that nobody has reserved, and it never
 /// adopts a PostgreSQL role that belongs to another Database.
-fn new<'a>(
+fn check_new_database<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
     name: &'a str,
@@ -75,27 +79,27 @@ fn new<'a>(
     let database = tenant_database(&planner.tenant.metadata.uid);
     if let Some(existing) = planner.graph.database(&database) {
         let fields = super::differences(planner.tenant, existing);
-        return Break(planner.pending(TenantReason::Conflict, texts::differs(&database, &fields)));
+        return Break(planner.report_pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
-    let no = |reason, message| Break(planner.pending(reason, message));
+    let reject = |reason, message| Break(planner.report_pending(reason, message));
     let defaults = match planner.graph.instance(instance_name) {
-        None => return no(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
+        None => return reject(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
         Some(instance) if instance.metadata.is_deleting => {
-            return no(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
+            return reject(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
         }
         Some(instance) if instance.is_another_server() => {
-            return no(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
+            return reject(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
         }
         Some(instance) => {
             let rule = RuleId::TenantReservedName;
             if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
-                return no(TenantReason::InvalidSpec, fault.line());
+                return reject(TenantReason::InvalidSpec, fault.line());
             }
             instance.spec.defaults.clone().unwrap_or_default()
         }
     };
     if let Some(claim) = planner.taken_claim() {
-        return Break(planner.name_is_taken(claim));
+        return Break(planner.report_name_taken(claim));
     }
     let mut spec = json!({
         "instanceRef": {"name": instance_name},
@@ -131,9 +135,9 @@ fn new<'a>(
 
 /// Checks whether the Database in `spec.databaseRef` can be bound. The message does not say why not, so that a team cannot
 /// probe for other teams' Databases.
-fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
-    let no = |reason| Break(planner.pending(reason, texts::not_bindable(name)));
-    let Some(database) = planner.graph.database(name) else { return no(TenantReason::NotAvailable) };
+fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
+    let reject = |reason| Break(planner.report_pending(reason, texts::not_bindable(name)));
+    let Some(database) = planner.graph.database(name) else { return reject(TenantReason::NotAvailable) };
     if database.tenant_ref.is_some() {
         let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
         let reason = if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict };
@@ -141,16 +145,16 @@ fn existing<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable
             Some(former) if former.awaits_drop() => texts::former_is_dropped(former),
             _ => planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name)),
         };
-        return Break(planner.pending(reason, message));
+        return Break(planner.report_pending(reason, message));
     }
     let instance = planner.graph.instance(&database.instance);
     let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {
-        return no(TenantReason::NotAvailable);
+        return reject(TenantReason::NotAvailable);
     };
     // The phase Available may be stale or forged, so also require that this process has verified the database.
     if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
         // Requeue with a backoff: the Database's status already says Available, so no watch event will follow.
-        return no(TenantReason::NotAvailable).map_break(Step::or_wait);
+        return reject(TenantReason::NotAvailable).map_break(Step::or_wait);
     }
     let mut finalizers = database.metadata.finalizers.clone();
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
@@ -188,14 +192,18 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
     match planner.context.outcome() {
         Some(Outcome::Refused { message }) => {
-            let step = planner.pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
+            let step =
+                planner.report_pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
             return Break(step.or_wait());
         }
-        Some(Outcome::TimedOut) => return Break(planner.timed_out()),
+        Some(Outcome::TimedOut) => return Break(planner.report_timeout()),
         Some(Outcome::NotSeenYet { times }) if *times < 3 => return Break(Step::Wait),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
-            let step =
-                planner.stay(TenantPhase::Binding, TenantReason::AdmissionUnavailable, texts::UNAVAILABLE);
+            let step = planner.report_not_ready(
+                TenantPhase::Binding,
+                TenantReason::AdmissionUnavailable,
+                texts::UNAVAILABLE,
+            );
             return Break(step.or_wait());
         }
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Break(Step::Wait),
@@ -203,7 +211,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     }
     planner.stop_if_namespace_is_terminating()?;
     if !has_begun {
-        secret_name_is_free(planner)?;
+        stop_if_secret_name_is_taken(planner)?;
     }
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
@@ -214,19 +222,19 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     }
     planner.ensure_finalizer()?;
     if !has_frozen_names(planner, bindable.name, bindable.login_role) {
-        return Break(begin(planner, &bindable.database, bindable.name, bindable.login_role));
+        return Break(begin_binding(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Break(bindable.write)
 }
 
 /// Keeps the Tenant Pending while a foreign Secret has the name that it wants. Once binding has begun, that name is frozen.
-fn secret_name_is_free(planner: &Planner<'_>) -> ControlFlow<Step> {
+fn stop_if_secret_name_is_taken(planner: &Planner<'_>) -> ControlFlow<Step> {
     match (planner.context.secret_name, planner.graph.wanted_secret(planner.tenant)) {
         (SecretName::Free, _) | (_, None) => Continue(()),
         (SecretName::Due, _) => Break(Step::Act(Act::CheckSecretName)),
         (SecretName::Unknown, _) => Break(Step::Wait),
         (SecretName::Taken, Some(wanted)) => {
-            Break(planner.pending(TenantReason::SecretNameTaken, texts::secret_name_is_taken(&wanted)))
+            Break(planner.report_pending(TenantReason::SecretNameTaken, texts::secret_name_is_taken(&wanted)))
         }
     }
 }
@@ -268,7 +276,7 @@ pub(super) fn has_frozen_names(planner: &Planner<'_>, name: &str, login_role: &s
 }
 
 /// Writes the phase Binding. From then on, admission rejects changes to the database and role names.
-pub(super) fn begin(planner: &Planner<'_>, database: &str, name: &str, login_role: &str) -> Step {
+pub(super) fn begin_binding(planner: &Planner<'_>, database: &str, name: &str, login_role: &str) -> Step {
     let fields = PostgreSQLTenantStatus {
         database: Some(name.to_owned()),
         login_role: Some(login_role.to_owned()),

@@ -29,7 +29,9 @@ pub(super) struct ReadyVerdicts {
 }
 
 impl ReadyVerdicts {
-    /// The verdict that Ready reports, or `None` if one that it needs is missing.
+    /// Combines the four verdicts into the one for the Ready condition: the first failure, or `Holds` if all pass. Returns
+    /// `None` if a needed verdict is unknown. The login and the Secret are evaluated before the extensions and the shared
+    /// database.
     pub(super) fn ready(&self) -> Option<&ReadyVerdict> {
         // The later pair counts only once the first holds. `stored` relies on that.
         for pair in [[&self.login, &self.secret], [&self.extensions, &self.shared_database]] {
@@ -44,9 +46,11 @@ impl ReadyVerdicts {
         Some(&ReadyVerdict::Holds)
     }
 
-    /// The verdicts behind the stored Ready condition, for the parts about which this process knows nothing yet.
+    /// Reconstructs the verdict on each part from the reason of the stored Ready condition. They are the fallback until this
+    /// process has results of its own, as after a restart. For example, ExtensionPending implies that the login and the
+    /// Secret had passed.
     ///
-    /// `secret` is `Holds` even after an edit of the Tenant, so it counts only together with a read of the Secret.
+    /// `secret` is `Holds` even after an edit of the Tenant, so the caller must also check the Secret against the spec.
     pub(super) fn stored(tenant: &Tenant) -> Self {
         let condition = tenant.status.conditions.iter().find(|condition| condition.type_ == READY);
         let Some((condition, reason)) = condition.zip(tenant.reason()) else { return Self::default() };

@@ -7,7 +7,9 @@ use super::build::*;
 use super::databases::{self, complete};
 use super::tenants;
 use super::world::*;
-use crate::controller::database::binding::claims::{ClaimKind, ClaimState, Holder, hold, lease_name};
+use crate::controller::database::binding::claims::{
+    ClaimKind, ClaimState, Holder, acquire_leases, lease_name,
+};
 use crate::controller::database::binding::{Graph, Lease, Object};
 use crate::controller::database::objects::{Database, Resource};
 
@@ -45,7 +47,7 @@ fn renamed(name: &str, database: Database) -> Database {
 
 #[test]
 fn claim_is_stale_only_if_its_named_holder_is_gone() {
-    let blocker = |graph: Graph| match hold(&graph.database_claims(&made()).unwrap(), &made()) {
+    let blocker = |graph: Graph| match acquire_leases(&graph.database_claims(&made()).unwrap(), &made()) {
         Continue(None) => "both".to_owned(),
         Break(step) => shown(&step),
         Continue(Some((_, holder))) => format!("{holder:?}"),

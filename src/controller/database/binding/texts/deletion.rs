@@ -3,7 +3,7 @@
 //! Whatever helps a deletion along also drops the data, if the policy says so. So while the database may still exist, each
 //! message opens with [`DROP_PENDING`], and the way back comes before any other advice.
 
-use super::{Conflict, NAMES, database, foreign, from_server, tenant};
+use super::{Conflict, NAMES, database, from_server, sanitize, tenant};
 use crate::api::names;
 use crate::api::refs::TenantRef;
 use crate::api::stored_phrases::DROP_PENDING;
@@ -26,8 +26,8 @@ pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
     if awaits_drop { format!("{DROP_PENDING} {message}") } else { message.to_owned() }
 }
 
-/// Adds the command to `message`, which ends with the advice to abandon the Database. If `message` has a command that removes
-/// the cause, that stays the only one.
+/// Appends the command that sets the `abandon` annotation, which `message` has just advised. A message has at most one shell
+/// command, so nothing is appended if it already has one.
 pub(super) fn with_abandon_command(message: &str, database: &Database) -> String {
     let command = format!(
         "{message} That needs RBAC verb reopen: kubectl annotate pgdb {} {}=true",
@@ -37,8 +37,9 @@ pub(super) fn with_abandon_command(message: &str, database: &Database) -> String
     if commands::has_shell_command(message) { message.to_owned() } else { command }
 }
 
-/// Ends the advice to abandon a drop. One that has started may have got further than Covenant has seen.
-fn what_stays(database: &Database) -> String {
+/// The advice to cancel a drop with the `abandon` annotation. If the drop has started, it does not promise that the data
+/// still exists.
+fn abandon_advice(database: &Database) -> String {
     let data = if database.has_started_drop() { "any remaining data" } else { "the data" };
     format!("set the annotation abandon, which keeps {data} and maybe the password.")
 }
@@ -56,7 +57,7 @@ pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
          this is solved: {} To cancel, or if the PostgreSQL server will not come back, {}",
         database.database,
         sentence(cause),
-        what_stays(database)
+        abandon_advice(database)
     );
     with_abandon_command(&message, database)
 }
@@ -69,13 +70,14 @@ pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) 
     } else {
         format!(
             "{DROP_PENDING} The drop is blocked; unblocking it deletes the data for good. {cause} To cancel the drop, {}",
-            what_stays(database)
+            abandon_advice(database)
         )
     };
     with_abandon_command(&message, database)
 }
 
-/// The last message of a Database whose drop was spared. Its team reads it too, so it does not name the other Database.
+/// The last message of a deleted Database that was not dropped, because another Database names the same database or role on
+/// the server. The team reads it too, so it does not name the other Database.
 pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> String {
     let Database { database: name, login_role, .. } = own;
     let outcome = if is_data_gone { "Nothing was dropped" } else { "The data was kept" };
@@ -100,12 +102,14 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
     )
 }
 
-/// The administrators' version of [`spared`].
+/// The Event for a drop that was skipped because of another Database. Only administrators read it, so it names that Database
+/// before `message`.
 pub(crate) fn spared_event(message: &str, spared: &Spared) -> String {
     format!("{} prevented the drop. {message}", database(&spared.other))
 }
 
-/// The message of a spared Database whose deletion waits. Each attempt decides again whether to spare it.
+/// The message of a Database whose drop is skipped because of a duplicate, while `blocker` delays its deletion. If the
+/// duplicate disappears meanwhile, the data is dropped after all.
 pub(crate) fn spared_for_now(spared: &Spared, blocker: &str) -> String {
     format!(
         "The data is kept only while its duplicate on PostgreSQLInstance \"{}\" exists. {blocker}",
@@ -113,7 +117,7 @@ pub(crate) fn spared_for_now(spared: &Spared, blocker: &str) -> String {
     )
 }
 
-/// The message of a deleted Tenant that only others' finalizers hold.
+/// The message of a deleted Tenant that is waiting only for the finalizers of other controllers.
 pub(crate) fn held_by_finalizers(finalizers: &[String]) -> String {
     format!(
         "The tenant is being deleted, and Covenant no longer checks or updates its Secret. The deletion waits for these \
@@ -122,6 +126,7 @@ pub(crate) fn held_by_finalizers(finalizers: &[String]) -> String {
     )
 }
 
+/// The message for a Database that should be dropped, but whose server has not been contacted.
 pub(crate) fn cannot_drop(undropped: &Database) -> String {
     let conflict = Conflict {
         target: &database(&undropped.metadata.name),
@@ -139,7 +144,7 @@ pub(crate) fn deletion_refused(bound: &TenantRef, undeleted: &Database, message:
         "{} is gone and the policy is Delete, but deleting this PostgreSQLDatabase was refused: {}. Covenant retries, or \
          you can delete it yourself. Either drops the data for good, unless the annotation abandon is set first.",
         tenant(bound),
-        foreign(message)
+        sanitize(message)
     );
     with_drop_warning(undeleted.awaits_drop(), &text)
 }

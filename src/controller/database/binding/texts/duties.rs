@@ -1,7 +1,7 @@
 //! The notes about a Database's blocked duties.
 
 use super::deletion::with_abandon_command;
-use super::foreign_within;
+use super::sanitize_within;
 use crate::api::conditions::PasswordChangeReason;
 use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::controller::database::binding::pending::PendingChange;
@@ -12,7 +12,8 @@ pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old pa
 /// The size limit for a cause. It leaves room for the start of the main message.
 const CAUSE_BYTES: usize = 704;
 
-/// The note about a blocked duty that follows `message`. It leaves the cause out if the reader has just seen it there.
+/// Builds the note about a blocked password change, to be appended to the Ready `message`. It gives the `cause`, unless
+/// `message` already contains it.
 pub(in super::super) fn blocked_duty(
     reason: PasswordChangeReason,
     cause: &str,
@@ -26,7 +27,7 @@ pub(in super::super) fn blocked_duty(
         PasswordChangeReason::NewPasswordPending => "the new password is not verified yet",
         PasswordChangeReason::RetirementPending => "an old role stays enabled",
     };
-    let cause = foreign_within(cause, CAUSE_BYTES);
+    let cause = sanitize_within(cause, CAUSE_BYTES);
     let is_repeated = message.contains(cause.trim_end_matches(['.', '…']));
     PendingChange::new(
         reason,

@@ -7,7 +7,8 @@ use super::from_server;
 use crate::api::conditions::TenantReason;
 use crate::api::stored_phrases::LAST_SEEN;
 
-/// `cause` is the message of the failed check.
+/// The message for a Tenant that had the problem `reason`, and could not be checked since. `cause` is the error of the
+/// failed check.
 pub(crate) fn last_seen(reason: TenantReason, cause: &str) -> String {
     let fault = match reason {
         TenantReason::DatabaseLost => "the database or its role was missing, renamed, or had another owner",
