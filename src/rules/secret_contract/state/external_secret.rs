@@ -123,7 +123,7 @@ fn not_ready(name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
     }
     let message = format!(
         "ExternalSecret \"{name}\" does not say yet whether it is ready: it has no Ready condition that is True or False, \
-         as is normal before it is applied"
+         as is normal in a manifest"
     );
     let remedy =
         "once it is applied, the External Secrets Operator writes its status; check that it is running";

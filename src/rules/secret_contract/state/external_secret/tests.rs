@@ -232,7 +232,7 @@ fn ready_condition_of_the_external_secret() {
     );
     assert_eq!(reported(&manifest), PENDING);
     assert!(
-        manifest.verdict.message().contains("as is normal before it is applied"),
+        manifest.verdict.message().contains("as is normal in a manifest"),
         "{}",
         manifest.verdict.message()
     );
