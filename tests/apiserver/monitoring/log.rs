@@ -49,8 +49,9 @@ fn the_log_of_a_tenants_life_has_each_decision_and_no_secret() {
     let database = &world.database_of("shop");
 
     world.create_pod("api", &["username", "password"]);
-    secrets.push(world.switch_login("shop", "1"));
+    world.annotate(TENANT, "shop", "rotate", "1");
     world.until_rotation("shop", "PodsOutdated", "\"api\"");
+    secrets.push(world.secret("shop"));
     harness::wait_until("the log names the Pod", || {
         let line = until_decision(
             controller,
