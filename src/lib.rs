@@ -36,7 +36,7 @@ pub mod controller;
 #[doc(hidden)]
 pub mod controlplane;
 #[cfg(test)]
-mod mutation;
+mod fuzz;
 #[cfg(feature = "cluster")]
 #[doc(hidden)]
 pub mod pki;

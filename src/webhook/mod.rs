@@ -9,11 +9,11 @@ mod answer;
 mod certificates;
 pub mod config;
 mod flags;
+#[cfg(test)]
+mod fuzz_tests;
 mod handler;
 mod inject;
 mod metrics;
-#[cfg(test)]
-mod mutation_tests;
 mod review;
 mod run;
 mod server;

@@ -26,7 +26,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("rules", &["api", "format", "go"]),
     ("status", &["rules", "api", "format", "go"]),
     ("pki", &[]),
-    ("mutation", &[]),
+    ("fuzz", &[]),
     ("process", &["status", "rules", "api", "format", "go"]),
     ("cluster", &["process", "status", "rules", "api", "format", "go"]),
     ("controlplane", &["pki", "process", "api", "format"]),

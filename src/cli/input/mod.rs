@@ -3,7 +3,7 @@
 pub(crate) mod builds;
 pub(crate) mod encoding;
 #[cfg(test)]
-mod mutation_tests;
+mod fuzz_tests;
 pub mod object;
 pub mod source;
 pub mod yaml;

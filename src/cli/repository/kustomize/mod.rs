@@ -9,13 +9,13 @@
 
 mod build;
 mod fields;
+#[cfg(test)]
+mod fuzz_tests;
 mod generate;
 mod helm;
 mod json_patch;
 mod kustomization;
 mod merge;
-#[cfg(test)]
-mod mutation_tests;
 mod names;
 mod patch;
 mod plugins;

@@ -10,6 +10,8 @@ mod drop;
 mod error;
 mod exposure;
 #[cfg(test)]
+mod fuzz_tests;
+#[cfg(test)]
 #[cfg(feature = "demo")]
 mod identity_tests;
 mod inspect;
@@ -18,8 +20,6 @@ mod logins;
 mod lost_membership;
 mod manage;
 mod members;
-#[cfg(test)]
-mod mutation_tests;
 mod privileges;
 pub(super) mod session;
 mod settings;

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{check_user, file, of_context, unusable};
 use crate::cluster::proxy;
-use crate::mutation::{check, samples};
+use crate::fuzz::{check, samples};
 
 const USERS: [&str; 5] = [
     "token: CANARY",

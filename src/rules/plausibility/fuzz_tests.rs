@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use pem::Pem;
 
 use super::tls;
-use crate::mutation::{check, samples};
+use crate::fuzz::{check, samples};
 use crate::pki::Certificate;
 use crate::rules::facts::{SecretBytes, SecretFacts};
 

@@ -1,4 +1,4 @@
-//! Fuzzes a reader with mutated samples, from an ordinary unit test. The tests are in the modules `mutation_tests`.
+//! Fuzzes a reader with mutated samples, from an ordinary unit test. The tests are in the modules `fuzz_tests`.
 //!
 //! A case's number is its seed, so every run has the same cases. `COVENANT_TEST_MUTATIONS=FIRST-LAST` chooses others.
 
@@ -33,7 +33,7 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
             panic!(
                 "the input was b\"{}\"\nto replay it: {VARIABLE}={case} cargo test --lib -- {}",
                 input.escape_ascii(),
-                thread::current().name().unwrap_or("mutation_tests")
+                thread::current().name().unwrap_or("fuzz_tests")
             );
         };
         accepted += u64::from(is_accepted);
@@ -48,7 +48,7 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
 /// Runs `test` with the 8 MiB stack of the main thread, on which the tool reads its files. A test's thread has 2 MiB, which
 /// unoptimised code uses up before it reaches the limit on YAML's depth.
 pub fn with_main_stack(test: impl FnOnce() + Send) {
-    let name = thread::current().name().unwrap_or("mutation_tests").to_owned();
+    let name = thread::current().name().unwrap_or("fuzz_tests").to_owned();
     thread::scope(|scope| {
         thread::Builder::new().name(name).stack_size(8 * 1024 * 1024).spawn_scoped(scope, test).unwrap();
     });

@@ -2,7 +2,7 @@
 
 use super::yaml::{self, Dialect};
 use super::{object, source};
-use crate::mutation::{check, samples, with_main_stack};
+use crate::fuzz::{check, samples, with_main_stack};
 
 #[test]
 fn mutated_yaml_is_read_or_refused_with_a_line() {

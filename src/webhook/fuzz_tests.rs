@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::admit::protect;
 use super::{Review, answer, inject, validate};
 use crate::cluster::view::View;
-use crate::mutation::{check, samples};
+use crate::fuzz::{check, samples};
 use crate::rules::Installation;
 use crate::rules::world::Objects;
 

@@ -9,7 +9,7 @@ use super::certificate::ServerVerifier;
 use super::x509;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::server::Endpoint;
-use crate::mutation::{check, samples};
+use crate::fuzz::{check, samples};
 
 #[test]
 fn a_mutated_certificate_is_trusted_only_if_its_signed_part_is_intact() {

@@ -9,7 +9,7 @@ use crate::cli::input::object::Place;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::{FileKind, Files, Location};
-use crate::mutation::{check, samples, with_main_stack};
+use crate::fuzz::{check, samples, with_main_stack};
 
 /// Files in memory, so that no mutated path reaches the disk.
 struct FakeFiles(BTreeMap<String, String>);
