@@ -56,8 +56,9 @@ impl Activity {
         self.state.lock().watched.clone()
     }
 
-    /// Call this after the change has been enqueued. `version` is `None` for a deleted object.
-    pub(super) fn saw(&self, uid: &str, version: Option<&str>) {
+    /// Records that a watch has handled this resourceVersion of an object. `version` is `None` for a deleted object. Call
+    /// this after enqueuing the change, so that a test never sees an idle controller in between.
+    pub(super) fn record_version(&self, uid: &str, version: Option<&str>) {
         let watched = &mut self.state.lock().watched;
         match version {
             Some(version) => watched.insert(uid.to_owned(), version.to_owned()),
@@ -69,6 +70,7 @@ impl Activity {
         self.state.lock().queued.insert(key);
     }
 
+    /// Counts a scheduled retry as unfinished work, if it is due soon.
     pub(super) fn retries_after(&self, key: &ObjectKey, pause: Duration) {
         if pause <= SHORT_RETRY {
             self.state.lock().retrying.insert(key.clone());
@@ -76,21 +78,21 @@ impl Activity {
     }
 
     /// Counts a reconcile as running until the result is dropped.
-    pub(super) fn begin(&self, key: &ObjectKey) -> Begun<'_> {
+    pub(super) fn begin(&self, key: &ObjectKey) -> RunningReconcile<'_> {
         let mut state = self.state.lock();
         state.queued.remove(key);
         state.retrying.remove(key);
         state.running.insert(key.clone());
-        Begun { activity: self, key: key.clone() }
+        RunningReconcile { activity: self, key: key.clone() }
     }
 }
 
-pub(super) struct Begun<'a> {
+pub(super) struct RunningReconcile<'a> {
     activity: &'a Activity,
     key: ObjectKey,
 }
 
-impl Drop for Begun<'_> {
+impl Drop for RunningReconcile<'_> {
     fn drop(&mut self) {
         self.activity.state.lock().running.remove(&self.key);
     }

@@ -34,18 +34,20 @@ pub(super) async fn finalize_deleted_objects(shared: &Shared) {
     }
 }
 
+/// If a PostgreSQL CRD is gone or being deleted, removes Covenant's finalizers from all objects that are being deleted.
 pub(super) async fn finalize_if_uninstalled(shared: &Shared) {
     if !matches!(Api::new(shared).read_crds().await, Ok(Crds::Deleted)) {
         return;
     }
     for (resource, finalizer) in FINALIZERS {
-        if let Err(error) = finalize(shared, resource, finalizer).await {
+        if let Err(error) = remove_finalizer(shared, resource, finalizer).await {
             tracing::warn!(%error, "cannot remove the finalizer {finalizer}");
         }
     }
 }
 
-async fn finalize(shared: &Shared, resource: Resource, finalizer: &str) -> Result<(), RequestError> {
+/// Removes `finalizer` from each object of this kind that is being deleted. Returns the last error.
+async fn remove_finalizer(shared: &Shared, resource: Resource, finalizer: &str) -> Result<(), RequestError> {
     let Some(kind) = resource.kind() else { return Ok(()) };
     let controller = &shared.controller;
     let objects = match objects::list(&controller.client, &objects::collection(kind, None), &[]).await {

@@ -22,8 +22,9 @@ use crate::cluster::watch;
 use crate::process::health::{Check, Checks};
 use crate::status::stored;
 
-/// Watches all objects of a kind. This ignores `--watch-namespace`, because a Tenant in any namespace may refer to a
-/// Database.
+/// Watches all objects of a kind. For each change, updates the store and the metrics, and enqueues a reconcile.
+///
+/// This ignores `--watch-namespace`, because a Tenant in any namespace may refer to a Database.
 pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let controller = &shared.controller;
     let mut events = if let Some(kind) = resource.kind() {
@@ -60,21 +61,22 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
                     shared.enqueue(key);
                 }
                 let text = |field| raw::text(object.get("metadata"), field);
-                shared
-                    .track(|activity| activity.saw(text("uid").unwrap_or_default(), text("resourceVersion")));
+                shared.track(|activity| {
+                    activity.record_version(text("uid").unwrap_or_default(), text("resourceVersion"));
+                });
             }
             Event::InitDone => {
                 is_first_list = false;
                 for (uid, key) in std::mem::take(&mut unlisted) {
                     shared.remove(&key, &uid);
-                    shared.track(|activity| activity.saw(&uid, None));
+                    shared.track(|activity| activity.record_version(&uid, None));
                 }
                 shared.update(|store| store.listed(resource));
             }
             Event::Delete(object) => {
                 if let Some(metadata) = Metadata::of_object(resource, &object) {
                     shared.remove(&metadata.key(), &metadata.uid);
-                    shared.track(|activity| activity.saw(&metadata.uid, None));
+                    shared.track(|activity| activity.record_version(&metadata.uid, None));
                 }
             }
         }
@@ -127,12 +129,13 @@ fn tenant_uids(secret: &PartialObjectMeta<DynamicObject>) -> BTreeSet<&String> {
     owners.map(|owner| &owner.uid).chain(secret.labels().get(names::TENANT_UID_LABEL)).collect()
 }
 
+/// Records that a Secret's watch event was handled, for tests that wait until the controller is idle.
 fn track_secret(activity: &Activity, event: &Event<PartialObjectMeta<DynamicObject>>) {
     match event {
         Event::InitApply(secret) | Event::Apply(secret) => {
-            activity.saw(&secret.uid().unwrap_or_default(), secret.resource_version().as_deref());
+            activity.record_version(&secret.uid().unwrap_or_default(), secret.resource_version().as_deref());
         }
-        Event::Delete(secret) => activity.saw(&secret.uid().unwrap_or_default(), None),
+        Event::Delete(secret) => activity.record_version(&secret.uid().unwrap_or_default(), None),
         Event::Init | Event::InitDone => {}
     }
 }

@@ -74,12 +74,13 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
             // Create the namespace first, so that an administrator can create the RoleBinding that the error asks for.
             create_namespace(client).await?;
-            let remedy = binding_is_missing(namespace);
+            let remedy = role_binding_advice(namespace);
             Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
         }
     }
 }
 
+/// Creates the namespace for stored credentials, unless it exists.
 async fn create_namespace(client: &Client) -> Result<(), StoreError> {
     let description =
         "Logins of the databases that Covenant manages. Deleting it loses the passwords of all of them.";
@@ -98,7 +99,7 @@ async fn create_namespace(client: &Client) -> Result<(), StoreError> {
         Ok(_) | Err(RequestError { failure: ReadFailure::Status(409), .. }) => Ok(()),
         Err(refusal) => {
             let what = format!("namespace {} cannot be created", names::CREDENTIALS_NAMESPACE);
-            Err(of_refusal(&what, &refusal))
+            Err(classify_error(&what, &refusal))
         }
     }
 }
@@ -115,14 +116,20 @@ pub(super) fn stored(secret: StoredSecret) -> Result<Stored, StoreError> {
     Ok(Stored { credential, origin: Origin::Secret(secret) })
 }
 
+/// Converts the error of a write to the Secret named `uid`. `done` is the verb for the message, such as "created". A 404 or
+/// 409 means that the Secret has changed since it was read.
 fn to_error(uid: &str, done: &str, refusal: &RequestError) -> StoreError {
     match refusal.code() {
         Some(404 | 409) => StoreError::Conflict,
-        _ => of_refusal(&format!("Secret {}/{uid} cannot be {done}", names::CREDENTIALS_NAMESPACE), refusal),
+        _ => classify_error(
+            &format!("Secret {}/{uid} cannot be {done}", names::CREDENTIALS_NAMESPACE),
+            refusal,
+        ),
     }
 }
 
-fn of_refusal(what: &str, refusal: &RequestError) -> StoreError {
+/// Classifies a failed request as transient or permanent, and prefixes its message with `what`.
+fn classify_error(what: &str, refusal: &RequestError) -> StoreError {
     let text = format!("{what}: {}", refusal.message);
     if is_transient(refusal) { StoreError::Unavailable(text) } else { StoreError::Refused(text) }
 }
@@ -133,7 +140,7 @@ pub(crate) fn is_transient(refusal: &RequestError) -> bool {
 }
 
 /// The advice to show when the controller lacks the RoleBinding for a namespace's Secrets.
-pub(crate) fn binding_is_missing(namespace: &str) -> String {
+pub(crate) fn role_binding_advice(namespace: &str) -> String {
     format!(
         "ask a cluster administrator to give the controller access: kubectl create rolebinding covenant-controller-delivery \
          --namespace {namespace} --clusterrole covenant-controller-delivery --serviceaccount {}:{}",

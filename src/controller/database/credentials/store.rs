@@ -105,7 +105,8 @@ impl CredentialStore {
         self.openbao.is_some()
     }
 
-    /// Makes this store and its clones write to OpenBao only while `fence` is open. The Kubernetes client has its own fence.
+    /// Makes this store and its clones write to OpenBao only while `fence` is open, that is, while this controller is the
+    /// leader. The Kubernetes client makes the same check itself.
     pub(crate) fn set_fence(&self, fence: &Fence) {
         if let Some(openbao) = &self.openbao {
             openbao.set_fence(fence);
@@ -213,7 +214,7 @@ impl CredentialStore {
         credential: Option<&Stored>,
     ) -> Result<Option<String>, StoreError> {
         if let Some(credential) = credential {
-            return import::user_of(&self.client, credential).await;
+            return import::database_using(&self.client, credential).await;
         }
         Ok(self.database_names().await?.remove(uid))
     }
@@ -241,7 +242,7 @@ impl CredentialStore {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username
             && is_same_database(former.credential.evidence.as_ref(), successor.evidence.as_ref());
-        if is_same && import::user_of(&self.client, &former).await?.is_none() {
+        if is_same && import::database_using(&self.client, &former).await?.is_none() {
             self.remove(uid).await?;
         }
         Ok(())

@@ -37,7 +37,10 @@ impl ExternalSecret<'_> {
         self.sync(client, entry, true).await
     }
 
-    /// Like [`Self::deliver`]. Unless `may_replace_login` is set, a Secret with another login is kept.
+    /// Like [`Self::deliver`]. Unless `may_replace_login` is set, fails instead of replacing a different password in the
+    /// Secret.
+    ///
+    /// Adopts an ExternalSecret or Secret that was delivered for the same database to a Tenant that no longer exists.
     pub(crate) async fn sync(
         &self,
         client: &Client,
@@ -50,14 +53,18 @@ impl ExternalSecret<'_> {
             Some(found) => Origin::of_external_secret(found),
             None => secret.as_ref().and_then(Origin::of_secret),
         };
-        let orphaned_by = self.delivery.orphaned_by(client, origin).await?;
-        let delivery = &self.delivery.succeeding(orphaned_by.as_deref());
+        let former_uid = self.delivery.former_tenant_of_orphan(client, origin).await?;
+        let delivery = &self.delivery.with_former_tenant(former_uid.as_deref());
         ExternalSecret { name: self.name, delivery }
             .update(client, entry, secret, found, may_replace_login)
             .await
     }
 
-    /// Does the work of [`Self::sync`]. `secret` and `found` are the Secret and the ExternalSecret as they are stored.
+    /// Creates or updates the ExternalSecret if it is out of date, and succeeds if the Secret already has the wanted
+    /// content. Otherwise the error says whether the operator has failed or has yet to sync. Objects that are not this
+    /// Tenant's are never changed.
+    ///
+    /// `secret` is the existing Secret, and `found` is the existing ExternalSecret.
     async fn update(
         &self,
         client: &Client,
@@ -94,7 +101,7 @@ impl ExternalSecret<'_> {
             }
             self.write(client, &wanted, found.as_ref()).await?;
         }
-        if secret.is_some_and(|secret| self.delivery.is_held_by(&secret, &data)) {
+        if secret.is_some_and(|secret| self.delivery.matches_content(&secret, &data)) {
             return Ok(());
         }
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
@@ -145,6 +152,7 @@ impl ExternalSecret<'_> {
         }
     }
 
+    /// Creates the ExternalSecret, or replaces `found`. Fails unless the admission policy is in force.
     async fn write(
         &self,
         client: &Client,
@@ -173,6 +181,7 @@ impl ExternalSecret<'_> {
         check_policy(client, POLICY, "manifests/openbao/policy.yaml", &self.collection(), &forbidden).await
     }
 
+    /// Builds the ExternalSecret that makes the operator write the Tenant's Secret with the password from `entry`.
     fn manifest(&self, entry: &Entry) -> Result<Value, DeliveryError> {
         let delivery = self.delivery;
         let content = delivery.content()?.into_iter();
@@ -211,6 +220,8 @@ impl ExternalSecret<'_> {
         }))
     }
 
+    /// Whether the ExternalSecret `found` is labelled with the UID of this Tenant, or of the former Tenant that it
+    /// replaces.
     fn is_ours(&self, found: &Value) -> bool {
         self.delivery.is_recipient(raw::text(found.pointer("/metadata/labels"), names::TENANT_UID_LABEL))
     }
@@ -274,6 +285,8 @@ fn updated(found: &Value, wanted: &Value) -> Value {
     object.into()
 }
 
+/// Whether the ExternalSecret `found` needs no update. It may have extra fields, but the data, labels and annotations in
+/// its template must match exactly, so that a removed key is noticed.
 fn is_current(found: &Value, wanted: &Value) -> bool {
     let exact =
         ["data", "metadata/labels", "metadata/annotations"].map(|map| format!("/spec/target/template/{map}"));

@@ -52,6 +52,6 @@ pub(super) async fn check_policy(
     }
     let text =
         format!("cannot determine whether the admission policy {policy} is in force: {}", refusal.message);
-    let is_passing = is_transient(&refusal) && !refusal.is_timeout();
-    Err(if is_passing { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
+    let is_temporary = is_transient(&refusal) && !refusal.is_timeout();
+    Err(if is_temporary { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

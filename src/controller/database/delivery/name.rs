@@ -8,10 +8,11 @@ use crate::cluster::stored_secret;
 use crate::controller::database::binding::WantedSecret;
 use crate::rules::facts::Lookup;
 
-/// Whether a Secret of the wanted name exists that will not become the Tenant's.
+/// Whether the name for a new Tenant's Secret is taken by an unrelated Secret.
 ///
-/// A Secret that Covenant once delivered with the same login does not count: it is either garbage collected, or taken back.
-/// A missing permission does not count either, because the delivery reports that with its remedy.
+/// A Secret that Covenant once delivered for the same role and server does not count: it will be garbage collected or
+/// adopted. If the controller may not read the Secret, this returns false, and the delivery reports the missing permission
+/// later.
 pub(crate) async fn is_name_taken(client: &Client, wanted: &WantedSecret) -> Result<bool, RequestError> {
     let WantedSecret { namespace, name, host, login_role } = wanted;
     match stored_secret::read(client, namespace, name).await {

@@ -16,8 +16,10 @@ use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::Endpoint;
 
 impl Delivery<'_> {
-    /// The endpoint in the Secret, if that was delivered to this Tenant for this Database. The team can edit it, so Covenant
-    /// must never connect there.
+    /// Reads the server's endpoint from the Tenant's Secret. Returns `None` if the Secret was not delivered to this Tenant
+    /// for this Database, or if its keys contradict each other.
+    ///
+    /// The team can edit the Secret, so Covenant must never connect to this endpoint.
     pub(crate) async fn delivered_endpoint(
         &self,
         client: &Client,
@@ -30,7 +32,8 @@ impl Delivery<'_> {
         Ok(endpoint(&secret).filter(|endpoint| agrees_with_uri(&secret, endpoint)))
     }
 
-    /// Whether `secret` is the Tenant's, and has the keys, labels and annotations of this delivery and no former ones.
+    /// Whether `secret` belongs to the Tenant and is up to date: it has the wanted data, labels and annotations, and none
+    /// that were since removed from `spec.delivery`.
     pub(crate) fn is_met_by(&self, secret: &StoredSecret) -> bool {
         let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         let is_labelled =
@@ -38,12 +41,13 @@ impl Delivery<'_> {
         // A Secret that the External Secrets Operator writes has no such record.
         let record = metadata.annotation(names::DELIVERED_METADATA_ANNOTATION);
         (is_labelled || is_owned(secret, self.tenant_uid))
-            && (record.is_none() || record == self.record())
-            && self.data().is_ok_and(|data| self.is_held_by(secret, &data))
+            && (record.is_none() || record == self.delivered_metadata())
+            && self.data().is_ok_and(|data| self.matches_content(secret, &data))
     }
 }
 
-/// The login and the endpoint in `secret`, to compare its other keys with. `None` if a part is missing.
+/// Parses the credentials and the endpoint from a delivered Secret, so that the caller can compute what its other keys
+/// should be. Returns `None` if a key is missing.
 pub(crate) fn read_back(secret: &StoredSecret) -> Option<(Credential, Endpoint)> {
     let text = |key| Some(std::str::from_utf8(secret.value(key)?).ok()?.to_owned());
     let credential = Credential {
@@ -57,13 +61,15 @@ pub(crate) fn read_back(secret: &StoredSecret) -> Option<(Credential, Endpoint)>
     Some((credential, endpoint(secret)?))
 }
 
-/// False if an edit has changed the endpoint in some keys only. That edit must not spread to the others.
+/// Whether the Secret's `uri` key, if there is one, has this host, port and TLS mode. If not, someone has edited the
+/// Secret, and the edited values must not be copied into its other keys.
 fn agrees_with_uri(secret: &StoredSecret, Endpoint { host, port, ssl_mode, .. }: &Endpoint) -> bool {
     let Some(Ok(uri)) = secret.value("uri").map(std::str::from_utf8) else { return true };
     [format!("@{host}:{port}/"), format!("@[{host}]:{port}/")].iter().any(|server| uri.contains(server))
         && uri.contains(&format!("?sslmode={}", ssl_mode.as_str()))
 }
 
+/// Parses the server's endpoint from the keys of a delivered Secret.
 fn endpoint(secret: &StoredSecret) -> Option<Endpoint> {
     let text = |key| std::str::from_utf8(secret.value(key)?).ok();
     let modes = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa, SslMode::VerifyFull];

@@ -65,7 +65,7 @@ pub(super) enum SecretStep {
     /// The Secret's data or metadata is out of date and must be patched.
     Change,
     /// The Secret is immutable, so it must be deleted and recreated.
-    Renew,
+    Recreate,
     /// The Secret is being deleted.
     Wait,
     /// The Secret does not belong to this Tenant and must not be changed. Holds the message for the user.
@@ -74,7 +74,7 @@ pub(super) enum SecretStep {
 
 impl Delivery<'_> {
     /// Whether `secret` has exactly `data`, plus all labels and annotations from `spec.delivery`.
-    pub(super) fn is_held_by(&self, secret: &StoredSecret, data: &Data<'_>) -> bool {
+    pub(super) fn matches_content(&self, secret: &StoredSecret, data: &Data<'_>) -> bool {
         let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         secret.keys().count() == data.len()
             && data.iter().all(|(key, value)| secret.value(key) == Some(value.as_slice()))
@@ -104,8 +104,9 @@ impl Delivery<'_> {
             before.annotations.push(names::REVOKED_AT_ANNOTATION.to_owned());
         }
         let mut annotations = self.annotations();
-        annotations
-            .extend(self.record().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)));
+        annotations.extend(
+            self.delivered_metadata().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)),
+        );
         // In a merge patch, null removes an entry.
         let patch = |before: Vec<String>, wanted: BTreeMap<String, String>| -> Map<String, Value> {
             let removed = before.into_iter().map(|key| (key, Value::Null));
@@ -122,7 +123,7 @@ impl Delivery<'_> {
     }
 
     /// Serializes the [`DeliveredMetadata`] as JSON. Returns `None` if `spec.delivery` has neither labels nor annotations.
-    pub(super) fn record(&self) -> Option<String> {
+    pub(super) fn delivered_metadata(&self) -> Option<String> {
         let DeliverySpec { labels, annotations, .. } = self.spec;
         if labels.is_empty() && annotations.is_empty() {
             return None;
@@ -148,6 +149,8 @@ impl Delivery<'_> {
         self.spec.labels.clone().into_iter().chain(self.own_labels()).collect()
     }
 
+    /// The Secret's annotations: those from `spec.delivery`, the time of the last password change and, if the former
+    /// password was revoked or has expired, the time of that.
     pub(super) fn annotations(&self) -> BTreeMap<String, String> {
         let Credential { rotation, changed_at, .. } = self.credential;
         let revoked = if rotation.is_reset { Some(*changed_at) } else { rotation.expired_at };
@@ -184,7 +187,7 @@ impl Delivery<'_> {
         let is_ours = is_labelled && self.is_recipient(label(names::TENANT_UID_LABEL));
         if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_ours) {
             return SecretStep::Leave(
-                self.why_not_ours(is_labelled && label(names::TENANT_UID_LABEL).is_some()),
+                self.name_taken_message(is_labelled && label(names::TENANT_UID_LABEL).is_some()),
             );
         }
         if metadata.deletion_timestamp.is_some() {
@@ -198,18 +201,20 @@ impl Delivery<'_> {
                 metadata.annotation(names::REVOKED_AT_ANNOTATION) == Some(time.to_string())
             })
             && metadata.owner_references.contains(&self.owner())
-            && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.record()
-            && self.is_held_by(found, data);
+            && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.delivered_metadata()
+            && self.matches_content(found, data);
         match (is_same, found.immutable) {
             (true, false) => SecretStep::Keep,
             (false, false) => SecretStep::Change,
             // Recreate an immutable Secret even if it is up to date. The Secret is missing for a moment, so do it now
             // instead of during a password change.
-            (_, true) => SecretStep::Renew,
+            (_, true) => SecretStep::Recreate,
         }
     }
 
-    fn why_not_ours(&self, is_for_another: bool) -> String {
+    /// The message for a Secret that has the wanted name but is not this Tenant's. `is_for_another` says that Covenant
+    /// delivered it to another Tenant.
+    fn name_taken_message(&self, is_for_another: bool) -> String {
         let Self { namespace, secret, .. } = self;
         if is_for_another {
             return format!(

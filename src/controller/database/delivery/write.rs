@@ -8,7 +8,7 @@ use super::secret::{Delivery, SecretStep, TYPE};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::cluster::stored_secret::{self, StoredSecret};
-use crate::controller::database::credentials::secrets::{binding_is_missing, is_transient};
+use crate::controller::database::credentials::secrets::{is_transient, role_binding_advice};
 use crate::controller::database::objects::SecretVersion;
 use crate::rules::facts::Lookup;
 
@@ -43,38 +43,45 @@ pub(crate) enum Written {
     OverEdits(Vec<String>),
 }
 
+struct WriteOptions {
+    /// Whether a different password in the existing Secret may be replaced.
+    may_replace_login: bool,
+    dry_run: bool,
+}
+
 /// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable.
 pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     sync(client, delivery, true).await.map(drop)
 }
 
-/// Like [`deliver`], but also returns what had to be written, and the version that the write has made.
-/// Unless `may_replace_login` is set, a Secret with
-/// another login is kept.
+/// Like [`deliver`], but also returns what was written, and the Secret's new version. Unless `may_replace_login` is set,
+/// fails instead of replacing a different password in the Secret.
 pub(crate) async fn sync(
     client: &Client,
     delivery: &Delivery<'_>,
     may_replace_login: bool,
 ) -> Result<(Written, Option<SecretVersion>), DeliveryError> {
-    write(client, delivery, may_replace_login, false).await
+    write(client, delivery, WriteOptions { may_replace_login, dry_run: false }).await
 }
 
 /// Fails if [`deliver`] would fail now. The write is sent as a dry run, so it passes admission and changes nothing.
 pub(crate) async fn try_write(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
-    write(client, delivery, true, true).await.map(drop)
+    write(client, delivery, WriteOptions { may_replace_login: true, dry_run: true }).await.map(drop)
 }
 
+/// Reads the Tenant's Secret, and creates, patches or recreates it as needed. Then checks that admission has not altered
+/// what was stored. Returns what was written, and the Secret's new version.
 async fn write(
     client: &Client,
     delivery: &Delivery<'_>,
-    may_replace_login: bool,
-    dry_run: bool,
+    WriteOptions { may_replace_login, dry_run }: WriteOptions,
 ) -> Result<(Written, Option<SecretVersion>), DeliveryError> {
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
-    let orphaned_by = delivery.orphaned_by(client, found.as_ref().and_then(Origin::of_secret)).await?;
-    let delivery = &delivery.succeeding(orphaned_by.as_deref());
+    let former_uid =
+        delivery.former_tenant_of_orphan(client, found.as_ref().and_then(Origin::of_secret)).await?;
+    let delivery = &delivery.with_former_tenant(former_uid.as_deref());
     let written = match (delivery.step(found.as_ref(), &data), &found) {
         (SecretStep::Keep, _) => return Ok((Written::Nothing, None)),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
@@ -85,17 +92,17 @@ async fn write(
         (_, Some(found)) if !may_replace_login && delivery.replaces_login_of(found) => {
             return Err(DeliveryError::Untested);
         }
-        (SecretStep::Renew, _) if dry_run => {
+        (SecretStep::Recreate, _) if dry_run => {
             return Err(DeliveryError::Unavailable(format!(
                 "{place} is immutable, so Covenant must recreate it first"
             )));
         }
         (SecretStep::Change, Some(found)) => change(client, delivery, &data, found, dry_run).await,
-        (SecretStep::Renew, Some(found)) => match delete(client, delivery, found).await {
+        (SecretStep::Recreate, Some(found)) => match delete(client, delivery, found).await {
             Ok(()) => create(client, delivery, &data, dry_run).await,
             Err(refusal) => Err(refusal),
         },
-        (SecretStep::Create | SecretStep::Change | SecretStep::Renew, _) => {
+        (SecretStep::Create | SecretStep::Change | SecretStep::Recreate, _) => {
             create(client, delivery, &data, dry_run).await
         }
     };
@@ -125,7 +132,7 @@ pub(super) async fn read_secret(
         Lookup::Absent => Ok(None),
         Lookup::Failed(failure) => Err(DeliveryError::Unavailable(text(failure.to_string()))),
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
-            Err(DeliveryError::Refused(text(binding_is_missing(namespace))))
+            Err(DeliveryError::Refused(text(role_binding_advice(namespace))))
         }
     }
 }
@@ -141,6 +148,7 @@ async fn create(
     stored_secret::post(client, place, delivery.metadata(None), TYPE, &data, dry_run).await
 }
 
+/// Patches the existing Secret `found` so that it has exactly the keys of `data`, and the wanted metadata.
 async fn change(
     client: &Client,
     delivery: &Delivery<'_>,
@@ -159,6 +167,7 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
     objects::delete(client, &path, delivery.secret, &found.uid, &found.resource_version).await
 }
 
+/// Classifies a failed write as transient (`Unavailable`) or lasting (`Refused`). `place` names the object for the message.
 pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
     // The status does not show transient errors, and a slow or dead webhook can last until it is repaired.
     if refusal.is_timeout() || refusal.message.contains("failed calling webhook") {

@@ -61,6 +61,8 @@ impl ServerVerifier {
         issuers.map(|ca| ca.validity().not_after.timestamp()).max()
     }
 
+    /// Checks that the server's certificate is valid at `now`, and is either in the CA file itself or signed by a trusted
+    /// CA. Unless `sslMode` is `verify-ca`, also checks the host name.
     fn verify(
         &self,
         leaf: &CertificateDer<'_>,
@@ -102,6 +104,7 @@ impl ServerVerifier {
         if is_full { self.verify_names(&names) } else { Ok(()) }
     }
 
+    /// Verifies the chain against `cas`, or against the public CAs if the endpoint configures none.
     fn verify_with_webpki(
         &self,
         leaf: &CertificateDer<'_>,
@@ -118,6 +121,7 @@ impl ServerVerifier {
         verify_server_cert_signed_by_trust_anchor(&leaf, &roots, chain, now, self.algorithms.all)
     }
 
+    /// Checks that the certificate's `names` cover the endpoint's host, and its `hostaddr` if it has one.
     fn verify_names(&self, names: &Names) -> Result<(), PgError> {
         let host = &self.endpoint.host;
         if !names.covers_host(host) {
@@ -135,6 +139,7 @@ impl ServerVerifier {
         }
     }
 
+    /// Converts a failed verification of the chain into an error that says how to fix it.
     fn explain(
         &self,
         error: &Error,

@@ -8,8 +8,10 @@ use super::{PgError, statements};
 use crate::controller::database::server::{RelatedRole, RelatedRoles};
 
 impl Session {
-    /// Reads who was let into `database`, directly or through its `logins`. For an import, also reads the roles of its owner.
-    /// The session must be the admin role's.
+    /// Lists the roles that have CONNECT on `database` or are members of one of its `logins`, as `admitted`. For an
+    /// imported database, also lists its owner and the roles that the owner is a member of, as `reached`.
+    ///
+    /// The session must be logged in as the admin role.
     pub(crate) async fn related_roles(
         &self,
         database: &str,

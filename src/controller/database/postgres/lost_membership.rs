@@ -19,7 +19,10 @@ struct LostMembership {
 }
 
 impl Session {
-    /// Runs `query`, which ends and counts sessions of `roles`. Borrows their membership if the server refuses.
+    /// Runs `query`, which terminates sessions of `roles` and returns their number.
+    ///
+    /// The admin role must be a member of `roles` for this, and before PostgreSQL 16 a team can revoke that membership. So
+    /// if permission is denied, this grants the membership in a transaction, repeats the query, and rolls the grant back.
     pub(super) async fn terminate_as_member(
         &self,
         roles: &[&str],
@@ -40,7 +43,10 @@ impl Session {
         self.within(ACCESS_CHANGE, &format!("cannot end the sessions of {}", roles.join(" and ")), work).await
     }
 
-    /// Takes a lost membership of `role` back for its drop, if that is safe.
+    /// Makes the admin role a member of `role` again if the team has revoked that membership, which a drop needs.
+    ///
+    /// Does nothing if `role` is in a group that Covenant does not manage. Joining a group such as `rds_iam` could lock the
+    /// admin role out.
     pub(crate) async fn regain_membership(&self, role: &str) -> Result<(), PgError> {
         let client = self.client.lock().await;
         let work = async {
@@ -55,7 +61,8 @@ impl Session {
     }
 }
 
-/// Begins a transaction in which the admin role has its lost memberships of `roles`. It must be rolled back.
+/// Begins a transaction, and in it grants the admin role each membership of `roles` that a team has revoked. The caller
+/// must roll the transaction back, so that the grants do not last.
 pub(super) async fn begin_as_member<'a>(
     client: &'a mut Client,
     roles: &[&str],
@@ -68,6 +75,7 @@ pub(super) async fn begin_as_member<'a>(
     Ok(transaction)
 }
 
+/// Finds the `roles` of which the admin role is no longer a member, and builds the GRANT that restores each membership.
 async fn lost_memberships(client: &Client, roles: &[&str]) -> Result<Vec<LostMembership>, PgError> {
     let prefix = marker("");
     let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&roles, Type::TEXT_ARRAY), (&prefix, Type::TEXT)];

@@ -2,8 +2,8 @@
 
 use postgres_protocol::password::scram_sha_256;
 
-use super::drop::taken;
-use super::inspect::find;
+use super::drop::identity_mismatch;
+use super::inspect::query_catalog;
 use super::session::{LONG, SHORT, Session};
 use super::{PgError, statements};
 use crate::api::postgresql_database::ServerIdentity;
@@ -12,7 +12,7 @@ use crate::controller::database::server::{CatalogDatabase, CatalogRole, Locale, 
 impl Session {
     /// Creates a login role with `marker` as its comment. Only a SCRAM verifier of the password is sent to the server.
     pub async fn create_role(&self, role: &str, password: &str, marker: &str) -> Result<(), PgError> {
-        let membership = self.membership(role).await?;
+        let membership = self.membership_grant(role).await?;
         let sql = statements::create_role(role, &scram_sha_256(password.as_bytes()), marker, &membership);
         self.run(SHORT, &format!("cannot create role \"{role}\""), &sql).await
     }
@@ -35,8 +35,9 @@ impl Session {
         self.run(SHORT, &format!("cannot set the password of role \"{role}\""), &sql).await
     }
 
-    /// Marks all of `roles` for the PostgreSQLDatabase with this UID, in one transaction. Fails and changes nothing if the
-    /// server, or a role's OID or comment, has changed since the inspection.
+    /// Writes `uid` into the comment of each of `roles`, in one transaction, which marks them as belonging to that
+    /// PostgreSQLDatabase. Fails and changes nothing if the server, or a role's OID or comment, has changed since the
+    /// inspection.
     pub(crate) async fn take_over(
         &self,
         roles: &[(&str, &CatalogRole)],
@@ -48,15 +49,15 @@ impl Session {
             self.check_server(&client, identity).await?;
             let transaction = client.transaction().await?;
             for (name, inspected) in roles {
-                let before = find(&transaction, "", name, uid).await?.role;
+                let before = query_catalog(&transaction, "", name, uid).await?.role;
                 let marker = replaced_marker(inspected.comment.as_deref(), uid);
                 // This locks the role, so its OID cannot change after the second look.
                 transaction.batch_execute(&statements::set_marker(name, &marker)).await?;
-                let after = find(&transaction, "", name, uid).await?.role;
+                let after = query_catalog(&transaction, "", name, uid).await?.role;
                 if before.is_none_or(|role| role.comment != inspected.comment)
                     || after.is_none_or(|role| role.oid != inspected.oid)
                 {
-                    return Err(taken());
+                    return Err(identity_mismatch());
                 }
             }
             Ok(transaction.commit().await?)

@@ -34,24 +34,27 @@ pub(crate) enum Batch {
 }
 
 impl Session {
-    /// Looks for schemas that are open to all, and for objects that the groups of `owner` cannot use.
+    /// Reads the privileges that matter for sharing the connected database: the schemas in which every role may create
+    /// objects, and what the reader and writer groups of `owner` still lack.
     pub(crate) async fn survey(&self, owner: &str) -> Result<Survey, PgError> {
         Ok(Survey {
             open_schemas: self.open_schemas().await?,
-            readers: self.unshared(owner, Access::ReadOnly).await?,
-            writers: self.unshared(owner, Access::ReadWrite).await?,
+            readers: self.missing_privileges(owner, Access::ReadOnly).await?,
+            writers: self.missing_privileges(owner, Access::ReadWrite).await?,
         })
     }
 
     /// The schemas of the connected database in which every role may create objects.
     pub(crate) async fn open_schemas(&self) -> Result<Vec<String>, PgError> {
-        self.texts("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await
+        self.query_strings("cannot read the schemas", grants::OPEN_SCHEMAS, &[]).await
     }
 
-    async fn unshared(&self, owner: &str, access: Access) -> Result<Unshared, PgError> {
+    /// Reads which privileges the reader or writer group of `owner` lacks: the first relation that it cannot use, and the
+    /// kinds of object for which it has no default privileges.
+    async fn missing_privileges(&self, owner: &str, access: Access) -> Result<Unshared, PgError> {
         let action = "cannot read the privileges";
         let group = group_name(owner, access);
-        let future_kinds = self.texts(action, grants::UNSHARED_KINDS, &[&group, owner]).await?;
+        let future_kinds = self.query_strings(action, grants::UNSHARED_KINDS, &[&group, owner]).await?;
         let writes = access == Access::ReadWrite;
         let client = self.client.lock().await;
         let work = async {
@@ -63,12 +66,13 @@ impl Session {
         self.within(SHORT, action, work).await
     }
 
-    /// Sets the session up for the two kinds of grant below.
+    /// Makes the session act as `owner`, with settings for the many small transactions that grant privileges to its groups.
     pub(crate) async fn begin_preparation(&self, owner: &str) -> Result<(), PgError> {
         self.run(SHORT, "cannot act as the owner", &grants::begin_preparation(owner)).await
     }
 
-    /// Sets the default privileges of `owner`. They miss what the [open transactions](Self::writing_transactions) have created.
+    /// Sets default privileges, so that the reader and writer groups can use what `owner` creates from now on. They do not
+    /// cover objects that [open transactions](Self::writing_transactions) have already created.
     pub(crate) async fn grant_on_future_objects(&self, owner: &str) -> Result<(), PgError> {
         self.run(SHORT, "cannot set the default privileges", &grants::grant_on_future_objects(owner)).await
     }
@@ -109,6 +113,7 @@ impl Session {
         Ok(if statements.is_empty() { Batch::Complete } else { Batch::Partial })
     }
 
+    /// Builds the GRANT statements for up to [`BATCH_SIZE`] objects on which the groups of `owner` lack privileges.
     async fn missing_grants(&self, owner: &str) -> Result<Vec<String>, PgError> {
         let client = self.client.lock().await;
         let readers = group_name(owner, Access::ReadOnly);
@@ -136,6 +141,7 @@ fn relation(row: &Row) -> Result<Relation, tokio_postgres::Error> {
     })
 }
 
+/// Builds the GRANT statement for the schema or relation in a row of the query `UNSHARED_OBJECTS`.
 fn grant_on(owner: &str, object: &Row) -> Result<String, PgError> {
     let schema = object.try_get(0)?;
     Ok(match object.try_get(1)? {

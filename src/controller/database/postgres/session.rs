@@ -84,6 +84,7 @@ impl Session {
         })
     }
 
+    /// Logs in over the connected `stream`, and spawns the task that handles the connection's messages.
     async fn authenticate(stream: Stream, endpoint: &Endpoint, login: &Login<'_>) -> Result<Self, PgError> {
         let mut config = Config::new();
         config
@@ -134,7 +135,8 @@ impl Session {
 
     /// Whether the connected role has all the sessions that its own connection limit allows.
     pub(crate) async fn is_role_at_limit(&self) -> Result<bool, PgError> {
-        let roles = self.texts("cannot read the connection limit", statements::ROLE_IF_AT_LIMIT, &[]).await?;
+        let roles =
+            self.query_strings("cannot read the connection limit", statements::ROLE_IF_AT_LIMIT, &[]).await?;
         Ok(!roles.is_empty())
     }
 
@@ -179,7 +181,8 @@ impl Session {
         self.within(limit, action, async { Ok(client.batch_execute(sql).await?) }).await
     }
 
-    /// Returns the guard for a statement that is about to be sent.
+    /// Returns a guard to hold while a statement runs. If it is dropped unfinished, it cancels the statement and closes the
+    /// session.
     pub(super) const fn in_flight(&self) -> InFlight<'_> {
         InFlight { session: self, is_done: false }
     }

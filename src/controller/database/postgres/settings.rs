@@ -56,15 +56,17 @@ impl Session {
             .await
     }
 
-    /// The role whose membership the session lacks to grant the schema `public`, unless that is a superuser.
+    /// Returns the owner of the schema `public`, if the session's role must become a member of that owner to grant
+    /// privileges on the schema. Never returns a superuser.
     pub(crate) async fn public_schema_group(&self) -> Result<Option<String>, PgError> {
         Ok(self
-            .texts("cannot read the owner of schema public", statements::PUBLIC_SCHEMA_GROUP, &[])
+            .query_strings("cannot read the owner of schema public", statements::PUBLIC_SCHEMA_GROUP, &[])
             .await?
             .pop())
     }
 
-    /// Looks up an Instance's `connectRole`, and its privilege on `database` or else on all databases.
+    /// Looks up `role`, an Instance's `connectRole`, and lists the databases on which it was granted CONNECT. If `database`
+    /// is given, only that one is considered. Returns `Own` if `role` is the admin role or a role that Covenant manages.
     pub(crate) async fn connect_role(
         &self,
         role: &str,
@@ -103,12 +105,12 @@ impl Session {
 
     /// Gives the connected role the ADMIN OPTION on a role. Only for PostgreSQL 14 and 15.
     pub async fn grant_admin_option(&self, role: &str) -> Result<(), PgError> {
-        let sql = self.membership(role).await?;
+        let sql = self.membership_grant(role).await?;
         self.run(SHORT, &format!("cannot take the ADMIN OPTION on role \"{role}\""), &sql).await
     }
 
     /// Builds the GRANT statement that makes the connected role a member of `role`. It depends on the server's version.
-    pub(super) async fn membership(&self, role: &str) -> Result<String, PgError> {
+    pub(super) async fn membership_grant(&self, role: &str) -> Result<String, PgError> {
         let client = self.client.lock().await;
         let work = async {
             let row = client.query_typed_one(statements::GRANTEE, &[]).await?;

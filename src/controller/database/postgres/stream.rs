@@ -72,6 +72,7 @@ impl Stream {
         Self::negotiate(endpoint, TcpStream::connect(address).await.map_err(unreachable)?).await
     }
 
+    /// Upgrades `tcp` to TLS with PostgreSQL's `SSLRequest`, unless `sslMode` is `disable`.
     async fn negotiate(endpoint: &Endpoint, mut tcp: TcpStream) -> Result<Self, PgError> {
         tcp.set_nodelay(true).map_err(unreachable)?;
         let peer = tcp.peer_addr().map_err(unreachable)?;
@@ -101,7 +102,7 @@ impl Stream {
         })?;
         let tls = connector.connect(host, tcp).await.map_err(|error| handshake_error(&error))?;
         let presented = tls.get_ref().1.peer_certificates().unwrap_or_default();
-        let binding = presented.first().and_then(end_point);
+        let binding = presented.first().and_then(channel_binding_hash);
         let ca_expiry = verifier.ca_expiry(presented);
         Ok(Self { binding, ca_expiry, ..Self::plain(Box::new(tls), peer) })
     }
@@ -119,7 +120,7 @@ impl Stream {
 
     /// Fails if the server's first message requests cleartext authentication or none. `bytes` is the data that was just
     /// read.
-    fn check_answer(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn check_authentication_request(&mut self, bytes: &[u8]) -> io::Result<()> {
         let missing = AUTHENTICATION_REQUEST.saturating_sub(self.answer.len());
         if missing == 0 {
             return Ok(());
@@ -162,7 +163,7 @@ fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Res
 ///
 /// Returns `None` for an algorithm that is not listed below. One example is Ed25519, for which servers offer no channel
 /// binding.
-fn end_point(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
+fn channel_binding_hash(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {
         // RFC 5929 requires SHA-256 for certificates that are signed with MD5 or SHA-1.
@@ -187,7 +188,7 @@ impl AsyncRead for Stream {
         let this = self.get_mut();
         let before = buffer.filled().len();
         ready!(Pin::new(&mut this.transport).poll_read(context, buffer))?;
-        Poll::Ready(this.check_answer(buffer.filled().get(before..).unwrap_or_default()))
+        Poll::Ready(this.check_authentication_request(buffer.filled().get(before..).unwrap_or_default()))
     }
 }
 
@@ -242,7 +243,7 @@ mod tests {
 
     fn first_answer(parts: &[&[u8]]) -> io::Result<()> {
         let mut stream = Stream::plain(Box::new(tokio::io::empty()), ([127, 0, 0, 1], 5432).into());
-        parts.iter().try_for_each(|part| stream.check_answer(part))
+        parts.iter().try_for_each(|part| stream.check_authentication_request(part))
     }
 
     #[test]

@@ -38,7 +38,8 @@ pub(crate) enum Signal {
 }
 
 impl Session {
-    /// The logins under way that may be those of `roles`. Empty if the admin role may not read `pg_locks`.
+    /// Lists the login attempts in progress that may belong to `roles`. PostgreSQL does not show their user yet, so the
+    /// list can include attempts of other roles. It is empty if the admin role may not read `pg_locks`.
     pub(crate) async fn unfinished_logins(&self, roles: &[&str]) -> Result<Vec<UnfinishedLogin>, PgError> {
         let client = self.client.lock().await;
         let work = async {
@@ -68,7 +69,10 @@ impl Session {
         self.within(SHORT, "cannot read authentication_timeout", work).await
     }
 
-    /// Signals `login` as each of the closed `roles`, so that the server decides whether it is theirs.
+    /// Terminates a login attempt in progress, if it belongs to one of `roles`, which must have NOLOGIN.
+    ///
+    /// PostgreSQL does not show the user of such an attempt. So this calls `pg_terminate_backend` as each role in turn, and
+    /// the server refuses the call if the process belongs to another role.
     pub(crate) async fn end_login(&self, login: &UnfinishedLogin, roles: &[&str]) -> Result<Signal, PgError> {
         let mut client = self.client.lock().await;
         let work = async {
@@ -86,8 +90,8 @@ impl Session {
         self.within(SHORT, "cannot end a login attempt in progress", work).await
     }
 
-    /// Removes the passwords of `roles`. Changes nothing and returns false unless they are all closed and `is_still_wanted`
-    /// agrees. Both are checked while the roles are locked.
+    /// Removes the passwords of `roles`. Changes nothing and returns false unless they all have NOLOGIN and
+    /// `is_still_wanted` returns true. Both are checked while the roles are locked.
     pub(crate) async fn remove_passwords_of_closed(
         &self,
         roles: &[&str],
@@ -105,6 +109,8 @@ impl Session {
     }
 }
 
+/// Tries to terminate a login attempt with only the privileges of `role`. `Refused` means that the attempt belongs to
+/// another role.
 async fn signal_as(client: &mut Client, role: &str, login: &UnfinishedLogin) -> Result<Signal, PgError> {
     let transaction = begin_as_member(client, &[role]).await?;
     transaction.batch_execute(&closing::act_as(role)).await?;
@@ -118,6 +124,8 @@ async fn signal_as(client: &mut Client, role: &str, login: &UnfinishedLogin) -> 
     }
 }
 
+/// Calls `pg_terminate_backend` on a login attempt, as the transaction's current role. The query does nothing and returns
+/// no row if that role could also terminate the sessions of a role that has LOGIN.
 async fn signal(transaction: &Transaction<'_>, login: &UnfinishedLogin) -> Result<Signal, PgError> {
     let parameters: [(&(dyn ToSql + Sync), Type); 2] =
         [(&login.pid, Type::INT4), (&login.virtual_transaction, Type::TEXT)];

@@ -26,23 +26,24 @@ impl Schedule {
         self.next.is_none_or(|next| next <= now)
     }
 
-    /// Asks for a run now. One that is in progress will do.
+    /// Makes a run due now. A run that is already in progress satisfies the request.
     pub(super) const fn request(&mut self) {
         self.next = None;
     }
 
-    /// Has a run that is in progress repeated, because it may have looked before a change.
-    pub(super) const fn repeat_running(&mut self) {
+    /// Marks a run in progress as out of date, so that it is repeated soon after it ends.
+    pub(super) const fn invalidate_running(&mut self) {
         self.epoch += 1;
     }
 
-    /// Asks for a run that begins after this moment.
-    pub(super) const fn wake(&mut self) {
+    /// Makes a run due now. A run that is already in progress does not satisfy the request, and is repeated.
+    pub(super) const fn request_fresh_run(&mut self) {
         self.request();
-        self.repeat_running();
+        self.invalidate_running();
     }
 
-    /// Records the end of a run that was planned in `epoch`, and asks for the next after `pause`.
+    /// Schedules the next run for `pause` after `now`. If the epoch has increased since the finished run was planned in
+    /// `epoch`, its result is out of date, and the next run comes after [`FIRST_RETRY`] instead.
     pub(super) fn record(&mut self, epoch: u64, pause: Duration, now: Instant) {
         self.next = Some(now + if epoch == self.epoch { pause } else { FIRST_RETRY });
     }

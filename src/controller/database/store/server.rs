@@ -81,8 +81,8 @@ impl ServerState {
         }
     }
 
-    /// Whether `result` gives another answer to one of three questions: is the server usable, can logins be closed on it, and
-    /// is its certificate trusted?
+    /// Whether `result` differs from the last inspection in one of three ways: whether the server is usable, whether access
+    /// can be revoked on it, or whether its certificate is trusted.
     fn differs_in_usability(&self, result: &Result<ServerInfo, Unusable>, is_full: bool) -> bool {
         self.error().is_none() != result.is_ok()
             || self.can_end_access != can_end_access(result, is_full)
@@ -100,7 +100,8 @@ impl ServerState {
         self.is_full = is_full;
     }
 
-    /// An imported role keeps the marker of the Database that created it, but must not be reported as left over.
+    /// Removes the roles of imported databases from `self.markers`, so that the Instance's status does not report them as
+    /// left over. The marker (comment) of such a role can still name the deleted Database that once created it.
     fn forget_imported_roles<'a>(
         &mut self,
         info: &ServerInfo,
@@ -136,8 +137,8 @@ impl ServerState {
         self.access.clone_from(&info.access);
     }
 
-    /// Records a failed inspection, and returns the delay until the next. Each outage and each recovery changes the status of
-    /// all Tenants, so a server that flaps is left alone for the whole `interval`.
+    /// Records a failed inspection, and returns the delay until the next. The delay is normally short. If the server keeps
+    /// going down and coming back, it is the whole `interval`, because each change rewrites the status of all its Tenants.
     fn record_failure(&mut self, unusable: &Unusable, interval: Duration, now: Instant) -> Duration {
         let reason = unusable.reason;
         let is_new_outage = reason == InstanceReason::ServerUnreachable && self.error().is_none();
@@ -152,6 +153,8 @@ impl ServerState {
         RETRY.min(interval)
     }
 
+    /// Returns the certificate error to remember after `inspection`. An inspection that did not reach the server says
+    /// nothing about its certificate, so the previous error is kept.
     fn certificate_error_after(&self, inspection: &Result<ServerInfo, Unusable>) -> Option<String> {
         let unusable = inspection.as_ref().err()?;
         if unusable.is_certificate_refused {
@@ -210,23 +213,26 @@ impl Store {
             }
             Err(unusable) => server.record_failure(unusable, self.inspect_interval, now),
         };
-        // A running inspection is never repeated for a failed check, or the two would follow each other without a pause.
+        // Pass the current epoch, so that `pause` always applies. Otherwise failed checks and inspections could trigger each
+        // other in a busy loop.
         server.schedule.record(server.schedule.epoch(), pause, now);
         self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok())
     }
 
-    /// A running check knows only the former spec of the Instance, such as its `connectRole`.
+    /// If the Instance's spec has changed, marks the running checks of its databases as out of date. They use the former
+    /// spec, such as its `connectRole`, and must be repeated.
     pub(super) fn repeat_checks_if_edited(&mut self, instance: &Instance) {
         let name = &instance.metadata.name;
         if self.graph.instance(name).map(version) == Some(version(instance)) {
             return;
         }
         for database in self.graph.databases_on(name) {
-            self.databases.entry(database.metadata.uid.clone()).or_default().schedule.repeat_running();
+            self.databases.entry(database.metadata.uid.clone()).or_default().schedule.invalidate_running();
         }
     }
 
-    /// Passes the changes of a server on to its databases. `info` is `None` if the inspection has failed.
+    /// After an inspection of a server, discards the cached results that `changes` make stale, and schedules a check of
+    /// each affected database. Returns the Databases and Tenants to enqueue. `info` is `None` if the inspection has failed.
     fn apply_to_databases(
         &mut self,
         instance: &Instance,
@@ -248,7 +254,7 @@ impl Store {
 
             // Only a successful inspection makes a check due.
             let Some(info) = info else { continue };
-            let is_replaced = !is_confirmed(state.login.as_ref(), &database.database, info);
+            let is_replaced = !is_same_database(state.login.as_ref(), &database.database, info);
             if is_replaced {
                 // A login to the former database says nothing about this one.
                 state.login = None;
@@ -258,13 +264,13 @@ impl Store {
                 || is_replaced
                 || changes.affects_access_of(database, tenant, state)
                 || changes.has_dropped_role_of(database);
-            // An unanswered check asks for an inspection. If that asked for a check in return, they would never pause.
-            let is_unanswered = matches!(state.observation(), Observation::Unreachable { .. });
+            // A check that cannot reach the server requests an inspection. Requesting a check in return would be a busy loop.
+            let was_unreachable = matches!(state.observation(), Observation::Unreachable { .. });
             // A running check may have looked before the change, and the next inspection will not report it again.
             if has_changed {
-                state.schedule.wake();
+                state.schedule.request_fresh_run();
                 affected.insert(database.metadata.key());
-            } else if lacks_connect_role(database, info) && !is_unanswered {
+            } else if lacks_connect_role(database, info) && !was_unreachable {
                 state.schedule.request();
                 affected.insert(database.metadata.key());
             }
@@ -290,7 +296,8 @@ impl Changes {
     }
 }
 
-/// Whether logins can be closed on a server whose inspection had this result.
+/// Whether Covenant can still revoke access on a server whose inspection had this result. That is possible on a server with
+/// no free connection slots (`is_full`), because Covenant keeps a session for it.
 fn can_end_access(result: &Result<ServerInfo, Unusable>, is_full: bool) -> bool {
     match result {
         Ok(_) => true,
@@ -302,13 +309,14 @@ fn role_names(info: &ServerInfo) -> BTreeSet<String> {
     info.roles.iter().map(|role| role.name.clone()).collect()
 }
 
-/// Whether `names` has the database or one of its groups.
+/// Whether `names` contains the name of the database, or of its reader or writer group.
 fn is_named(database: &Database, names: &BTreeSet<String>) -> bool {
     names.contains(&database.database)
         || Access::ALL.iter().any(|access| names.contains(&group_name(&database.login_role, *access)))
 }
 
-/// Whether the Instance's `connectRole` is still to be admitted: the field or the role is new, or the team has revoked it.
+/// Whether the Instance's `connectRole` must still be granted CONNECT on the database: the field or the role is new, or the
+/// team has revoked the privilege. Always false for an imported database.
 fn lacks_connect_role(database: &Database, info: &ServerInfo) -> bool {
     !database.is_import()
         && info.connect_role.as_ref().is_some_and(|(_, role)| role.awaits(&database.database))
@@ -318,7 +326,7 @@ fn lacks_connect_role(database: &Database, info: &ServerInfo) -> bool {
 /// the server's current state.
 ///
 /// Returns true if no login has been verified, because a check of the database is then already scheduled.
-fn is_confirmed(login: Option<&LoginResult>, database: &str, info: &ServerInfo) -> bool {
+fn is_same_database(login: Option<&LoginResult>, database: &str, info: &ServerInfo) -> bool {
     let Some(LoginResult::Verified(verification)) = login else { return true };
     verification.identity.as_ref().is_none_or(|identity| ownership::is_unchanged(identity, database, info))
 }

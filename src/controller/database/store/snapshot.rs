@@ -32,6 +32,7 @@ pub(crate) enum Snapshot {
 }
 
 impl Store {
+    /// Copies what a backend call for `object` needs, so that the call can run without the store's lock.
     pub(super) fn snapshot(&self, object: &Object, scope: Scope) -> Option<Snapshot> {
         Some(match object {
             Object::Instance(instance) => Snapshot::Instance(Instance::clone(instance)),
@@ -56,7 +57,8 @@ impl Store {
         })
     }
 
-    /// The Databases that a new import may duplicate. A stale cache costs no data, because a drop lists them itself.
+    /// For a new import, lists the other Databases that may refer to the same PostgreSQL database, judging by their names.
+    /// A stale cache cannot cause data loss here, because a drop repeats the search on the API server.
     fn namesakes_of_import(&self, own: &Database) -> Vec<Namesake> {
         if !own.is_new_import() {
             return Vec::new();
@@ -70,12 +72,16 @@ impl Store {
         self.graph.databases().filter(|other| own.is_namesake_of(other)).map(namesake).collect()
     }
 
-    /// A check from before the binding has not recorded the Tenant on the server, so it does not allow the first Secret.
+    /// Whether the last check has verified the database's credentials, so that they may be delivered to `tenant`.
+    ///
+    /// For a provisioned database's first Secret, that check must have seen the Database's current spec. A check from
+    /// before the binding has not recorded the Tenant's name on the server.
     fn is_verified_for(&self, tenant: &Tenant, database: &Database) -> bool {
         let Observation::Verified { generation, .. } = self.last_observation(database) else { return false };
         generation >= database.metadata.generation || tenant.status.binding.is_some() || database.is_import()
     }
 
+    /// Copies the Database, its Instance and its Tenant for a backend call. Returns `None` if the Instance does not exist.
     pub(super) fn job(&self, database: &Database) -> Option<Job> {
         Some(Job {
             instance: self.graph.instance(&database.instance)?.clone(),

@@ -47,6 +47,7 @@ impl OpenBao {
         flags.address.as_ref().map(|address| Ok(Self(Arc::new(Session::new(address, flags)?)))).transpose()
     }
 
+    /// Allows writes to OpenBao only while `fence` is open, that is, while this controller is the leader.
     pub(super) fn set_fence(&self, fence: &Fence) {
         self.0.fence.get_or_init(|| fence.clone());
     }
@@ -54,7 +55,7 @@ impl OpenBao {
     /// Reads the KV entry of the PostgreSQLDatabase with this UID. The credential is `None` if the entry is deleted or was
     /// never written.
     pub(super) async fn read(&self, uid: &str) -> Result<(Entry, Option<Credential>), StoreError> {
-        let (entry, secret) = self.get(self.own("data", uid)).await?;
+        let (entry, secret) = self.get(self.entry_path("data", uid)).await?;
         let credential = secret.map(|secret| match entry.owner() {
             Some(owner) if owner.uid == uid => record::read(&secret),
             _ => Err("was not written by Covenant for this database".to_owned()),
@@ -77,7 +78,7 @@ impl OpenBao {
         let secret = secret.ok_or_else(|| "does not exist, or its latest version is deleted".to_owned());
         match secret.and_then(|secret| record::login(&secret)) {
             Ok(credential) => Ok((entry, credential)),
-            Err(wrong) => Err(super::import::no_login(&entry.url, &wrong)),
+            Err(wrong) => Err(super::import::invalid_import(&entry.url, &wrong)),
         }
     }
 
@@ -112,12 +113,13 @@ impl OpenBao {
         if self.read(uid).await?.0.version == 0 {
             return Ok(());
         }
-        let key = self.own("metadata", uid);
+        let key = self.entry_path("metadata", uid);
         let reply = self.0.request(Method::DELETE, &escaped(&key), None).await?;
         if reply.status == 204 { Ok(()) } else { Err(self.to_error(&reply, "delete", &key)) }
     }
 
-    fn own(&self, part: &str, uid: &str) -> String {
+    /// The API path of the KV entry for the PostgreSQLDatabase with this UID. `part` is `data` or `metadata`.
+    fn entry_path(&self, part: &str, uid: &str) -> String {
         format!("{}/{part}/{}/{uid}", self.0.flags.mount, self.0.flags.prefix)
     }
 
@@ -139,6 +141,8 @@ impl OpenBao {
         Ok((Entry { url: self.0.url(&path), key, version, owner }, secret))
     }
 
+    /// Builds the error for a failed request on the KV path `key`. `capability` is what the request needs in an OpenBao
+    /// policy.
     fn to_error(&self, reply: &Reply, capability: &str, key: &str) -> StoreError {
         let remedy = if reply.status == 403 {
             format!(
@@ -152,6 +156,7 @@ impl OpenBao {
     }
 }
 
+/// Percent-encodes each segment of a KV path.
 fn escaped(key: &str) -> String {
     escape(key).replace("%2F", "/")
 }

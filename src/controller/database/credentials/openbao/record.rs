@@ -12,6 +12,7 @@ use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::credentials::{Credential, Owner, Password};
 use crate::controller::database::rotation::Rotation;
 
+/// Serializes a credential as the keys and values of a KV entry.
 pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'static str, String> {
     let mut data = BTreeMap::from([
         ("username", credential.username.clone()),
@@ -84,6 +85,7 @@ pub(super) fn read(secret: &Value) -> Result<Credential, String> {
     })
 }
 
+/// Parses the value of `key` in a KV entry. Returns `None` if the key is missing.
 fn optional<T: FromStr>(secret: &Value, key: &str) -> Result<Option<T>, String> {
     let Some(value) = secret.get("data").and_then(|data| data.get(key)) else { return Ok(None) };
     let text = value.as_str().ok_or_else(|| format!("has a key {key} that is not a string"))?;

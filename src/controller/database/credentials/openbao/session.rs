@@ -119,6 +119,7 @@ impl Session {
         Ok(held.insert(token).secret.clone())
     }
 
+    /// Exchanges the controller's service account token for an OpenBao token.
     async fn log_in(&self) -> Result<Token, StoreError> {
         let OpenBaoFlags { auth_mount, role, token_file, .. } = &self.flags;
         let jwt = tokio::fs::read_to_string(token_file).await.map(Password::new).map_err(|error| {
@@ -143,6 +144,8 @@ impl Session {
         format!("{}/v1/{path}", self.address)
     }
 
+    /// Sends one HTTP request, and redacts the token and the sent values from the errors in the reply. A controller that is
+    /// no longer the leader sends only GET requests.
     async fn send(
         &self,
         method: &Method,
@@ -174,11 +177,12 @@ impl Session {
         // The server, or a proxy before it, may quote the request.
         for error in reply.body.get_mut("errors").and_then(Value::as_array_mut).into_iter().flatten() {
             let text = redact(error.as_str().unwrap_or_default(), token.map_or("", Password::expose));
-            *error = body.into_iter().fold(text, without_values).into();
+            *error = body.into_iter().fold(text, redact_values).into();
         }
         Ok(reply)
     }
 
+    /// Builds the error for a request that got no HTTP response.
     fn unreachable(&self, cause: &str) -> StoreError {
         // rustls has no variant for this error, and passes on only the name that webpki gives it.
         if cause.contains("CaUsedAsEndEntity") {
@@ -233,14 +237,16 @@ impl Reply {
     }
 }
 
-fn without_values(text: String, sent: &Value) -> String {
+/// Redacts from `text` each string value of the JSON object `sent`.
+fn redact_values(text: String, sent: &Value) -> String {
     match sent {
         Value::String(value) => redact(&text, value),
-        Value::Object(fields) => fields.values().fold(text, without_values),
+        Value::Object(fields) => fields.values().fold(text, redact_values),
         _ => text,
     }
 }
 
+/// Builds a TLS configuration that trusts the CAs in `ca_file`, or the public CAs if there is no file.
 fn tls(ca_file: Option<&Path>) -> Result<ClientConfig, AnyError> {
     let mut roots = RootCertStore::empty();
     if let Some(file) = ca_file {

@@ -110,7 +110,7 @@ fn manual_changes_are_reverted() {
     assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), SecretStep::Change);
     assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), SecretStep::Change);
     assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), SecretStep::Change);
-    assert_eq!(step(|secret| secret["immutable"] = json!(true)), SecretStep::Renew);
+    assert_eq!(step(|secret| secret["immutable"] = json!(true)), SecretStep::Recreate);
     let terminating =
         |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
     assert_eq!(step(terminating), SecretStep::Wait);

@@ -36,7 +36,7 @@ fn a_failed_check_wakes_no_inspection_that_runs_or_has_found_the_server_full() {
     );
     fixture.observe(refused);
     assert_eq!(fixture.store.servers["main"].schedule.next(), Some(fixture.now + RETRY));
-    assert!(matches!(fixture.store.server_of(&fixture.job.database, fixture.now + RETRY), Server::Due));
+    assert!(matches!(fixture.store.server_state(&fixture.job.database, fixture.now + RETRY), Server::Due));
 }
 
 #[test]
