@@ -146,7 +146,7 @@ pub(super) fn rejection(plan: &impl Plan, objects: &Objects, error: &RequestErro
             Failure::new(
                 what,
                 format!(
-                    "ask a cluster administrator for ask a cluster administrator for the ClusterRole {role}, which, which has the permissions for this \
+                    "ask a cluster administrator for the ClusterRole {role}, which has the permissions for this \
                     command{alternative}"
                 ),
             )

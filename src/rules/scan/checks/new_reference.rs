@@ -10,7 +10,7 @@ use crate::rules::scan::references::Confidence;
 use crate::rules::scan::roots::Root;
 use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use, redact};
 
-/// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that of that Secret is already in use.
+/// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that is already taken from it.
 pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
     let Some(change) = change else { return Vec::new() };
     let mut findings = Vec::new();
