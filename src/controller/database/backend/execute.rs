@@ -27,7 +27,7 @@ impl Worker<'_> {
             Action::Inspect | Action::Create(_) => {}
             Action::StoreState(rotation) => self.store_rotation_state(state, rotation).await?,
             Action::Inquire(inquiry) => {
-                state.predecessors.push(self.read_predecessor(connection, inquiry).await?)
+                state.predecessors.push(self.read_predecessor(connection, inquiry).await?);
             }
             Action::InheritCredential => state.replace_stored(Ok(self.inherit_credential(ownership).await?)),
             Action::Verify => self.test_stored_login(connection, state, ownership).await?,
