@@ -127,7 +127,7 @@ fn the_block_of_an_unread_secret_stays_and_holds_a_revocation_only_if_pods_could
         let patch_mail = |patch: Value| app.cluster.patch("secret", &app.namespace, "mail", &patch);
         app.until_message_of("mail", 0, "before the Secret was written");
         patch_mail(json!({"data": {"token": if prevents_start { None } else { Some("") }}}));
-        let block = app.until_message_of("mail", 0, "faulty Secret")["block"].take();
+        let block = app.until_message_of("mail", 0, "invalid Secret")["block"].take();
 
         proxy.on_reads(usize::MAX, BUSY, |read| read.resource() == ["secrets", "mail"]);
         patch_mail(json!({"metadata": {"labels": {"touched": "yes"}}}));

@@ -47,7 +47,7 @@ fn blocked() -> (Application, Controller) {
     app.until_mail_is_unknown();
     app.set_key("password", "second");
     app.until_message(
-        "SecretContract \"mail\" blocks the restart, because new Pods would get a faulty Secret",
+        "SecretContract \"mail\" blocks the restart, because new Pods would get an invalid Secret",
     );
     app.until_message("the Secret is immutable: to correct it, create a Secret with a new name");
     assert_eq!(app.generation(), 2);

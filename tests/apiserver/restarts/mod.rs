@@ -218,7 +218,7 @@ fn a_restart_needs_a_valid_change_and_the_role_and_is_not_repeated() {
     app.allow_restarts();
     app.touch_secret("1");
     let status = app.until_pods_current("False", "RestartBlocked")["status"].to_string();
-    assert!(status.contains("faulty Secret"), "{status}");
+    assert!(status.contains("invalid Secret"), "{status}");
     assert_eq!(app.generation(), 1);
 
     app.set_key("password", "third");

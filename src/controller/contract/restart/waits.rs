@@ -112,7 +112,7 @@ impl Workload<'_> {
         wants_restart: bool,
     ) -> Option<String> {
         if !self.is_secret_usable {
-            let message = "new Pods would get a faulty Secret: correct the Secret first".to_owned();
+            let message = "new Pods would get an invalid Secret: correct the Secret first".to_owned();
             return Some(messages::with_immutable_advice(message, content.immutable));
         }
         // A block cannot stop a rollout that is already replacing the Pods.

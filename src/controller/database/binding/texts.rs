@@ -263,8 +263,8 @@ pub(super) fn refused(what: &str, message: &str) -> String {
     format!("{what} was refused: {}. Covenant retries.", sanitize(message))
 }
 
-pub(super) const TIMED_OUT: &str = "A write to the API server timed out, probably because an admission webhook is slow or \
-    down. It is retried automatically.";
+pub(super) const TIMED_OUT: &str = "A write to the API server timed out, probably because an admission webhook or the API \
+    server is slow or down. It is retried automatically.";
 
 pub(super) const UNAVAILABLE: &str = "Admission is unavailable, so Covenant could not determine whether this tenant may be \
     bound to its PostgreSQLDatabase. Covenant retries automatically.";
