@@ -236,17 +236,17 @@ impl Remains {
         format!("Objects remain in the database {database}. Ask {who} to connect to it and run: DO {block};")
     }
 
-    /// Returns a phrase such as "Ask a superuser to connect to the database x and run:". If the drop has blocked connections
+    /// Returns a phrase such as "In database x, ask a superuser to run:". If the drop has blocked connections
     /// to `database`, the phrase starts with the statement that unblocks them.
     fn ask_superuser_in(&self, database: &str) -> String {
         let name = identifier(database);
         if self.is_database_closed && self.database.as_deref() == Some(database) {
             format!(
-                "Ask a superuser to run: ALTER DATABASE {name} ALLOW_CONNECTIONS true; Then ask them to connect to the \
-                 database {name} and run:"
+                "Ask a superuser to run: ALTER DATABASE {name} ALLOW_CONNECTIONS true; Then, in database {name}, ask \
+                 them to run:"
             )
         } else {
-            format!("Ask a superuser to connect to the database {name} and run:")
+            format!("In database {name}, ask a superuser to run:")
         }
     }
 }

@@ -50,7 +50,7 @@ pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: O
 pub(crate) fn expiry(ownership: &Ownership) -> Option<String> {
     let statements = alter_role_statements(ownership, |role| role.is_expired, "VALID UNTIL 'infinity'")?;
     Some(format!(
-        "A role's VALID UNTIL has passed, so a new password would not help. Ask an administrator of the PostgreSQL server \
+        "A role has expired, so a new password would not help. Ask an administrator of the PostgreSQL server \
          to run: {statements}"
     ))
 }

@@ -35,7 +35,7 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
         let renamed = identifier(&format!("old{twin}"));
         let twin = identifier(&twin);
         blockers.push(format!(
-            "Rotation needs to create the role {twin}, but another role has that name. Ask an administrator of the \
+            "Rotation must create {twin}, but another role has that name. If it is unused, ask an administrator of the \
              PostgreSQL server to drop or rename it: ALTER ROLE {twin} RENAME TO {renamed};"
         ));
     }

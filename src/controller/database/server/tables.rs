@@ -30,7 +30,7 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
     // is resolved before that, so it names its schema. Tables come before sequences, because altering a table also transfers
     // the sequences that it owns.
     Some(format!(
-        "{} To fix it, ask a superuser to run in the database: DO $$DECLARE t pg_catalog.regclass; BEGIN SET LOCAL \
+        "{} To reassign them, ask a superuser to run in the database: DO $$DECLARE t pg_catalog.regclass; BEGIN SET LOCAL \
          search_path = ''; FOR t IN SELECT oid {} ORDER BY relkind = 'S' LOOP EXECUTE format('ALTER TABLE %s OWNER TO %I', \
          t, {}); END LOOP; END$$;",
         summary(count, &names),
@@ -54,7 +54,5 @@ pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option
 }
 
 fn summary(count: usize, owners: &str) -> String {
-    format!(
-        "The application may lack access to tables, views or sequences owned by {owners} ({count} in all)."
-    )
+    format!("Clients may lack access to tables, views or sequences owned by {owners} ({count} in all).")
 }
