@@ -56,6 +56,6 @@ impl Worker<'_> {
             return Ok(());
         }
         backend.check_guard().await.map_err(|error| waits(error.to_string()))?;
-        delivery::try_write(&backend.client, &delivery).await.map_err(|error| waits(error.to_string()))
+        delivery::dry_run_write(&backend.client, &delivery).await.map_err(|error| waits(error.to_string()))
     }
 }

@@ -60,7 +60,7 @@ impl Object {
                 let record = tenant.status.database_ref.as_ref();
                 tenant.names(&metadata.name)
                     || record.is_some_and(|record| record.name == metadata.name || record.uid == metadata.uid)
-                    || database.carries(&tenant.metadata.uid)
+                    || database.is_assigned_to(&tenant.metadata.uid)
                     || database.named_tenant().is_some_and(|(namespace, name)| {
                         tenant.metadata.namespace == namespace && tenant.metadata.name == name
                     })
@@ -69,7 +69,7 @@ impl Object {
             }
             (Self::Database(one), Self::Database(other)) => {
                 one.shares_names(&other.instance, &other.database, &other.login_role)
-                    || one.tenant_ref.as_ref().is_some_and(|tenant| other.carries(&tenant.uid))
+                    || one.tenant_ref.as_ref().is_some_and(|tenant| other.is_assigned_to(&tenant.uid))
             }
             // An Instance's plan depends on its Databases and Tenants only while it is being deleted.
             (_, Self::Instance(instance)) if !instance.metadata.is_deleting => false,
@@ -320,7 +320,7 @@ impl Graph {
 
     /// The Tenant that a Database is bound to, if it exists.
     pub fn bound_tenant(&self, database: &Database) -> Option<&Tenant> {
-        self.tenant_of(database).filter(|tenant| database.carries(&tenant.metadata.uid))
+        self.tenant_of(database).filter(|tenant| database.is_assigned_to(&tenant.metadata.uid))
     }
 
     /// The Database that holds a Lease. `None` if that Database was deleted, or if the Lease lacks the annotation with its

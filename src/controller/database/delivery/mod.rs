@@ -23,4 +23,4 @@ pub use secret::Delivery;
 pub use withdraw::{Withdrawn, withdraw};
 pub(super) use write::Written;
 pub use write::{DeliveryError, deliver};
-pub(super) use write::{sync, try_write};
+pub(super) use write::{dry_run_write, sync};

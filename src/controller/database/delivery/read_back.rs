@@ -34,7 +34,7 @@ impl Delivery<'_> {
 
     /// Whether `secret` belongs to the Tenant and is up to date: it has the wanted data, labels and annotations, and none
     /// that were since removed from `spec.delivery`.
-    pub(crate) fn is_met_by(&self, secret: &StoredSecret) -> bool {
+    pub(crate) fn matches_secret(&self, secret: &StoredSecret) -> bool {
         let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         let is_labelled =
             metadata.labels.get(names::TENANT_UID_LABEL).is_some_and(|uid| uid == self.tenant_uid);

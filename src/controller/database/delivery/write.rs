@@ -65,7 +65,7 @@ pub(crate) async fn sync(
 }
 
 /// Fails if [`deliver`] would fail now. The write is sent as a dry run, so it passes admission and changes nothing.
-pub(crate) async fn try_write(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
+pub(crate) async fn dry_run_write(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     write(client, delivery, WriteOptions { may_replace_login: true, dry_run: true }).await.map(drop)
 }
 

@@ -3,7 +3,7 @@
 use super::{Action, Cause, ClusterView, Duties, Duty, Scope, ServerView, State};
 use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::controller::database::grants::{Comparison, GrantReport, Obstacle};
-use crate::controller::database::server::{GrantCatalog, Membership, Survey};
+use crate::controller::database::server::{DatabasePrivileges, GrantCatalog, Membership};
 
 /// How many batches of tables one backend call prepares. The Database's other duties and its status wait that long.
 const MAX_BATCHES: usize = 10;
@@ -16,7 +16,7 @@ pub(crate) enum GrantAction {
     /// Revoke CONNECT, end the sessions, and revoke the membership, which until then records the unfinished work.
     End(Vec<Membership>),
     /// Log in as the owner, and look at the privileges in its database.
-    Survey,
+    ReadPrivileges,
     /// Create the groups that are missing, and record in the comments of both whether the database is prepared.
     MarkGroups { is_prepared: bool },
     /// Log in as the owner, and give the groups their privileges on future objects and on a batch of existing ones.
@@ -30,7 +30,7 @@ pub(crate) enum GrantAction {
 pub(crate) struct GrantResults {
     /// `None` until it is read, and again after each change.
     pub(crate) catalog: Option<GrantCatalog>,
-    pub(crate) survey: Option<Survey>,
+    pub(crate) privileges: Option<DatabasePrivileges>,
     pub(crate) ended: Vec<Membership>,
     /// The guests that were admitted. A GRANT can succeed without effect, so it is not repeated in the same call.
     pub(crate) admitted: Vec<Membership>,
@@ -66,7 +66,7 @@ fn build_comparison<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> O
         list: server.guests,
         ownership,
         catalog: results.catalog.as_ref()?,
-        survey: results.survey.as_ref(),
+        privileges: results.privileges.as_ref(),
         ended: &results.ended,
     })
 }
@@ -106,13 +106,13 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
         return blocked(GrantReason::OwnerNotReady);
     }
     let is_untried = |guests: &[Membership]| guests.iter().any(|guest| !results.admitted.contains(guest));
-    // These guests can connect already, so they need no survey, for which the owner may have no free connection.
+    // These guests can connect already, so the privileges need not be read, for which the owner may have no free connection.
     let widened = comparison.to_widen();
     if is_untried(&widened) {
         return run(GrantAction::Admit(widened));
     }
-    if results.survey.is_none() {
-        return run(GrantAction::Survey);
+    if results.privileges.is_none() {
+        return run(GrantAction::ReadPrivileges);
     }
     if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
         return blocked(obstacle);

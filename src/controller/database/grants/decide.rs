@@ -7,7 +7,7 @@ use crate::api::postgresql_tenant::grants::{Access, GrantReason};
 use crate::controller::ObjectName;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::{Attribution, Ownership, database_of_guest};
-use crate::controller::database::server::{GrantCatalog, GuestRole, Host, Membership, Survey};
+use crate::controller::database::server::{DatabasePrivileges, GrantCatalog, GuestRole, Host, Membership};
 
 /// Why a grant is not active yet, or has not ended yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ pub(crate) struct Comparison<'a> {
     pub(crate) list: &'a GuestList,
     pub(crate) ownership: &'a Ownership,
     pub(crate) catalog: &'a GrantCatalog,
-    pub(crate) survey: Option<&'a Survey>,
+    pub(crate) privileges: Option<&'a DatabasePrivileges>,
     /// What this backend call has ended. A membership that another role has granted is still in the catalog afterwards.
     pub(crate) ended: &'a [Membership],
 }
@@ -185,7 +185,7 @@ impl<'a> Comparison<'a> {
 
     /// The obstacle if a guest could plant a function that the owner then runs.
     pub(crate) fn open_schema(self) -> Option<Obstacle> {
-        Some(texts::open_schema(self.survey?.open_schemas.first()?, &self.database.database))
+        Some(texts::open_schema(self.privileges?.open_schemas.first()?, &self.database.database))
     }
 
     /// Builds the report for the status: the state of each declared grant, the roles that still have to lose access, and a
@@ -239,7 +239,7 @@ impl<'a> Comparison<'a> {
             (Err(reason), _) => Err((*reason).into()),
             (_, None) => Err(GrantReason::GuestNotReady.into()),
             (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
-                Ok(texts::notes(role, guest.access, self.ownership, self.survey, self.open_schema()))
+                Ok(texts::notes(role, guest.access, self.ownership, self.privileges, self.open_schema()))
             }
             (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
                 Err(texts::membership_remains(role, self.ownership))

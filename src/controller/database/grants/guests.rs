@@ -71,7 +71,7 @@ impl GuestList {
             let (tenant, mut databases) = find(name);
             databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
             let is_kept = |own: &&Database| {
-                let is_bound = tenant.is_some_and(|tenant| own.carries(&tenant.metadata.uid));
+                let is_bound = tenant.is_some_and(|tenant| own.is_assigned_to(&tenant.metadata.uid));
                 own.instance == database.instance && (!is_bound || own.is_being_handed_back())
             };
             Guest {
@@ -127,12 +127,12 @@ fn guest_login(
     let consents = |guest: &&Tenant| {
         guest.delivery.database.as_ref() == Some(&shared.database)
             && !guest.metadata.is_deleting
-            && !shared.carries(&guest.metadata.uid)
+            && !shared.is_assigned_to(&guest.metadata.uid)
     };
     let guest = guest.filter(consents).ok_or(GrantReason::NoConsent)?;
     // A status can be forged, so it only chooses among the Databases whose spec names the guest.
     let bound: Vec<&Database> =
-        databases.iter().copied().filter(|own| own.carries(&guest.metadata.uid)).collect();
+        databases.iter().copied().filter(|own| own.is_assigned_to(&guest.metadata.uid)).collect();
     let own =
         bound.iter().find(|own| bound.len() == 1 || guest.records(own)).ok_or(GrantReason::GuestNotReady)?;
     if own.instance != shared.instance {

@@ -103,7 +103,7 @@ impl Case {
                 has_default_privileges: true,
                 elsewhere: Vec::new(),
             },
-            survey: None,
+            privileges: None,
             ended: &self.ended,
         };
         let mut steps: Vec<String> = comparison.to_end().iter().map(|_| "end".to_owned()).collect();

@@ -5,7 +5,7 @@ use crate::api::conditions::MAX_MESSAGE_BYTES;
 use crate::api::postgresql_tenant::grants::{Access, GrantReason};
 use crate::controller::database::ownership::{Ownership, Role, database_of_guest, reassigned};
 use crate::controller::database::server::{
-    CatalogDatabase, GuestRole, Relation, Survey, marked_uid, prepared_marker, replaced_marker,
+    CatalogDatabase, DatabasePrivileges, GuestRole, Relation, marked_uid, prepared_marker, replaced_marker,
 };
 use crate::format::sql::{identifier, literal};
 use crate::rules::text::first_of;
@@ -166,7 +166,7 @@ pub(super) fn notes(
     role: &GuestRole,
     access: Access,
     ownership: &Ownership,
-    survey: Option<&Survey>,
+    privileges: Option<&DatabasePrivileges>,
     open: Option<Obstacle>,
 ) -> String {
     let mut notes: Vec<String> = Vec::new();
@@ -177,10 +177,10 @@ pub(super) fn notes(
         ));
     }
     notes.extend(open.map(|open| open.message));
-    if let Some(survey) = survey {
+    if let Some(privileges) = privileges {
         let unshared = match access {
-            Access::ReadOnly => &survey.readers,
-            Access::ReadWrite => &survey.writers,
+            Access::ReadOnly => &privileges.readers,
+            Access::ReadWrite => &privileges.writers,
         };
         let group = identifier(&ownership.group(access).name);
         notes.extend(unshared.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)));
@@ -194,7 +194,7 @@ pub(super) fn notes(
 }
 
 /// What `access` allows on a kind of object.
-fn privileges(access: Access, kind: &str) -> &'static str {
+fn privileges_for(access: Access, kind: &str) -> &'static str {
     match (kind, access) {
         ("SCHEMAS", _) => "USAGE",
         (_, Access::ReadOnly) => "SELECT",
@@ -206,7 +206,7 @@ fn privileges(access: Access, kind: &str) -> &'static str {
 fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String {
     let schema = identifier(&relation.schema);
     let name = format!("{schema}.{}", identifier(&relation.name));
-    let privileges = privileges(access, if relation.is_sequence { "SEQUENCES" } else { "TABLES" });
+    let privileges = privileges_for(access, if relation.is_sequence { "SEQUENCES" } else { "TABLES" });
     let mut statements = vec![format!("GRANT {privileges} ON {name} TO {group};")];
     if !relation.is_schema_shared {
         statements.push(format!("GRANT USAGE ON SCHEMA {schema} TO {group};"));
@@ -225,7 +225,7 @@ fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) ->
     }
     let owner = identifier(owner);
     let statement = |kind: &String| {
-        let privileges = privileges(access, kind);
+        let privileges = privileges_for(access, kind);
         format!("ALTER DEFAULT PRIVILEGES FOR ROLE {owner} GRANT {privileges} ON {kind} TO {group};")
     };
     Some(format!(

@@ -20,7 +20,7 @@ impl Database {
     }
 
     /// Whether `spec.tenantRef` has this UID.
-    pub(crate) fn carries(&self, tenant_uid: &str) -> bool {
+    pub(crate) fn is_assigned_to(&self, tenant_uid: &str) -> bool {
         self.tenant_ref.as_ref().is_some_and(|bound| bound.uid == tenant_uid)
     }
 

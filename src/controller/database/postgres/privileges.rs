@@ -13,7 +13,7 @@ use super::PgError;
 use super::session::{SHORT, Session};
 use super::statements::grants;
 use crate::api::postgresql_tenant::grants::Access;
-use crate::controller::database::server::{Relation, Survey, Unshared, group_name};
+use crate::controller::database::server::{DatabasePrivileges, Relation, Unshared, group_name};
 
 /// How long one batch may keep a connection that all teams share.
 const BATCH_TIME: Duration = Duration::from_secs(1);
@@ -36,8 +36,8 @@ pub(crate) enum Batch {
 impl Session {
     /// Reads the privileges that matter for sharing the connected database: the schemas in which every role may create
     /// objects, and what the reader and writer groups of `owner` still lack.
-    pub(crate) async fn survey(&self, owner: &str) -> Result<Survey, PgError> {
-        Ok(Survey {
+    pub(crate) async fn read_privileges(&self, owner: &str) -> Result<DatabasePrivileges, PgError> {
+        Ok(DatabasePrivileges {
             open_schemas: self.open_schemas().await?,
             readers: self.missing_privileges(owner, Access::ReadOnly).await?,
             writers: self.missing_privileges(owner, Access::ReadWrite).await?,

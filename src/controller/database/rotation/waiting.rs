@@ -38,14 +38,14 @@ impl Waiting {
     }
 
     /// Reports that the old login stays open, because the new one fails in the delivered database.
-    pub(crate) fn unproven(cause: &str, now: Timestamp) -> Self {
+    pub(crate) fn new_login_fails(cause: &str, now: Timestamp) -> Self {
         let message =
             format!("The old role stays enabled until the new one works, or maxOverlap ends. {cause}");
         Self { message, ..Self::blocked(&[], now) }
     }
 
     /// Reports that the old login stays open, because the Secret cannot be read and may have it again.
-    pub(crate) fn unread(cause: &str, delivered_at: Timestamp, now: Timestamp) -> Self {
+    pub(crate) fn secret_unreadable(cause: &str, delivered_at: Timestamp, now: Timestamp) -> Self {
         let message =
             format!("The old role stays enabled until the Secret can be read, or maxOverlap ends. {cause}");
         Self { reason: RotationReason::RotationBlocked, message, until: next_check(delivered_at, now) }

@@ -87,7 +87,7 @@ pub(crate) struct Host {
 
 /// What only a session in the shared database can see.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Survey {
+pub(crate) struct DatabasePrivileges {
     /// The schemas in which PUBLIC may create objects.
     pub(crate) open_schemas: Vec<String>,
     pub(crate) readers: Unshared,

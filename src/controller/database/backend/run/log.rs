@@ -143,7 +143,7 @@ const fn action_name(action: &Action) -> &'static str {
         Action::ClearOwnerPassword => "leave the owner role with LOGIN and no password",
         Action::Grant(GrantAction::ReadMembers) => "read the role memberships",
         Action::Grant(GrantAction::End(_)) => "revoke the guests' access",
-        Action::Grant(GrantAction::Survey) => "read the privileges in the database",
+        Action::Grant(GrantAction::ReadPrivileges) => "read the privileges in the database",
         Action::Grant(GrantAction::MarkGroups { .. }) => "create or mark the group roles",
         Action::Grant(GrantAction::Prepare) => "grant privileges to the group roles",
         Action::Grant(GrantAction::Admit(_)) => "add guests to the group roles",

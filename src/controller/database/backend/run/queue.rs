@@ -36,10 +36,10 @@ impl<'a> Run<'a> {
     /// such as creating or dropping (`Builds`) must use neither the last session of a full server nor the connection reserved
     /// for urgent work.
     pub(super) fn schedule(&self, effect: Effect, connection: &Connection<'_>) -> Scheduling {
-        if effect != Effect::Looks && self.must_deliver() {
+        if effect != Effect::Reads && self.must_deliver() {
             return Scheduling::InNextCall;
         }
-        if effect != Effect::Builds {
+        if effect != Effect::LongRunning {
             return Scheduling::Now;
         }
         if let Some(message) = self.pool.full_server() {
@@ -103,7 +103,7 @@ impl<'a> Run<'a> {
         let database = &self.job.database;
         let was_verified = database.status.identity.is_some() || database.credential_uid.is_some();
         was_verified
-            && (self.worker().cluster().asks_for_ending(&state.guests)
+            && (self.worker().cluster().asks_to_end_access(&state.guests)
                 || self.overlap_left(state) == Some(Duration::ZERO))
     }
 

@@ -99,7 +99,7 @@ fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     let former = database.status.release.as_ref()?.tenant_ref.as_ref()?;
     let is_under_way = database.is_being_handed_back()
         && new.uid != former.uid
-        && (database.tenant_ref.is_none() || database.carries(&former.uid));
+        && (database.tenant_ref.is_none() || database.is_assigned_to(&former.uid));
     is_under_way.then_some(new)
 }
 

@@ -39,7 +39,7 @@ fn find_delivered_database<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
     let tenant = planner.tenant;
     tenant.status.binding.as_ref()?;
     let database = planner.graph.database_of(tenant)?;
-    (database.carries(&tenant.metadata.uid) && tenant.records(database)).then_some(database)
+    (database.is_assigned_to(&tenant.metadata.uid) && tenant.records(database)).then_some(database)
 }
 
 /// Whether the Secret must be compared now, because a request may have replaced its password. This holds even if the Tenant

@@ -127,7 +127,7 @@ fn a_reference_holds_only_for_its_uid() {
     for (number, is_same) in [("1", true), ("", false), ("10", false)] {
         let [tenant_uid, database_uid, instance_uid] = ["t", "d", "i"].map(|kind| format!("{kind}{number}"));
         let database = made().released("Delete", true);
-        assert_eq!(database.carries(&tenant_uid), is_same);
+        assert_eq!(database.is_assigned_to(&tenant_uid), is_same);
         assert_eq!(database.is_made_for(&tenant_uid), is_same);
         assert_eq!(database.release_of(&tenant_uid).is_some(), is_same);
         assert_eq!(tenant().names(&format!("tenant-{tenant_uid}")), is_same);

@@ -96,7 +96,7 @@ fn after_max_overlap_the_secret_is_still_read() {
 
 #[test]
 fn a_new_login_that_fails_in_the_delivered_database_is_tried_again_by_the_deadline() {
-    let usual = Waiting::unproven("refused", at("03:00:00"));
+    let usual = Waiting::new_login_fails("refused", at("03:00:00"));
     for (max, until) in [
         (None, usual.until),
         (Some(SignedDuration::from_hours(3)), usual.until),

@@ -171,7 +171,7 @@ async fn a_secret_with_another_uid_in_a_label_is_not_current() {
     };
     for name in [MANAGED_BY_LABEL, TENANT_UID_LABEL, DATABASE_UID_LABEL, "team"] {
         let secret = merged(&restored, &label(name, Some("other")));
-        assert_eq!(delivery.is_met_by(&parse(&secret)), name != TENANT_UID_LABEL, "{name}");
+        assert_eq!(delivery.matches_secret(&parse(&secret)), name != TENANT_UID_LABEL, "{name}");
         let step =
             delivery.step(Some(&parse(&merged(&secret, &owned_by("t-uid")))), &delivery.data().unwrap());
         assert_eq!(step == SecretStep::Keep, name == "team", "{name}");
