@@ -109,7 +109,7 @@ impl Worker<'_> {
     pub(super) fn shared_access(&self, test: LoginTest) -> Option<SharedDatabase> {
         let refusal = match test {
             LoginTest::Accepted => None,
-            LoginTest::Refused(text) => Some(text),
+            LoginTest::Refused(message) => Some(message),
             LoginTest::Inconclusive(_) => return None,
         };
         Some(SharedDatabase { name: self.shared_database()?.to_owned(), refusal })
