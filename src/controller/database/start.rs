@@ -74,6 +74,7 @@ async fn watch_custom_resources(shared: &Shared, checks: [Check; 3], stop: &Canc
     let client = &shared.controller.client;
     let are_served = tokio::select! {
         are_served = crds::are_served(client, Kind::PostgreSQLTenant, &checks, stop) => are_served,
+        // This future never completes. It only runs during the wait.
         () = uninstall::finalize_deleted_objects(shared) => false,
     };
     if are_served {

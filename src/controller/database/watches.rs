@@ -50,6 +50,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
                     controller.metrics.objects.count(kind, &key.1, &object);
                     if controller.serves(&key) {
                         let problems = &controller.metrics.problems;
+                        // Problems from before this process started have had their Events, so `resume` only logs them.
                         if is_first_list {
                             problems.resume(kind, &object, &stored(&object));
                         } else {

@@ -124,6 +124,8 @@ impl Closing {
     /// The first round takes a list and sets a deadline. Later rounds only shrink the list, so that new clients cannot
     /// prolong the wait. Only an attempt that has reached a database can be signalled. A refused signal means that it belongs
     /// to another role.
+    ///
+    /// Returns the PIDs for which no signal could be tried, and whether the wait is over.
     async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
         let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
         let started_at = Instant::now();
@@ -190,6 +192,7 @@ impl Worker<'_> {
             connection
                 .release_during(self.database.tenant_namespace(), tokio::time::sleep(POLL_INTERVAL))
                 .await;
+            // After a restart, the listed attempts mean nothing. `Outdated` makes the caller decide again.
             if connection.admin_session().await?.server_start().await?.started_at != closing.server_start {
                 return Err(Stop::Outdated);
             }
@@ -206,6 +209,7 @@ impl Worker<'_> {
             if round.unsignalled.is_empty() && !closing.has_removed_passwords {
                 self.remove_passwords(connection, &closing.roles).await?;
                 closing.has_removed_passwords = true;
+                // Without a list, the next round takes a new one, with a new deadline.
                 closing.list = None;
             } else if round.is_last {
                 closing.progress =

@@ -23,6 +23,8 @@ impl Worker<'_> {
         let Err(stop) = connection.release_during(self.database.tenant_namespace(), check).await else {
             return Ok(());
         };
+        // The Secret cannot be written. But if a new password is pending (`next`) and the server refuses the old one, the
+        // application is locked out already, and waiting would protect nothing.
         match current.filter(|current| current.next.is_some()) {
             Some(current) if self.is_refused(connection, &current.username, &current.password).await => {
                 Ok(())
@@ -46,7 +48,8 @@ impl Worker<'_> {
         if let Some(error) = &tenant.fault {
             return Err(waits(format!("the PostgreSQLTenant is invalid: {error}")));
         }
-        // The dry run has a password of its own, which is never set on the server.
+        // The dry run has its own password, which is never set on the server. `is_reset` gives the Secret the same
+        // annotations as after a real password reset.
         let mut credential = self.new_credential(None)?;
         credential.rotation.is_reset = true;
         let secret = secret_name(tenant, self.instance);

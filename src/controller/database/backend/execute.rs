@@ -22,6 +22,8 @@ impl Worker<'_> {
         state: &mut RunState,
     ) -> Result<(), Stop> {
         let ownership = &self.ownership(state);
+        // The check that no other Database refers to the same data holds for one action only, because such a Database can
+        // be created at any time.
         state.results.safeguards.invalidate_drop_verdict();
         match action {
             Action::Inspect | Action::Create(_) => {}
@@ -52,6 +54,7 @@ impl Worker<'_> {
                 self.revoke_access(connection, state, ownership, &roles, was_open).await?;
             }
             Action::SetPassword { opens_owner, relocates } => {
+                // Move the credential to the store that `--credential-store` selects.
                 if relocates {
                     self.relocate(state).await?;
                 }
@@ -65,6 +68,7 @@ impl Worker<'_> {
             Action::RecordDelivery(at) => {
                 state.set_stored(self.record_delivery(state.require_stored()?, at).await?);
             }
+            // `maxOverlap` is over, so the owner is disabled although no other role has LOGIN.
             Action::CloseLastLogin => {
                 let owner = self.database.login_role.as_str();
                 self.disable_roles(connection, &[owner], state.stored(), ownership, Record::LastLogin)
@@ -172,6 +176,8 @@ impl Worker<'_> {
     }
 
     /// Ends a rotation by disabling the previous login `role`, and keeps the updated credential in `state`.
+    ///
+    /// `role` is `None` if Covenant has no previous role to disable.
     async fn retire_and_record(
         &self,
         connection: &mut Connection<'_>,

@@ -20,6 +20,7 @@ impl Worker<'_> {
     ) {
         let database = self.database;
         let mut logins = vec![database.login_role.as_str()];
+        // Include the second login role, if Covenant manages one.
         if ownership.twin.is_ours() {
             logins.push(&ownership.twin.name);
         }
@@ -29,6 +30,7 @@ impl Worker<'_> {
         }
         let guests = database.status.guest_roles.iter().chain(&self.instance.spec.connect_role);
         let rotation = &credential.rotation;
+        // Count the last password change as a revocation if it had no overlap, and a `revoke` request is on record.
         let is_revoked =
             rotation.is_reset && (rotation.tenant.revoke.is_some() || rotation.database.revoke.is_some());
         let exposure = Exposure::of(&ExposureFacts {
@@ -39,6 +41,7 @@ impl Worker<'_> {
             has_tenant: self.tenant.is_some(),
             since_revocation: is_revoked.then(|| clock::now().duration_since(credential.changed_at)),
         });
+        // Add the warning about login attempts that the last revocation could not terminate.
         let survivors = self.backend.survivors.lock().get(self.uid()).cloned();
         self.journal.lock().exposure = Some(Exposure { survivors, ..exposure });
     }

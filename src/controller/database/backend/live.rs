@@ -65,6 +65,7 @@ impl Worker<'_> {
     /// nothing.
     pub(super) async fn check_objects(&self) -> Result<(), Stop> {
         let version = |database: &Database, tenant: Option<&Tenant>| {
+            // A Tenant whose deletion the Database has already recorded counts as gone.
             let tenant = tenant.filter(|tenant| !database.has_released(tenant));
             (
                 database.metadata.generation,
@@ -112,6 +113,8 @@ impl Worker<'_> {
         Ok(tenant.filter(|tenant| tenant.metadata.uid == bound.uid))
     }
 
+    /// Reads a Tenant from the API server. `None` if it does not exist or cannot be parsed, or if `namespace` is not a
+    /// valid URL segment.
     async fn read_named_tenant(&self, namespace: &str, name: &str) -> Result<Option<Tenant>, Stop> {
         if !objects::is_segment(namespace) {
             return Ok(None);

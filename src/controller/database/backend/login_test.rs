@@ -47,7 +47,7 @@ impl Worker<'_> {
             let result =
                 connection.log_in(&Login { user, password: password.expose(), database }).await.map(drop);
             connection.log_out().await;
-            // The server checks the privilege to connect before a database's connection limit.
+            // Hitting a connection limit counts as success, because the server checks CONNECT before the database's limit.
             if let Some(error) = result.err().filter(|error| !error.is_connection_limit()) {
                 return refusal_message(&error, database, &self.database.login_role)
                     .map_or(LoginTest::Inconclusive(error.message), LoginTest::Refused);

@@ -89,6 +89,9 @@ impl Session {
 
     /// Gives the groups their privileges on a batch of objects, with one transaction for each. An object that is busy, or was
     /// renamed meanwhile, is left for the next batch.
+    ///
+    /// Returns `Complete` if nothing was left to grant, `Stalled` if every attempted GRANT has failed, and otherwise
+    /// `Partial`.
     pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
         let statements = self.missing_grants(owner).await?;
         let started = Instant::now();
@@ -146,7 +149,9 @@ fn grant_on(owner: &str, object: &Row) -> Result<String, PgError> {
     let schema = object.try_get(0)?;
     Ok(match object.try_get(1)? {
         Some(relation) => {
-            grants::grant_on_relation(owner, schema, relation, object.try_get(2)?, object.try_get(3)?)
+            let is_sequence = object.try_get(2)?;
+            let can_be_locked = object.try_get(3)?;
+            grants::grant_on_relation(owner, schema, relation, is_sequence, can_be_locked)
         }
         None => grants::grant_on_schema(owner, schema),
     })

@@ -236,6 +236,7 @@ impl InFlight<'_> {
 }
 
 impl Drop for InFlight<'_> {
+    /// Closes the session if its statement was abandoned before it finished, because the session's state is then unknown.
     fn drop(&mut self) {
         if self.is_done {
             return;

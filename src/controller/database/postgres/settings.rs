@@ -18,7 +18,8 @@ impl Session {
         }
     }
 
-    /// Builds the CREATE DATABASE options for `locale`. They depend on the server's version.
+    /// Builds the CREATE DATABASE options for `locale`. A named locale also gets `LOCALE_PROVIDER`, if the server supports
+    /// that.
     pub(super) async fn locale_options(&self, locale: &Locale) -> Result<String, PgError> {
         if locale.name.is_none() {
             return Ok(statements::locale_options(locale, false));
@@ -109,7 +110,7 @@ impl Session {
         self.run(SHORT, &format!("cannot take the ADMIN OPTION on role \"{role}\""), &sql).await
     }
 
-    /// Builds the GRANT statement that makes the connected role a member of `role`. It depends on the server's version.
+    /// Builds the GRANT statement that makes the connected role a member of `role`, with ADMIN OPTION before PostgreSQL 16.
     pub(super) async fn membership_grant(&self, role: &str) -> Result<String, PgError> {
         let client = self.client.lock().await;
         let work = async {

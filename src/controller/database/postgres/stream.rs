@@ -127,6 +127,7 @@ impl Stream {
         }
         self.answer.extend(bytes.iter().take(missing));
         self.has_asked_for_password.store(self.answer.starts_with(b"R"), Ordering::Relaxed);
+        // An authentication request is `R`, four bytes of length, and four bytes for the method: 0 is none, 3 is cleartext.
         let asks = match self.answer.as_slice() {
             [b'R', _, _, _, _, 0, 0, 0, 0] => "lets everybody in without a password",
             [b'R', _, _, _, _, 0, 0, 0, 3] => "asks for the password in clear text",

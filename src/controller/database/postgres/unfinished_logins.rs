@@ -73,6 +73,9 @@ impl Session {
     ///
     /// PostgreSQL does not show the user of such an attempt. So this calls `pg_terminate_backend` as each role in turn, and
     /// the server refuses the call if the process belongs to another role.
+    ///
+    /// Returns `Refused` if the server has refused every role, and `Impossible` if no signal was sent and a role could not
+    /// be tried.
     pub(crate) async fn end_login(&self, login: &UnfinishedLogin, roles: &[&str]) -> Result<Signal, PgError> {
         let mut client = self.client.lock().await;
         let work = async {

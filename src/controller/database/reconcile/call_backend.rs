@@ -26,6 +26,9 @@ const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 
 impl Reconcile<'_> {
     /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
+    ///
+    /// `snapshot` holds the objects from which `act` was planned. It has no `job` if an object that the action needs is
+    /// missing.
     pub(super) async fn call_backend(
         &mut self,
         act: Act,
@@ -121,12 +124,14 @@ impl Reconcile<'_> {
             report = delivery => report,
             never = self.update_status_during_delivery(tenant, epoch) => match never {},
         };
+        // An interrupted status update may have left an API server permit and reads behind.
         self.permit = None;
         self.reads.expire();
         let delivery = self.publish_changes(&tenant.metadata, report).unwrap_or_else(|error| {
             self.error = Some(error);
             Some(Delivery::Unknown)
         });
+        // Pass on the version of the Secret that was written, so that its watch event is not mistaken for an edit.
         let written = backend.take_written_secret(&job.database.metadata.uid);
         shared.update(|store| store.end_delivery(&job.database, written));
         let result = DeliveryResult::new(tenant, epoch, delivery);
@@ -196,6 +201,8 @@ impl Reconcile<'_> {
             if tenant.status.binding.is_none() {
                 continue;
             }
+            // Plan as if the delivery had ended with an unknown result, and send the planned writes until none is left or
+            // one fails.
             self.attempts.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
             while self.steps < MAX_STEPS
                 && self.failed_write.is_none()

@@ -130,6 +130,7 @@ impl<'a> Reconcile<'a> {
                         return self.back_off();
                     }
                 }
+                // This write has failed before, and its retry is not due yet.
                 Step::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
                 Step::Write(write) => {
                     if let Err(error) = self.read_or_write(&write).await {
@@ -182,8 +183,8 @@ impl<'a> Reconcile<'a> {
         }
     }
 
-    /// Before a write, re-reads the objects that it depends on from the API server. The caller plans again after each read,
-    /// because the result may change the plan.
+    /// Makes one request: re-reads the next object that `write` depends on, or sends `write` once no read is left. The
+    /// caller plans again after each read, because the result may change the plan.
     async fn read_or_write(&mut self, write: &Write) -> Result<(), RequestError> {
         self.acquire_permit().await;
         let next_read = self.reads.next(self.shared.store.lock().graph());

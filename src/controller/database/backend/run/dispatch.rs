@@ -32,6 +32,9 @@ impl LoginInvalidation {
 
     /// The state after one more action that disables the role or replaces its password. An earlier failure is not forgotten,
     /// and neither is an earlier commit.
+    ///
+    /// `Done`: all such actions have succeeded. `Uncertain`: one has failed, and no commit is certain. `PartlyDone`: one
+    /// has failed, and a commit is certain. `has_ended` is true if a commit is certain.
     const fn after(self, outcome: ActionOutcome) -> Self {
         match outcome {
             ActionOutcome::Succeeded if !self.has_failed() => Self::Done,
@@ -70,6 +73,7 @@ impl<'a> Run<'a> {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
                 let result = log.finish(self.create_and_record(step, connection, state).await);
                 connection = self.connect(state).await?;
+                // Remember the new database, so that this call can drop it if the Database was deleted meanwhile.
                 if step == Creation::CreateDatabase
                     && result.is_ok()
                     && let Some(found) = &state.catalog.database
@@ -84,9 +88,11 @@ impl<'a> Run<'a> {
                 connection.release().await;
                 result
             }
+            // This only reads, but may wait for other servers, so a change of the inputs cancels it.
             Action::FindDuplicate => log
                 .finish(self.cancel_if_outdated(self.worker().execute(action, &mut connection, state)).await),
             _ => {
+                // Only the leader may change access or drop data.
                 if action.needs_live_objects() {
                     self.worker().check_leadership()?;
                 }
@@ -119,6 +125,7 @@ impl<'a> Run<'a> {
                 self.login = self.login.after(ActionOutcome::Succeeded);
             }
         } else if ends_login {
+            // A new entry is a commit that no standby has confirmed. It has taken effect even if the action then failed.
             let has_committed = self.journal.lock().unconfirmed.len() > commits_before;
             let outcome = match &result {
                 Ok(()) => ActionOutcome::Succeeded,
@@ -128,6 +135,7 @@ impl<'a> Run<'a> {
             self.login = self.login.after(outcome);
         }
         self.has_set_password |= sets_password && result.is_ok();
+        // A new password must reach the Secret soon, so do not wait for a session if the server is full.
         if self.must_deliver() {
             connection.release_if_refused();
         }

@@ -16,13 +16,14 @@ pub(super) fn record(
     action: &Action,
     stop: Stop,
 ) -> Result<(), Stop> {
-    // Even a timeout says nothing about the owner's login, so the database still counts as verified.
+    // A failure in sharing the database, even a timeout, says nothing about the owner's login. It blocks only that duty.
     if matches!(duty, Duty::EndGrants | Duty::Admit) {
         results.failures.push((duty, grant_failure(stop.message())));
         return Ok(());
     }
     let cause = match stop {
         Stop::Failed(reason, message) => blocking_cause(duty, reason, message),
+        // At the end of a rotation, waiting for the previous role's login attempts is not a failure.
         Stop::AwaitsLogins(_, message) if duty == Duty::Retire => {
             Cause::Waiting(Waiting::closing(message, clock::now()))
         }

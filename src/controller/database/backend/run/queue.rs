@@ -32,9 +32,9 @@ pub(super) enum Scheduling {
 }
 
 impl<'a> Run<'a> {
-    /// Decides when an action with this `effect` may run. While a new password awaits delivery, only reads run. Slow work
-    /// such as creating or dropping (`Builds`) must use neither the last session of a full server nor the connection reserved
-    /// for urgent work.
+    /// Decides when an action with this `effect` may run. While a new password awaits delivery, only reads run.
+    /// `LongRunning` work, such as creating or dropping, must use neither the last session of a full server nor the
+    /// connection reserved for urgent work.
     pub(super) fn schedule(&self, effect: Effect, connection: &Connection<'_>) -> Scheduling {
         if effect != Effect::Reads && self.must_deliver() {
             return Scheduling::InNextCall;

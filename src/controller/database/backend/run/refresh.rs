@@ -75,6 +75,7 @@ impl Run<'_> {
             state.replace_stored(self.read_credential().await);
         }
         self.refresh_catalog(connection, state).await?;
+        // The Database was deleted during CREATE DATABASE, so it may no longer exist to be read.
         if matches!(self.scope, Scope::Drop(DropCause::Creation { .. })) {
             return Ok(());
         }
