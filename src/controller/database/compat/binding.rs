@@ -29,7 +29,7 @@ pub fn plan_instance(
     binding::instance::plan(instance, graph, observation, crds, false, now)
 }
 
-/// The next step for a Database, without the duties that its last check has left.
+/// Plans the next step for a Database, assuming that its last check of the server left no unfinished work (duties).
 #[deprecated(note = "the controller also plans with the duties that are left")]
 pub fn plan_database(database: &Database, graph: &Graph, context: &Context, now: Timestamp) -> Step {
     let none = Duties::default();

@@ -66,6 +66,7 @@ impl RotationPlanner<'_> {
                 tenant.wants_rotation(&self.stored.tenant)
                     || self.due_time(changed_at).is_some_and(|due| due <= now)
             }
+            // `spec.rotation` was removed, so go back from the second role (twin) to the owner.
             None => self.uses_twin,
         };
         match self.stored.overlap.clone() {
@@ -74,6 +75,7 @@ impl RotationPlanner<'_> {
                 OverlapStep::Retire { previous, delivered_at }
             }
             None if is_due => OverlapStep::Switch,
+            // A new password is stored for a rotation that is no longer wanted.
             None if self.has_next => OverlapStep::Abandon,
             None => OverlapStep::Done,
         }

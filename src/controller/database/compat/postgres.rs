@@ -20,6 +20,8 @@ impl Session {
                 kind: PgErrorKind::TimedOut,
                 message: "cannot change the login: the server did not answer the COMMIT".to_owned(),
             }),
+            // If the server answered a cancelled COMMIT, it has committed locally. Only the wait for a standby was cut
+            // short.
             Commit::Confirmed | Commit::Cancelled(_) => Ok(true),
         }
     }

@@ -83,7 +83,8 @@ pub struct Wanted<'a> {
 }
 
 impl Wanted<'_> {
-    /// Decides the next provisioning step.
+    /// Decides the next provisioning step. The owner role comes first. A password reset that has begun is finished next,
+    /// but a new reset or a rotation waits until the database is complete. A reset also repairs a lost credential.
     #[doc(hidden)]
     #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn next(&self, stored: &StoredState<'_>, found: &Found) -> Result<Action, Blocker> {

@@ -58,16 +58,20 @@ impl ResetPlanner<'_> {
     #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn begin(&self) -> Rotation {
         let rotation = &self.rotation;
-        let is_opening = matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
-        let is_ending = matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
+        // This reset may replace an unfinished one, and must then do what that one had left to do.
+        let pending_restores_login =
+            matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
+        let pending_ends_sessions =
+            matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
         let method = Method::Reset {
             // Also terminate sessions if the Database has no Tenant. The former Tenant's team could otherwise use an open
             // session to set the old password again.
             ends_sessions: rotation.wants_revocation()
                 || self.was_open
-                || is_ending
+                || pending_ends_sessions
                 || rotation.tenant.is_none(),
-            opens_owner: self.is_open || self.was_open || is_opening,
+            // The owner gets LOGIN if the team can log in now, or could before Covenant disabled its roles.
+            opens_owner: self.is_open || self.was_open || pending_restores_login,
         };
         // Record that the former Tenant has lost access. Exception: a Database with a second login role needs one more
         // password reset when `spec.tenantRef` is removed. Recording it before that removal would prevent the reset.

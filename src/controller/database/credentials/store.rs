@@ -191,6 +191,7 @@ impl CredentialStore {
                 let moved = secrets::create(&self.client, owner, &stored.credential).await?;
                 openbao.remove(owner.uid).await.map(|()| Some(moved))
             }
+            // The credential is in the right store, but an interrupted move may have left a copy in OpenBao.
             (StoreKind::Cluster, Origin::Secret(_)) => openbao.remove(owner.uid).await.map(|()| None),
         }
     }

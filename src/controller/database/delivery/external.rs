@@ -94,6 +94,7 @@ impl ExternalSecret<'_> {
         let wanted = self.manifest(entry)?;
         let current = found.as_ref().filter(|found| is_current(found, &wanted));
         if current.is_none() {
+            // The caller must test the new credentials before they replace different ones in the Secret.
             if !may_replace_login
                 && secret.as_ref().is_some_and(|secret| self.delivery.replaces_login_of(secret))
             {
@@ -125,6 +126,7 @@ impl ExternalSecret<'_> {
     pub async fn withdraw(&self, client: &Client) -> Result<(), DeliveryError> {
         let found = match self.read(client).await {
             Ok(Some(found)) if self.is_ours(&found) => found,
+            // `Refused` means that the CRD or the permission is missing, so there is nothing that Covenant could delete.
             Ok(_) | Err(DeliveryError::Refused(_)) => return Ok(()),
             Err(error) => return Err(error),
         };
@@ -266,6 +268,7 @@ fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
 /// The spec of `found` is never merged in. A team could have edited that spec to read other teams' passwords from Covenant's
 /// ClusterSecretStore.
 fn updated(found: &Value, wanted: &Value) -> Value {
+    // Merges the two objects at a JSON pointer, one level deep. Fields of `wanted` replace those of `found`.
     let fields = |pointer| -> Map<_, _> {
         [found, wanted]
             .into_iter()

@@ -52,6 +52,7 @@ pub(super) async fn check_policy(
     }
     let text =
         format!("cannot determine whether the admission policy {policy} is in force: {}", refusal.message);
+    // The status does not show temporary errors, and a timeout may come from a webhook that stays broken.
     let is_temporary = is_transient(&refusal) && !refusal.is_timeout();
     Err(if is_temporary { DeliveryError::Unavailable(text) } else { DeliveryError::Refused(text) })
 }

@@ -95,6 +95,7 @@ impl Delivery<'_> {
     /// references.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {
         let found = found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default();
+        // Collect the labels and annotations that Covenant wrote earlier, so that the patch removes those no longer wanted.
         let mut before = DeliveredMetadata::default();
         if let Some(record) = found.annotation(names::DELIVERED_METADATA_ANNOTATION) {
             before = serde_json::from_str(&record).unwrap_or_default();
@@ -184,6 +185,7 @@ impl Delivery<'_> {
         let label = |name| metadata.labels.get(name).map(String::as_str);
         let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
         let is_for_tenant = is_labelled && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid);
+        // This also accepts the Secret of a former Tenant that this Tenant adopts.
         let is_ours = is_labelled && self.is_recipient(label(names::TENANT_UID_LABEL));
         if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_ours) {
             return SecretStep::Leave(

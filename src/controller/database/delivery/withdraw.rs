@@ -54,7 +54,9 @@ async fn delete_all(client: &Client, path: &str, list: &[Value]) -> Withdrawn {
         });
         deletions.push(outcome.as_ref().map_or("done", Outcome::label));
         match outcome {
+            // Deleted, or refused for good. A remaining ExternalSecret is left to the garbage collector.
             None | Some(Outcome::Refused { .. }) => {}
+            // The object has changed since it was listed, so list again now. Other errors wait for a later reconcile.
             Some(Outcome::Changed) => return Withdrawn { state: Withdrawal::Due, deletions },
             Some(_) => return Withdrawn { state: Withdrawal::Unknown, deletions },
         }

@@ -89,9 +89,11 @@ async fn write(
             let text = format!("{place} is being deleted, but a finalizer on it blocks the deletion");
             return Err(DeliveryError::Unavailable(text));
         }
+        // The caller must test the new credentials before they replace different ones in the Secret.
         (_, Some(found)) if !may_replace_login && delivery.replaces_login_of(found) => {
             return Err(DeliveryError::Untested);
         }
+        // A dry run cannot test a creation while the old Secret still exists.
         (SecretStep::Recreate, _) if dry_run => {
             return Err(DeliveryError::Unavailable(format!(
                 "{place} is immutable, so Covenant must recreate it first"

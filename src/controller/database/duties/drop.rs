@@ -50,6 +50,8 @@ impl Database {
 /// search for another Database with the same data, and after the start is recorded in the status.
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
+    // The only other cause is undoing a CREATE DATABASE during which the Database was deleted. That needs no reclaim
+    // policy, but must not drop a database that has replaced the new one.
     let is_requested = cause != DropCause::Deletion || database.is_to_be_dropped() || database.is_abandoned;
     let is_replaced = cause != DropCause::Deletion
         && [&server.ownership.database, &server.ownership.renamed_database]
@@ -73,10 +75,12 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     if cause != DropCause::Deletion {
         return next;
     }
+    // The annotation `abandon` stops the drop. Only report how far it got.
     if database.is_abandoned {
         return State::Blocked(Cause::Abandoned(progress(database, server)));
     }
-    // Once it has started, the drop of a provisioned database closes logins and renames, so it cannot end as with Retain.
+    // Keep the data if another Database uses it. For a database that Covenant created, this is possible only before the
+    // drop starts to disable and rename its roles.
     if database.is_import() || !database.has_started_drop() {
         match server.results.safeguards.drop_verdict() {
             None => return State::Runnable(Action::FindDuplicate),
@@ -103,6 +107,8 @@ fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
     }
     let step = next_drop(server.ownership);
     if step == DropAction::Done {
+        // The database and its login roles are gone. Drop the group roles for guests, and then run `Drop(Done)`, which
+        // deletes the stored credential. An abandoned drop runs no actions, so there it is enough that none is stored.
         if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
             return State::Runnable(Action::DropGroup(*access));
         }
@@ -176,7 +182,11 @@ pub enum DropAction {
     Done,
 }
 
-/// Decides the next step of a drop. It ignores what is not ours, so a newer database that reuses the names is never dropped.
+/// Decides the next step of a drop. The order is: disable the logins, rename the owner role and its database, drop the
+/// database, drop the second login role (twin), and drop the owner. After the rename, `owner` and `database` are found as
+/// `renamed_owner` and `renamed_database`.
+///
+/// Objects that are not ours are ignored, so a newer database that reuses the names is never dropped.
 pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
     let Ownership { database, owner, twin, renamed_database, renamed_owner, identity, .. } = ownership;
     if ownership.has_open_login() {
@@ -189,6 +199,7 @@ pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
         DropAction::DropRole
     } else if owner.is_ours() {
         let with_database = database.is_ours();
+        // The OIDs are checked again before the rename commits. 0 stands for no database.
         let database_oid = if with_database { identity.database_oid } else { 0 };
         DropAction::Rename { with_database, evidence: ServerIdentity { database_oid, ..identity.clone() } }
     } else {

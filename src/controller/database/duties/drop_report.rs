@@ -135,6 +135,7 @@ impl Remains {
         if blockers.all.is_empty() {
             return (reason, format!("{message} The server refuses: {}.", error.trim_end_matches('.')));
         }
+        // While the database exists, leave room for the warning that the status puts in front.
         let limit = if self.database.is_some() { MAX_BYTES_WITH_DATA } else { MAX_BYTES };
         for (index, blocker) in blockers.all.iter().enumerate() {
             let advice = self.advice(blocker, &blockers.user);
@@ -222,7 +223,8 @@ impl Remains {
             );
         };
         let owner = identifier(new_owner);
-        // A managed service's top user can reassign only to a role of which it is a member.
+        // A name with this prefix is a role that must first be created to keep the objects. `ROLE CURRENT_USER` is needed
+        // because a managed service's top user can reassign only to a role of which it is a member.
         let (who, creation) = if new_owner.starts_with(DropBlocker::KEEPER_PREFIX) {
             ("a superuser", format!("CREATE ROLE {owner} ROLE CURRENT_USER; "))
         } else {

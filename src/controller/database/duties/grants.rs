@@ -71,7 +71,8 @@ fn build_comparison<'a>(cluster: &ClusterView<'a>, server: &ServerView<'a>) -> O
     })
 }
 
-/// Ends the access that no grant covers. Like a revocation, this needs no password and runs in every state.
+/// Decides the next step in revoking guests' access that no grant covers. This needs no password and runs in every state.
+/// It stays blocked while a former guest has access that Covenant cannot revoke.
 pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let Some(comparison) = build_comparison(cluster, server) else {
         return read_members_if_needed(cluster, server);
@@ -97,16 +98,18 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     if comparison.entitled().next().is_none() && !awaits_preparation {
         return State::Done;
     }
-    let is_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
+    let is_tenant_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
     if cluster.scope != Scope::Provision
-        || !is_valid
+        || !is_tenant_valid
         || !ownership.database.is_ours()
         || !server.results.has_logged_in
     {
         return blocked(GrantReason::OwnerNotReady);
     }
+    // A GRANT can succeed without effect, so each is tried once per backend call and otherwise reported as pending.
     let is_untried = |guests: &[Membership]| guests.iter().any(|guest| !results.admitted.contains(guest));
-    // These guests can connect already, so the privileges need not be read, for which the owner may have no free connection.
+    // Upgrade read-only guests to read-write first. They can connect already, so this need not wait for the privileges to
+    // be read, which takes a connection as the owner.
     let widened = comparison.to_widen();
     if is_untried(&widened) {
         return run(GrantAction::Admit(widened));
@@ -143,6 +146,7 @@ fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> 
     if was_prepared || ownership.groups().any(|group| group.found.is_none()) {
         return run(GrantAction::MarkGroups { is_prepared: false });
     }
+    // Each `Prepare` handles one batch of tables. The limit lets the Database's other duties run in between.
     match &results.delay {
         Some(cause) => blocked(Obstacle::new(GrantReason::Preparing, cause)),
         None if results.batches >= MAX_BATCHES => blocked(GrantReason::Preparing),

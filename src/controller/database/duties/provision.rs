@@ -38,6 +38,7 @@ pub(super) fn may_inherit_credential(cluster: &ClusterView<'_>, server: &ServerV
         && cluster.database.is_being_handed_back()
         && matches!(server.stored, Ok(None))
         && ownership.owner.is_ours()
+        // A lookup is still outstanding, or the credential to copy has been found.
         && (ownership.inquiry.is_some() || ownership.inherits_from.is_some())
 }
 
@@ -65,11 +66,13 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     }
     let is_resetting = password::is_reset_required(cluster, server);
     match next_missing_part(cluster, server) {
+        // A pending password reset will replace the credential, so neither test it nor report it as lost.
         Ok(None) | Err(Blocker::CredentialLost) if is_resetting => {
             State::Blocked(Cause::After(Duty::SetPassword))
         }
         Err(blocker) => State::Blocked(cause_of(blocker, database)),
         Ok(Some(step)) if !may_create(cluster, step) => State::Blocked(CREATION_MUST_WAIT),
+        // `status.attempt` must be written before anything is created.
         Ok(Some(_)) if lacks_attempt(cluster, server) => State::Blocked(Cause::NoAttempt),
         Ok(Some(step)) => State::Runnable(Action::Create(step)),
         Ok(None) if !server.results.has_logged_in => State::Runnable(Action::Verify),
@@ -80,8 +83,9 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     }
 }
 
-/// Whether `step` may run now. A bound or free Database allows every step. A released one allows only restricting access to
-/// the owner, and a take-over that the annotation `former-uid` requests. A deleted one allows that take-over if a
+/// Whether the provisioning `step` may run now. A Database that is bound or available (`Scope::Provision`) allows every
+/// step. One whose Tenant was deleted (released) allows only `Open`, which lets nobody but the owner connect, and a
+/// take-over of roles that the annotation `former-uid` requests. One that is being deleted allows that take-over if a
 /// revocation needs it.
 fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
     let database = cluster.database;
@@ -99,12 +103,14 @@ fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
         || unblocks_deletion
 }
 
-/// The rotation state to store, if the stored one has a former Tenant's answers or outdated overlap limits. The stored
-/// limits apply once the Tenant or its `spec.rotation` is gone.
+/// The rotation state to store, or `None` if the stored one is up to date. The update forgets the requests that were
+/// handled for a former Tenant, refreshes the overlap limits, and records a former Tenant whose password no longer works.
 fn updated_rotation_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Rotation> {
     let login = server.login()?;
     let mut rotation = server.rotation(cluster);
     let requests = cluster.requests(&rotation, Some(login));
+    // While the second login role (twin) is involved, the limits are needed even if the Tenant or `spec.rotation` is
+    // removed.
     if requests.uses_twin || rotation.overlap.is_some() {
         rotation.limits = requests.limits();
     }
@@ -118,6 +124,7 @@ fn updated_rotation_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) ->
 /// Tenant's Secret has the newer login and must keep it.
 fn compare_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
+    // Suspect this only if the stored credential knows of no overlap, and yet the other role can log in.
     let Some(login) = server.login().filter(|login| login.rotation.overlap.is_none()) else {
         return State::Done;
     };
@@ -207,7 +214,7 @@ pub(crate) fn next_creation(
     if ownership.roles_to_take_over().next().is_some() {
         return Ok(Some(Creation::TakeOver));
     }
-    // Such a role reaches the data, and no new password would end that.
+    // A login role that Covenant may not change, but that is a member of the owner, keeps access despite a new password.
     let mut foreign_members = ownership.disputed_logins().filter(|role| role.is_member_of_owner());
     if let Some(conflict) = foreign_members.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
@@ -244,7 +251,8 @@ pub(crate) fn next_creation(
     Ok(None)
 }
 
-/// Fails if the owner or the database exists, and neither is ours nor may be taken over.
+/// Fails if the name of the owner role or of the database is taken by an object that is not ours and may not be taken over.
+/// The error is `Lost` if our own database or role has gone or the database has a new owner, and otherwise `Foreign`.
 fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
     let Ownership { owner, database, .. } = ownership;
     match (&owner.attribution, &database.attribution) {
@@ -253,6 +261,7 @@ fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blo
             Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated),
             Attribution::Absent,
         ) => {
+            // The role lacks Covenant's comment, but the missing database is the more serious problem.
             return Err(lost_error("database", claimant.database));
         }
         _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),

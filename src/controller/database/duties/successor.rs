@@ -11,10 +11,12 @@ use crate::format::rfc3339;
 pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<String> {
     let database = cluster.database;
     let recorded = server.ownership.database.ours()?.tenant.as_ref();
+    // A Tenant may have had a predecessor unless Covenant created the Database for it.
     let may_be_successor = match cluster.tenant {
         Some(tenant) => matches!(tenant.target, Target::Existing { .. }),
         None => !database.is_made_for(&database.tenant_ref.as_ref()?.uid),
     };
+    // A Tenant in the comment, or a take-over by the annotation `former-uid`, also suggests an earlier Tenant.
     if !may_be_successor && recorded.is_none() && database.former_uid.is_none() {
         return None;
     }
@@ -28,6 +30,7 @@ pub(super) fn tenant_locked_out_by_rotation<'a>(
     server: &ServerView<'_>,
 ) -> Option<&'a str> {
     let release = cluster.reopened_release()?;
+    // Only a rotation creates the second login role (twin).
     let has_rotated = cluster.tenant.is_some() && server.ownership.twin.is_ours();
     if has_rotated && cluster.has_only_newer_password(server.login()?, release) {
         tenant_uid(release)
@@ -64,8 +67,10 @@ impl<'a> ClusterView<'a> {
         // Compare whole seconds, because `releasedAt` is stored without fractions.
         let released_at = release.released_at.as_deref().and_then(rfc3339::parse);
         let is_newer = released_at.is_some_and(|at| login.changed_at.as_second() > at.as_second());
-        // A re-opening leaves only the owner open, so the twin's password is always a later one.
+        // The second login role (twin) is disabled when the Database is made available to other Tenants. If that role is
+        // in use now, its password was set later.
         let is_twin = login.username != self.database.login_role;
+        // During an overlap, the previous password is valid too.
         (is_newer || is_twin) && login.rotation.overlap.is_none()
     }
 }

@@ -105,7 +105,9 @@ impl Guest {
 }
 
 impl<'a> Comparison<'a> {
-    /// The memberships to end now: in the Database's groups, and those of its own role once its Tenant is gone.
+    /// The memberships to revoke now: those in this Database's guest groups that no grant covers. Once its Tenant is gone
+    /// or being deleted, this includes its own role's memberships in other Databases' groups, unless they were just
+    /// revoked.
     pub(crate) fn to_end(self) -> Vec<Membership> {
         let mut memberships: Vec<Membership> = self
             .unwanted_roles()
@@ -127,7 +129,7 @@ impl<'a> Comparison<'a> {
             let is_responsible = self.ownership.owner.is_ours() || self.database.status.has_grants;
             return is_responsible.then(|| self.ownership_obstacle());
         }
-        // While there is an owner, its status reports this.
+        // While the Database has a Tenant, that Tenant's `status.grants` reports the remaining access.
         if self.is_in_use {
             return None;
         }
@@ -143,8 +145,9 @@ impl<'a> Comparison<'a> {
             .filter_map(|guest| Some((guest, roles.iter().find(|role| guest.is_entitled(role))?)))
     }
 
-    /// The memberships to grant once the groups are prepared. Both statuses must name a role first, so that no crash and no
-    /// outage can make Covenant forget an access that it has given.
+    /// The memberships to grant to guests that lack their group or CONNECT. A role that has more access than its grant
+    /// allows must lose that first. The statuses of both the granting Tenant (`list.recorded`) and the Database must
+    /// already name the role, so that no crash or outage can make Covenant forget access that it has given.
     pub(crate) fn to_admit(self) -> Vec<Membership> {
         let is_due = |(guest, role): &(&Guest, &GuestRole)| {
             !(guest.has_group(role) && role.has_connect)
@@ -156,14 +159,16 @@ impl<'a> Comparison<'a> {
         self.entitled().filter(is_due).map(|(guest, role)| self.membership(role, &[guest.access])).collect()
     }
 
-    /// The memberships [to grant](Self::to_admit) that make a writer of an active reader. It stays a reader too.
+    /// The memberships [to grant](Self::to_admit) that upgrade a guest from read-only to read-write access. Empty unless
+    /// both group roles are ours and have their table privileges.
     pub(crate) fn to_widen(self) -> Vec<Membership> {
         if !self.is_prepared() || self.group_conflict().is_some() {
             return Vec::new();
         }
-        let is_reader = |role: &GuestRole| role.has_connect && !role.groups.is_empty();
+        // A role that can connect and is in a group appears in `to_admit` only if it lacks the writers' group.
+        let has_access_already = |role: &GuestRole| role.has_connect && !role.groups.is_empty();
         let mut guests = self.to_admit();
-        guests.retain(|guest| self.catalog.role(&guest.role).is_some_and(is_reader));
+        guests.retain(|guest| self.catalog.role(&guest.role).is_some_and(has_access_already));
         guests
     }
 
@@ -198,12 +203,14 @@ impl<'a> Comparison<'a> {
         let or_pending = |obstacle: Option<&Obstacle>| {
             obstacle.cloned().unwrap_or_else(|| GrantReason::GrantPending.into())
         };
+        // A membership that Covenant may not revoke is reported only while the role has access.
         let unwanted = self
             .unwanted_roles()
             .filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
         let unwanted = unwanted.map(|role| (role.name.clone(), or_pending(revoke_obstacle)));
         let finding =
             |guest: &Guest| (guest.name.clone(), self.grant_state(guest, or_pending(admit_obstacle)));
+        // Members that have no grant, but that Covenant does not remove, such as roles that an administrator added.
         let is_other_member = |role: &&GuestRole| {
             !role.groups.is_empty()
                 && self.may_change(role)
@@ -211,12 +218,13 @@ impl<'a> Comparison<'a> {
                 && !self.is_unwanted(role)
         };
         let other_members: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_other_member).collect();
-        let is_guest = self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
+        let is_guest_elsewhere =
+            self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
         GrantReport {
             list: self.list.clone(),
             guests: self.list.guests.iter().map(finding).collect(),
             ending: self.former_guests_with_access().chain(unwanted).collect(),
-            has_grants: is_guest || revoke_obstacle.is_some() || self.list.is_in_effect(),
+            has_grants: is_guest_elsewhere || revoke_obstacle.is_some() || self.list.is_in_effect(),
             note: texts::other_members(&other_members, self.ownership),
         }
     }
@@ -225,6 +233,7 @@ impl<'a> Comparison<'a> {
     /// cause.
     fn grant_state(self, guest: &Guest, admit_obstacle: Obstacle) -> Finding {
         let roles = &self.catalog.roles;
+        // A guest that was restored from a backup keeps its access while it waits to get its own Database back.
         if let Some(role) = roles.iter().find(|role| guest.awaits_hand_back(role) && guest.covers(role)) {
             return Finding {
                 role: Some(role.name.clone()),
@@ -232,6 +241,7 @@ impl<'a> Comparison<'a> {
             };
         }
         let state = match (&guest.login, roles.iter().find(|role| guest.is_entitled(role))) {
+            // The guest has not named this database yet. "Prepared" means that the group roles have their table privileges.
             (Err(GrantReason::NoConsent), _) if self.is_prepared() => {
                 Err(texts::no_consent_when_prepared(self.ownership))
             }
@@ -241,6 +251,7 @@ impl<'a> Comparison<'a> {
             (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
                 Ok(texts::notes(role, guest.access, self.ownership, self.privileges, self.open_schema()))
             }
+            // The grant is read-only, but the role is still in the writers' group.
             (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
                 Err(texts::membership_remains(role, self.ownership))
             }
@@ -255,14 +266,15 @@ impl<'a> Comparison<'a> {
         guests.any(|guest| guest.covers(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
     }
 
-    /// Whether `role` is a Tenant's, and has a membership that no grant covers and that has not just been ended.
+    /// Whether `role` must be removed from this database's guest groups: it is another Database's login role, no grant
+    /// covers its memberships, and this backend call has not revoked them already.
     fn is_unwanted(self, role: &GuestRole) -> bool {
+        // `Foreign(None)` is a role that has the group's name but nothing to do with Covenant. Its members are not guests.
+        let may_be_our_group =
+            |group: &Access| self.ownership.group(*group).attribution != Attribution::Foreign(None);
         database_of_guest(role).is_some()
             && role.name != self.database.login_role
-            && role
-                .groups
-                .iter()
-                .any(|group| self.ownership.group(*group).attribution != Attribution::Foreign(None))
+            && role.groups.iter().any(may_be_our_group)
             && !self.is_wanted(role)
             && !self.ended.iter().any(|ended| ended.role == role.name)
     }

@@ -70,6 +70,7 @@ impl GuestList {
         let guest = |(name, access): (&ObjectName, &Access)| {
             let (tenant, mut databases) = find(name);
             databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
+            // A Database that names the guest, but has yet to be handed back to it, as after a restore from backup.
             let is_kept = |own: &&Database| {
                 let is_bound = tenant.is_some_and(|tenant| own.is_assigned_to(&tenant.metadata.uid));
                 own.instance == database.instance && (!is_bound || own.is_being_handed_back())
@@ -133,6 +134,7 @@ fn guest_login(
     // A status can be forged, so it only chooses among the Databases whose spec names the guest.
     let bound: Vec<&Database> =
         databases.iter().copied().filter(|own| own.is_assigned_to(&guest.metadata.uid)).collect();
+    // If several Databases name the guest, take the one that the guest's status records.
     let own =
         bound.iter().find(|own| bound.len() == 1 || guest.records(own)).ok_or(GrantReason::GuestNotReady)?;
     if own.instance != shared.instance {
@@ -140,6 +142,7 @@ fn guest_login(
     } else if own.is_import() {
         Err(GrantReason::ImportNotSupported)
     } else if own.needs_revocation(Some(guest)) {
+        // A former team may still know the password of the guest's role.
         Err(GrantReason::RevocationRequired)
     } else {
         Ok(Login::of(own))

@@ -11,7 +11,8 @@ use crate::controller::ObjectName;
 use crate::controller::database::objects::Tenant;
 use crate::rules::text;
 
-/// The entries for `owner`, sorted by guest. `report` is the result of the last check.
+/// Builds `status.grants` of the granting Tenant `owner`, sorted by guest. `report` is the result of the last check of the
+/// server. It is ignored if the guest list has changed since.
 pub(crate) fn entries(owner: &Tenant, list: &GuestList, report: Option<&GrantReport>) -> Vec<GrantStatus> {
     let entry = |name: &ObjectName| {
         let guest = list.guest(name);
@@ -43,9 +44,10 @@ fn entry_from_report(
 /// if the grant is unchanged. A new or widened grant becomes Waiting, and a removed or narrowed one becomes Ending.
 fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<GrantStatus> {
     let Some(stored) = stored.filter(|stored| stored.role.is_some()) else {
+        // No role is recorded, so no access was given. The entry is Waiting, or is removed with its grant.
         let guest = guest?;
         let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
-        // The stored message also says whether the groups are prepared.
+        // Keep the stored message, which has details from the server about the group roles.
         if let Some(stored) = stored
             && reason == GrantReason::NoConsent
             && stored.reason == reason.as_str()
@@ -61,8 +63,10 @@ fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> 
         return Some(stored.clone());
     }
     let keeps_role = |guest: &&Guest| {
-        let is_held = stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
-        guest.role() == stored.role.as_deref() || is_held
+        // A guest that was restored from a backup keeps its role's access while it waits to get its Database back.
+        let awaits_hand_back =
+            stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
+        guest.role() == stored.role.as_deref() || awaits_hand_back
     };
     if let Some(guest) = guest.filter(keeps_role) {
         if guest.access.as_str() == stored.access {

@@ -69,7 +69,8 @@ pub(super) fn no_consent_when_unprepared(cause: &Obstacle) -> Obstacle {
 pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
     let statement = |group: &&Role| {
         let comment = group.found.as_ref().and_then(|found| found.comment.as_deref());
-        // A lost marker may have said "prepared", and a second preparation would share the tables that were withheld.
+        // A lost comment may have said that the group has its table privileges ("prepared"). Assume so, because granting
+        // them again would share the tables that the owner has withheld.
         let is_lost = comment.and_then(marked_uid).is_none();
         let marker = if is_lost { prepared_marker(uid) } else { replaced_marker(comment, uid) };
         format!("COMMENT ON ROLE {} IS {};", identifier(&group.name), literal(&marker))
@@ -108,8 +109,9 @@ pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
     Obstacle::new(GrantReason::PublicCanCreate, message)
 }
 
-/// Says who can take `role` out of the groups from `narrowest` up. Since PostgreSQL 16, a REVOKE removes only its own role's
-/// grant, and `pg_upgrade` attributes older grants to the first superuser.
+/// Builds up to two REVOKE statements that take `role` out of the groups with at least the access `narrowest`. Each names
+/// the grantor: since PostgreSQL 16, a REVOKE removes only one grantor's grant, and `pg_upgrade` attributes older grants to
+/// the first superuser.
 fn revoke_advice(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> String {
     let mut sentences = Vec::new();
     for (access, grantor) in role.grantors.iter().filter(|(access, _)| *access >= narrowest).take(2) {
@@ -245,7 +247,8 @@ pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Opti
         "The guest groups have members without a grant ({names}). Only an administrator of the PostgreSQL server can \
          remove them."
     );
-    // Any other member may be a former admin role, on whose membership those of the guests depend.
+    // Suggest a REVOKE only for a Tenant's role. Any other member may be a former admin role, and the memberships that
+    // it granted to guests depend on its own.
     Some(match roles.iter().find(|role| database_of_guest(role).is_some()) {
         Some(guest) => format!("{note} {}", revoke_advice(guest, Access::ReadOnly, ownership)),
         None => note,

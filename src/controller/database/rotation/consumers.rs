@@ -30,6 +30,7 @@ impl Consumer {
         // Pods in a list response have no `kind`, which `WorkloadFacts` needs.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
         let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
+        // For each container, its references to `secret`.
         let mut taken: Vec<Vec<Taken<'_>>> = spec.taken().map(|(_, taken)| taken).collect();
         for taken in &mut taken {
             taken.retain(|taken| taken.shows(secret));
@@ -69,7 +70,9 @@ fn lacks_username(taken: &[Taken<'_>], delivery: &DeliverySpec) -> bool {
     delivery.gives_only_password(taken.iter().filter_map(|taken| match &taken.part {
         Part::Key(key) => Some(Some(*key)),
         Part::File { key, .. } => Some(Some(key.as_str())),
+        // The inner `None` stands for the whole Secret, as with `envFrom`.
         Part::All => Some(None),
+        // The volume lists this key, but the container's `subPath` does not mount it.
         Part::Hidden(_) => None,
     }))
 }

@@ -49,7 +49,9 @@ pub struct Parameter {
 }
 
 impl Parameter {
-    /// The value as `SET` takes it. In a list of names, one literal would become a single name with commas in it.
+    /// Formats the value for a `SET` statement. A parameter that holds a list of names needs one literal for each name, so
+    /// it is split at the commas outside double quotes. Unquoted names are lowercased, except for the file names of
+    /// libraries.
     fn sql(&self) -> String {
         let folds_case = match self.name.as_str() {
             "search_path" | "temp_tablespaces" => true,
@@ -185,8 +187,10 @@ impl Logins<'_> {
     /// Do not suggest removing the parameter instead. An administrator may have set it on purpose, for example
     /// `log_statement`.
     fn copy(&self, source: &Parameter, target: &RoleSettings) -> Difference {
+        // A value set with IN DATABASE overrides a general one, so an existing one on `target` must be overwritten.
         let is_in_database =
             source.is_in_database || target.named(&source.name).any(|set| set.is_in_database);
+        // A parameter without a `pg_settings.context` is an application's own, and its value may be secret.
         let value = if source.context.is_some() { source.sql() } else { HIDDEN.to_owned() };
         let name = identifier(&source.name);
         let statement = format!("{} SET {name} = {value}", self.alter_role_prefix(target, is_in_database));
@@ -197,6 +201,7 @@ impl Logins<'_> {
     /// The role attributes that differ between the two roles, each with its fix. A value is copied from the current role if
     /// that has one, and otherwise to it.
     fn attribute_differences(&self) -> impl Iterator<Item = Difference> {
+        // `value` returns the SQL that follows the attribute's name, or `None` if the role lacks the attribute.
         let attribute = |name: &str, value: fn(&RoleSettings) -> Option<String>| {
             let (value, target) = match (value(self.current), value(self.next)) {
                 (current, next) if current == next => return None,
@@ -215,6 +220,8 @@ impl Logins<'_> {
             attribute("CONNECTION LIMIT", |role| role.connection_limit.map(|limit| format!(" {limit}"))),
             self.remove_expiry(),
             attribute("REPLICATION", |role| {
+                // REPLICATION takes no value. If it keeps Covenant from altering the role, `replication_blocker` reports
+                // it.
                 (role.has_replication && !role.needs_superuser).then(String::new)
             }),
         ];

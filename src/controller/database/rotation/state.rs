@@ -99,6 +99,7 @@ impl Rotation {
                 rotate: rotate.filter(|value| requests.rotate.as_ref() == Some(value)),
                 revoke: revoke.filter(|value| requests.revoke.as_ref() == Some(value)),
             },
+            // Earlier versions stored no UID, so assume that the values are this Tenant's.
             (None, None) => Requests { rotate, revoke },
             (Some(_), None) => Requests::default(),
         };

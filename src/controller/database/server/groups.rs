@@ -12,7 +12,8 @@ const LONGEST_OWNER: usize = 55;
 /// How much of a longer name is kept before its hash.
 const KEPT_BYTES: usize = 38;
 
-/// The name of the group of `owner` that has `access`. No Tenant can take it, because their roles have no dashes.
+/// The name of the group role that gives guests `access` to the database of `owner`. A long `owner` is truncated and gets a
+/// hash, to fit in 63 bytes. No Tenant can take this name, because their roles have no dashes.
 pub(crate) fn group_name(owner: &str, access: Access) -> String {
     let suffix = match access {
         Access::ReadOnly => "readers",

@@ -110,7 +110,8 @@ impl OpenBao {
     pub(super) async fn remove(&self, uid: &str) -> Result<(), StoreError> {
         // Read the entry first. The read fails if Covenant did not write the entry, so other applications' entries are never
         // deleted.
-        if self.read(uid).await?.0.version == 0 {
+        let is_absent = self.read(uid).await?.0.version == 0;
+        if is_absent {
             return Ok(());
         }
         let key = self.entry_path("metadata", uid);

@@ -94,6 +94,8 @@ impl Session {
             if reply.status != 403 {
                 return Ok(reply);
             }
+            // Discard the refused token, unless another request has replaced it. Keep a very new token too: its 403 means a
+            // missing permission, which a retry would not fix.
             self.token
                 .lock()
                 .await
@@ -222,6 +224,7 @@ impl Reply {
     /// The error for an unexpected reply. `remedy` is shown if the error is not transient.
     pub(super) fn to_error(&self, what: &str, remedy: &str) -> StoreError {
         let text = format!("{what} ({})", self.summary());
+        // A KV mount is briefly unavailable while it is upgraded to version 2.
         let is_upgrading = text.contains("Upgrading from non-versioned");
         if is_upgrading || matches!(self.status, 412 | 429 | 500..) {
             StoreError::Unavailable(format!("{text}; Covenant will retry"))
