@@ -159,6 +159,7 @@ impl Graph {
             // A missing or stale Lease does not always mean that the name is free. Another Database keeps the name if it has
             // had a Tenant or was verified on its server. A new Database must not take that name.
             let unless_reserved = |state| {
+                // Our own Database has such a right to the name too, so the Lease alone decides.
                 if own.is_some_and(Database::keeps_its_names) {
                     return state;
                 }
@@ -168,9 +169,12 @@ impl Graph {
             let state = match self.lease(&lease) {
                 Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => ClaimState::Held,
                 Some(lease) => match self.holder(lease) {
+                    // The Lease does not name its Database.
                     None if lease.database.is_none() => ClaimState::Taken(Holder::Nameless),
+                    // The Lease's Database no longer exists.
                     None => unless_reserved(ClaimState::Stale(lease.metadata.clone())),
                     Some(holder) if needs_it(holder) => rival(holder),
+                    // The holder does not use this name. Covenant never creates such a Lease.
                     Some(holder) => ClaimState::Taken(Holder::Stranger(holder.metadata.name.clone())),
                 },
                 None => unless_reserved(ClaimState::Free),

@@ -56,6 +56,7 @@ impl Object {
         match (self, other) {
             (Self::Tenant(tenant), Self::Database(database))
             | (Self::Database(database), Self::Tenant(tenant)) => {
+                // Either one refers to the other, or both want the same database or role name on one Instance.
                 let metadata = &database.metadata;
                 let record = tenant.status.database_ref.as_ref();
                 tenant.names(&metadata.name)
@@ -68,6 +69,7 @@ impl Object {
                         if database.shares_names(instance, name, login_role))
             }
             (Self::Database(one), Self::Database(other)) => {
+                // They compete for a database or role name, or for a Tenant.
                 one.shares_names(&other.instance, &other.database, &other.login_role)
                     || one.tenant_ref.as_ref().is_some_and(|tenant| other.is_assigned_to(&tenant.uid))
             }
@@ -129,6 +131,7 @@ impl Graph {
                 self.keys()
             }
             (Object::Lease(_), _) => BTreeSet::new(),
+            // Include the objects that were related only to the previous version.
             _ => [&object]
                 .into_iter()
                 .chain(before)
@@ -142,6 +145,7 @@ impl Graph {
 
     /// Removes the cached object if it has this UID. Returns the related objects to enqueue.
     pub fn remove(&mut self, key: &ObjectKey, uid: &str) -> BTreeSet<ObjectKey> {
+        // Remember the last deleted UIDs, so that a late response from the API server does not bring the object back.
         self.gone.push_front(uid.to_owned());
         self.gone.truncate(GONE);
         if self.objects.get(key).is_none_or(|known| known.metadata().uid != uid) {

@@ -26,6 +26,7 @@ impl Graph {
     #[cfg(feature = "controller")]
     pub(crate) fn sharing(&self, database: &Database) -> Sharing {
         let role = &database.login_role;
+        // The Tenants that share their database with this Database's Tenant, their guest.
         let owners =
             self.bound_tenant(database).into_iter().flat_map(|guest| self.owners_of(guest.metadata.key().1));
         let received =
@@ -33,6 +34,7 @@ impl Graph {
         Sharing {
             guests: self.guest_list(database),
             received: received.map(|entry| entry.state.clone()).collect(),
+            // Whether the shared Database that this Tenant asks for (the host) lists its role as having access.
             is_recorded_guest: self
                 .host_of(database)
                 .is_some_and(|(host, _)| host.status.guest_roles.contains(role)),
@@ -42,6 +44,7 @@ impl Graph {
     /// Lists the *guests* of `database`, the other Tenants that are granted access to it, from the cached Tenants and
     /// Databases.
     pub(super) fn guest_list(&self, database: &Database) -> GuestList {
+        // The closure looks up a guest by name: its Tenant, if that exists, and the Databases that name it.
         GuestList::new(database, self.bound_tenant(database), |name| {
             (
                 self.tenant(&name.namespace, &name.name),

@@ -42,7 +42,9 @@ impl Link {
         ]
     }
 
-    /// All links of an object.
+    /// The keys under which `object` is indexed: the names and UIDs by which it identifies itself or refers to other
+    /// objects, and the database and role names that it uses on a server. Related objects are found through a link that
+    /// they share.
     pub(super) fn all(object: &Object) -> Vec<Self> {
         let metadata = object.metadata();
         let mut links = Vec::new();
@@ -100,6 +102,7 @@ impl Index {
         resource: Resource,
         link: &Link,
     ) -> impl Iterator<Item = &'a ObjectKey> + use<'a> {
+        // The keys are sorted by kind and then by name, so the empty name marks where this kind begins.
         let from_first = self.0.get(link).into_iter().flat_map(move |keys| keys.range(resource.key("")..));
         from_first.take_while(move |key| key.0 == resource)
     }

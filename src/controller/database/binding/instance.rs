@@ -18,7 +18,8 @@ use crate::controller::database::objects::{Instance, Tenant};
 const VERSION_BYTES: usize = 128;
 const IDENTIFIER_CHARS: usize = 64;
 
-/// The next step for an Instance. `is_routine` says that this reconcile repeats the inspection of a known server.
+/// Plans the next step for an Instance: handles its deletion, or else adds the finalizer, inspects the server and reports
+/// the result. `is_routine` says that this reconcile repeats the inspection of a known server.
 pub(crate) fn plan(
     instance: &Instance,
     graph: &Graph,
@@ -27,18 +28,19 @@ pub(crate) fn plan(
     is_routine: bool,
     now: Timestamp,
 ) -> Step {
-    let is_protected = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
+    let has_finalizer = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
     if instance.metadata.is_deleting {
-        // The CRDs were read when the deletion began, so an Instance that only waits for its Databases makes no request.
+        // If Covenant's CRDs are being deleted, nothing blocks the deletion, so read them first. They were read when the
+        // deletion began, so skip that request on a periodic inspection of an Instance that only waits for its Databases.
         let only_waits = is_routine
             && instance.reports_deletion()
             && graph.databases_on(&instance.metadata.name).next().is_some();
-        if is_protected && crds == Crds::NotRead && !only_waits {
+        if has_finalizer && crds == Crds::NotRead && !only_waits {
             return Step::Act(Act::ReadCrds);
         }
         return plan_deletion(graph, instance, observation, crds, now);
     }
-    if !is_protected {
+    if !has_finalizer {
         return add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER);
     }
     match status_from_inspection(observation, instance) {
@@ -75,9 +77,11 @@ fn plan_deletion(
         );
     }
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
-    // Report the deletion first, because the inspection may take long.
+    // Report the deletion before inspecting, which may take long. But if the endpoint leads to a different server than the
+    // recorded one, inspect first: reporting DeletionBlocked would erase the reason InstanceIdentityChanged.
     let may_inspect = !databases.is_empty() && (instance.reports_deletion() || instance.is_another_server());
     let (fields, ready) = match status_from_inspection(observation, instance) {
+        // `None` means that an inspection is due.
         None if may_inspect => return Step::Act(Act::Inspect),
         None => (instance.status.clone(), Ready::no(InstanceReason::DeletionBlocked, in_use)),
         // The Databases rely on this reason, so that they trust nothing on the other server.

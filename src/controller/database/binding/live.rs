@@ -45,6 +45,7 @@ impl LiveReads {
 
     /// Returns the next read that must be made before a write, or `None` if all are done.
     pub fn next(&mut self, graph: &Graph) -> Option<Read> {
+        // Read the reconciled object first, and start over if it has changed, so that no related object is staler than it.
         if self.done.is_empty() || self.version != version(graph, &self.key) {
             self.done.clear();
             return Some(Read::Object(self.key.clone()));
@@ -54,6 +55,7 @@ impl LiveReads {
             Some(Object::Tenant(tenant)) => self.add_tenant_reads(graph, tenant, &mut reads),
             Some(Object::Database(database)) => self.add_database_reads(graph, database, &mut reads),
             Some(Object::Instance(instance)) if instance.metadata.is_deleting => {
+                // Find everything that still uses the Instance, and so blocks its deletion.
                 let name = &instance.metadata.name;
                 reads.push(list(Resource::Database, "spec.instanceRef.name", name));
                 reads.push(list(Resource::Tenant, "spec.provision.instanceRef.name", name));
@@ -120,6 +122,8 @@ impl LiveReads {
         databases.extend(graph.carrying(&metadata.uid).map(|database| database.metadata.name.clone()));
         for name in databases {
             reads.push(Read::Object(Resource::Database.key(&name)));
+            // Before a Database is bound or removed, make sure that no other Tenant refers to it. That is not needed once
+            // its return to a recreated Tenant (a hand-back) has been accepted.
             if let Some(database) = graph.database(&name)
                 && database.may_be_assigned_or_removed()
                 && !is_hand_back_accepted(database)
@@ -141,7 +145,8 @@ impl LiveReads {
     fn add_database_reads(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
         let Database { metadata, .. } = database;
         if is_hand_back_accepted(database) {
-            // A deleted Lease stays in the cache until the watch or a read says otherwise.
+            // The Database is being returned to a recreated Tenant (a hand-back). The remaining writes depend only on whether
+            // a Lease from before a restore is gone, which the cache may not show yet.
             reads.extend(graph.restored_claim(database).map(|lease| Read::Object(lease.metadata.key())));
             return;
         }
@@ -152,6 +157,7 @@ impl LiveReads {
         tenants.extend(graph.referrers(database).map(|tenant| tenant.metadata.key().1));
         let record = database.named_tenant();
         tenants.extend(record.map(|(namespace, name)| ObjectName::new(namespace, name)));
+        // Before an unbound Database becomes Available, read the Tenants that may be in the middle of binding it.
         if database.becomes_free() {
             reads.push(list(Resource::Tenant, "spec.databaseRef.name", &metadata.name));
             let made_for = graph
@@ -188,6 +194,7 @@ impl LiveReads {
     fn add_claim_reads(&self, graph: &Graph, claims: Option<Claims<'_>>, reads: &mut Vec<Read>) {
         for claim in claims.into_iter().flatten() {
             let foreign = if claim.state == ClaimState::Held { None } else { graph.lease(&claim.lease) };
+            // After a failed write (`is_invalidated`) the cache is suspect, so read the Lease in any case.
             if self.is_invalidated || foreign.is_some() {
                 reads.push(Read::Object(Resource::Lease.key(&claim.lease)));
             }

@@ -43,8 +43,11 @@ impl Outcome {
     pub fn of(code: Option<u16>, message: &str, causes: &[(String, String)], times: u32) -> Self {
         let has = |reason, field| causes.iter().any(|(found, at)| found == reason && at.starts_with(field));
         match code {
+            // The object was deleted, created or modified since it was read.
             Some(404 | 409) => Self::Changed,
+            // A finalizer cannot be added, because the object has begun terminating.
             Some(422) if has("FieldValueForbidden", "metadata.finalizers") => Self::Changed,
+            // The webhook's cache does not have the Tenant yet.
             Some(422) if has("FieldValueNotFound", "spec.tenantRef.uid") => {
                 Self::NotSeenYet { times: times + 1 }
             }

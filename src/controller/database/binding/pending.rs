@@ -27,8 +27,10 @@ impl PendingChange {
         Self { reason, note: commands::cut(note, NOTE_BYTES) }
     }
 
-    /// Adds the note of a less urgent change, if both fit after `message`.
+    /// Appends the note of `other`, a less urgent password change, to this one's. Leaves it out if the Ready `message` and
+    /// both notes would exceed the size limit.
     pub(super) fn and(self, other: &Self, message: &str) -> Self {
+        // A message should have only one shell command, so `other` loses its command if this note has one.
         let other_note = commands::yield_to(other.note.clone(), &self.note);
         let note = format!("{}{NOTE_SEPARATOR}{other_note}", self.note);
         if message.len() + NOTE_SEPARATOR.len() + note.len() <= MAX_MESSAGE_BYTES {

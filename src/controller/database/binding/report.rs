@@ -48,7 +48,8 @@ impl<R: Copy> Ready<R> {
         self
     }
 
-    /// The message with its notes.
+    /// The message followed by its notes. If there are notes, the message gets a full stop before them, unless the text has
+    /// already reached the size limit.
     pub(super) fn text(&self) -> String {
         let text = notes::render(&self.message, &self.notes);
         // The full stop before the first note must not push the last one over the limit.

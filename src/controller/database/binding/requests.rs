@@ -16,9 +16,11 @@ impl Object {
     /// Copies nothing if any request was completed between the two versions. The resulting new password may satisfy the
     /// other requests too.
     pub(super) fn inherit_requests(&mut self, before: &Self) {
+        // A recreated object does not inherit its predecessor's requests.
         if self.metadata().uid != before.metadata().uid {
             return;
         }
+        // `answered()` lists the completed requests. `unrecorded` gets the pending ones that the new status does not list.
         match (self, before) {
             (Self::Tenant(new), Self::Tenant(old)) if new.status.answered() == old.status.answered() => {
                 new.unrecorded = old.pending_requests().unanswered(&new.status.pending_requests);
@@ -31,8 +33,11 @@ impl Object {
     }
 }
 
-/// The write that updates a Tenant's `status.pendingRequests`, if one is needed.
+/// Plans the write that saves a Tenant's unfinished `rotate` and `revoke` requests in `status.pendingRequests`, so that
+/// they survive if the annotation is reverted. Returns `None` if the field is up to date, or if the Tenant has no phase
+/// yet.
 pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
+    // Covenant never changes the password of an imported database, so no request is pending for it.
     let is_import = graph.database_of(tenant).is_some_and(Database::is_import);
     let pending_requests = if is_import { Requests::default() } else { tenant.pending_requests() };
     if tenant.status.phase.is_none() || pending_requests == tenant.status.pending_requests {
@@ -42,7 +47,9 @@ pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     Some(tenant.write_status(StepName::RecordRequest, status))
 }
 
-/// The write that updates a Database's `status.pendingRequests`, if one is needed.
+/// Plans the write that saves a Database's unfinished `rotate` and `revoke` requests in `status.pendingRequests`, so that
+/// they survive if the annotation is reverted. Returns `None` if the field is up to date, or if the Database has no phase
+/// yet.
 pub(super) fn record_on_database(database: &Database) -> Option<Step> {
     let pending_requests = database.pending_requests();
     if database.status.phase.is_none() || pending_requests == database.status.pending_requests {
@@ -94,10 +101,12 @@ pub(super) fn hand_over_revocation(tenant: &Tenant, graph: &Graph) -> Option<Ste
 /// is gone. A request needs a value that differs from the last completed one. That is the Tenant's UID, with its
 /// resourceVersion appended if the UID was used before.
 pub(super) fn pending_after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
+    // Covenant never changes the password of an imported database.
     let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
     let revoke = tenant.map(|Tenant { metadata: Metadata { uid, resource_version, .. }, .. }| {
         let is_repeated = database.status.revocation.as_ref().is_some_and(|last| last.starts_with(uid));
         if is_repeated { format!("{uid}-{resource_version}") } else { uid.clone() }
     });
+    // A request that is already pending on the Database takes precedence.
     database.pending_requests().or(&Requests { rotate: None, revoke })
 }

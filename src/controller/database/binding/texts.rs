@@ -245,9 +245,8 @@ pub(super) fn identity_changed(instance: &str) -> String {
 /// Adapts a Database's `message` for the team of `tenant`. The team may not run commands on a Database, so the command to
 /// revoke the password is replaced by the same command for the Tenant.
 pub(super) fn for_team(message: &str, tenant: &Tenant) -> String {
-    if tenant.status.binding.is_some()
-        && let Some(database) = tenant.recorded_database()
-    {
+    let has_had_secret = tenant.status.binding.is_some();
+    if has_had_secret && let Some(database) = tenant.recorded_database() {
         let own = Request::Revoke.on_tenant(&tenant.metadata.namespace, &tenant.metadata.name);
         return message.replace(&Request::Revoke.on_database(database), &own);
     }

@@ -59,7 +59,8 @@ impl Database {
     pub(crate) fn needs_revocation(&self, tenant: Option<&Tenant>) -> bool {
         let is_inherited = match self.status.former_password.as_deref() {
             Some(word) => word != REVOKED,
-            // Earlier releases did not record a re-opening, but a hand-back never changes the Tenant's name.
+            // Older versions of Covenant did not write `formerPassword`. Assume a change of team if there was an earlier Tenant,
+            // unless it had the current Tenant's namespace and name. Only in that case is `former_tenant_uid` set.
             None => self.status.last_release.is_some() && self.former_tenant_uid().is_none(),
         };
         is_inherited && tenant.is_none_or(|tenant| tenant.status.answered().revoke.is_none())

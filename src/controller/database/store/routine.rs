@@ -35,6 +35,9 @@ struct QueuedCheck {
 
 impl Routine {
     /// Queues the next periodic check of a database that was found healthy at `checked_at`.
+    ///
+    /// Logins are rate limited, so this counts the check's extra ones. A guest, which uses another Tenant's database, also
+    /// logs in there. An owner that shares its database logs in once more to read the privileges.
     pub(super) fn push(&mut self, job: &Job, checked_at: Instant) {
         let database = &job.database;
         let is_guest = job.tenant.as_ref().is_some_and(|tenant| tenant.shared_database(database).is_some());
@@ -61,6 +64,7 @@ impl Store {
                     check.extra_logins -= 1;
                     continue;
                 }
+                // Wait for the previous check to finish, but do not let a slow one hold up the queue for ever.
                 let is_running = self.databases.get(&check.uid).is_some_and(DatabaseState::is_being_checked);
                 if is_running && started_at.is_some_and(|at| now < at + MAX_QUEUE_DELAY) {
                     continue;

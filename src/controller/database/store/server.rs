@@ -61,12 +61,15 @@ struct Changes {
 }
 
 impl ServerState {
-    /// Compares a new inspection with the recorded one.
+    /// Compares a new inspection of the server with the recorded one, to find out which databases must be checked again.
+    /// `is_full` says that the server has no free connection slots.
     fn changes_in(&self, instance: &Instance, inspection: &Inspection, is_full: bool) -> Changes {
         let Inspection { endpoint, result } = inspection;
         let has_moved = endpoint.is_some() && *endpoint != self.endpoint;
-        let is_recreated = self.inspected.0 != instance.metadata.uid;
+        let (inspected_uid, _) = &self.inspected;
+        let is_recreated = *inspected_uid != instance.metadata.uid;
         let affects_all = has_moved || is_recreated || self.differs_in_usability(result, is_full);
+        // A failed inspection has no roles or privileges to compare.
         let Ok(info) = result else { return Changes { has_moved, affects_all, ..Changes::default() } };
 
         // Recheck all databases when the server has restarted. It may have been restored from a backup, which can bring back
@@ -90,6 +93,9 @@ impl ServerState {
     }
 
     /// Records what every inspection shows, whether or not it succeeds.
+    ///
+    /// `is_full` says that the server has no free connection slots. If the inspection could not determine the endpoint, the
+    /// last known one is kept.
     fn record_connection(&mut self, instance: &Instance, inspection: &Inspection, is_full: bool) {
         self.inspected = version(instance);
         if inspection.endpoint.is_some() {
@@ -119,7 +125,8 @@ impl ServerState {
 
     /// Records a successful inspection. `known` has the UIDs of all Databases.
     fn record_success(&mut self, instance: &Instance, info: &ServerInfo, known: &BTreeSet<String>) {
-        // The notes need the markers of the inspection before, so they come first.
+        // A marker is a role's comment, which holds its Database's UID. A role is reported as orphaned only if the previous
+        // inspection saw its marker too, so compute the warnings before `self.markers` is replaced.
         let mut notes = ownership::server_notes(info, known, &self.markers);
         if let Some(endpoint) = &self.endpoint {
             notes.extend(instance_notes(info, endpoint, &instance.spec.endpoint.database, clock::now()));
@@ -194,6 +201,9 @@ impl Store {
     }
 
     /// Records the result of checking an Instance's PostgreSQL server, and marks the affected databases as due for a check.
+    ///
+    /// `is_full` says that the server has no free connection slots. Also schedules the next inspection, and returns the
+    /// objects to enqueue.
     pub(crate) fn record_inspection(
         &mut self,
         instance: &Instance,
@@ -266,11 +276,12 @@ impl Store {
                 || changes.has_dropped_role_of(database);
             // A check that cannot reach the server requests an inspection. Requesting a check in return would be a busy loop.
             let was_unreachable = matches!(state.observation(), Observation::Unreachable { .. });
-            // A running check may have looked before the change, and the next inspection will not report it again.
             if has_changed {
+                // A running check is not enough: it may have looked before the change, which is reported only once.
                 state.schedule.request_fresh_run();
                 affected.insert(database.metadata.key());
             } else if lacks_connect_role(database, info) && !was_unreachable {
+                // The check grants the missing CONNECT privilege to the Instance's `connectRole`.
                 state.schedule.request();
                 affected.insert(database.metadata.key());
             }

@@ -33,6 +33,9 @@ pub(crate) enum Snapshot {
 
 impl Store {
     /// Copies what a backend call for `object` needs, so that the call can run without the store's lock.
+    ///
+    /// `scope` limits what a call for a Database may do. The `epoch` counters show afterwards whether the result became
+    /// stale during the call. Returns `None` for a Lease, which needs no backend call.
     pub(super) fn snapshot(&self, object: &Object, scope: Scope) -> Option<Snapshot> {
         Some(match object {
             Object::Instance(instance) => Snapshot::Instance(Instance::clone(instance)),

@@ -30,6 +30,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         return if planner.has_referrers() { report_deletion_blocked(planner) } else { finalize(planner) };
     };
     let tenant_state = planner.tenant_state(&tenant.uid);
+    // "Released" means that `status.release` records the Tenant's deletion. Then wait until the Tenant is gone.
     let is_released = database.release_of(&tenant.uid).is_some();
     if is_released && matches!(tenant_state, TenantState::Deleting(_)) {
         let (phase, ready) = releasing_status(tenant, database, database.awaits_drop());
@@ -42,7 +43,9 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     match tenant_state {
         TenantState::Live(_) | TenantState::Deleting(_) if may_have_data => report_deletion_blocked(planner),
         TenantState::Live(live) if may_be_bound_to_it(planner, live) => report_deletion_blocked(planner),
+        // The Tenant is in the middle of binding. Wait until its status shows that it will not finish.
         TenantState::Live(live) if !has_acknowledged_deletion(live) => Step::Idle,
+        // First record the Tenant's deletion, with the reclaim policy that applies to the data.
         TenantState::Gone if may_have_data && !is_released => {
             record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
         }
@@ -51,6 +54,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
 }
 
 /// Reports that the deletion is blocked, because a Tenant uses or may use the Database.
+///
+/// The message names the Tenants whose status refers to the Database or, if there are none, the Tenant in `spec.tenantRef`.
 fn report_deletion_blocked(planner: &Planner<'_>) -> Step {
     let mut tenants: Vec<TenantRef> =
         planner.graph.referrers(planner.database).map(Tenant::identity).collect();
@@ -99,29 +104,34 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.is_to_be_dropped() && !is_uninstalling {
         return plan_drop(planner);
     }
+    // A drop has started, but is no longer wanted.
     if database.has_started_drop() {
         return plan_cancelled_drop(planner);
     }
+    // The status shows nothing on the server. Unless that is certain, the Event warns that data may remain.
     if !database.has_provisioning_record() && !database.is_import() {
         if is_known_to_be_empty(planner) {
             return removal::plan(planner, None);
         }
         return removal::plan(planner, Some(texts::possibly_retained(database)));
     }
-    // The write that starts a drop and this one have the same precondition, so no drop can have changed anything.
+    // The Event can safely say that the data is retained. A drop starts with a status write, so if one had started
+    // meanwhile, removing the finalizer would fail with a conflict.
     removal::plan(planner, Some(texts::retained(database)))
 }
 
 /// Whether a Database whose status shows no provisioning really has nothing on the server. A restore from backup can erase
-/// the status, so this rules a restore out: the UID in the Database's name must still be its Tenant's, and the annotation
-/// `credential-uid` must be absent.
+/// the status, so this looks for proof that there was no restore.
 fn is_known_to_be_empty(planner: &Planner<'_>) -> bool {
     let database = planner.database;
-    let has_first_tenant =
+    // The Database's name contains the UID of the Tenant that it was made for. A restored Tenant would have a new UID.
+    let original_tenant_exists =
         planner.graph.tenant_of(database).is_some_and(|tenant| database.is_made_for(&tenant.metadata.uid));
-    let has_released_it = database.was_never_provisioned()
+    // Or the controller saw that Tenant being deleted before provisioning began, and recorded this in `status.release`.
+    let original_tenant_left_it_empty = database.was_never_provisioned()
         && database.tenant_ref.as_ref().is_some_and(|tenant| database.is_made_for(&tenant.uid));
-    database.credential_uid.is_none() && (has_first_tenant || has_released_it)
+    // The annotation `credential-uid` survives a restore, and shows that credentials may have been stored.
+    database.credential_uid.is_none() && (original_tenant_exists || original_tenant_left_it_empty)
 }
 
 /// Removes the finalizer if the drop has finished.
@@ -137,6 +147,7 @@ fn remove_finalizer_if_dropped(planner: &Planner<'_>) -> Option<Step> {
 /// report it. For an abandoned Database, `Act::Drop` makes that request.
 fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
+    // The drop may have finished before it was cancelled.
     if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
@@ -144,12 +155,14 @@ fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
         database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
     let left = match planner.server {
         Server::Due if can_inspect => return Step::Act(Act::Drop),
+        // The server has not been inspected yet, as after a restart of the controller. Wait for that.
         Server::Unusable(_) if can_inspect && planner.context.observation == Observation::NotYet => {
             return Step::Idle;
         }
         Server::Checked(duties) if let Some(Cause::Abandoned(left)) = duties.cause(Duty::Drop) => {
             Some(left.as_str())
         }
+        // Finish without knowing what is left.
         _ => None,
     };
     removal::plan(planner, Some(texts::drop_given_up(database, left)))
@@ -160,6 +173,7 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     let report = |reason, message: String| report_drop(planner, Ready::no(reason, message), false);
     let waits = |reason, cause: &str| report(reason, texts::drop_waits(cause, database));
+    // Deleting a CRD deletes all its objects, and must not drop their data. So wait until that is ruled out.
     if planner.context.crds != Crds::Installed {
         let message = texts::with_drop_warning(true, texts::CRDS_UNREADABLE);
         return report(DatabaseReason::DeletionBlocked, message).or_wait();
@@ -174,11 +188,13 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     if let Err(blocker) = planner.instance() {
         return waits(blocker.reason, &blocker.message);
     }
+    // The data is kept (spared), because another Database names the same database or role.
     if let Server::Checked(duties) = planner.server
         && let Some(Cause::Spared(spared)) = duties.cause(Duty::Drop)
     {
         return removal::plan_spared(planner, spared);
     }
+    // Report the last attempt's failure until the next attempt is due.
     let is_due = matches!(planner.server, Server::Due);
     if !is_due && let Observation::Failed { reason, message } = observation {
         let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
@@ -188,12 +204,14 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     if !is_due && let Observation::Unreachable { message } = observation {
         return waits(DatabaseReason::ServerUnreachable, message);
     }
+    // Announce the drop in the status before calling the backend, which may wait long for a connection. The reasons
+    // Releasing and DeletionBlocked are from before the drop, so they do not count.
     let is_announced = database.is_currently(DatabasePhase::Deleting)
         && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
+    // `NotYet` means that the server has not been inspected since the controller started.
     if is_announced && *observation != Observation::NotYet {
         return Step::Act(Act::Drop);
     }
-    // Say so before the backend is called. It may wait long for a connection, and no status is written meanwhile.
     waits(DatabaseReason::Dropping, texts::DROP_QUEUED)
 }
 

@@ -33,11 +33,13 @@ pub(crate) fn plan(
     exposure: Option<&Exposure>,
     now: Timestamp,
 ) -> (Step, Scope) {
+    // First save new `rotate` and `revoke` requests in the status. `Scope::Access` allows neither provisioning nor a drop.
     if let Some(step) = requests::record_on_database(database) {
         return (step, Scope::Access);
     }
     let planner = Planner { database, graph, context, server, exposure, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
+    // If the Instance is missing or was replaced, treat the server as unusable, so that no duty runs on the wrong one.
     let needs_server = cluster.asks_for(Duty::SetPassword) || cluster.needs_checks();
     let untrusted = if needs_server { planner.instance().err() } else { None };
     let server = untrusted.as_ref().map_or(server, |blocker| Server::Unusable(&blocker.message));
@@ -53,10 +55,12 @@ pub(crate) fn plan(
         Step::Act(_) => return (step, Scope::Provision),
         Step::Idle | Step::Wait | Step::Write(_) => {}
     }
-    // A request comes before the state's next write, which may be refused. A routine check waits for that write.
+    // A duty runs before the planned write, which may be refused. A periodic check runs only if there is nothing to write,
+    // or a write has already failed in this reconcile.
     let is_stalled = step.as_write().is_none() || context.tried.is_some();
     let is_check_due = matches!(server, Server::Due) && cluster.needs_checks() && is_stalled;
     if duties.next().is_some() || is_check_due {
+        // With this scope, `Act::Provision` only checks the database and runs the duties.
         return (Step::Act(Act::Provision), Scope::Access);
     }
     let notes = blocked_password_changes(&cluster, &duties);
@@ -71,9 +75,8 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
     if pending::find(&database.status.conditions).is_some() {
         pending::remove(&mut prepared.to_mut().status.conditions);
     }
-    if database.message().is_some()
-        && let Some(answered) = &duties.answered
-    {
+    let has_ready_message = database.message().is_some();
+    if has_ready_message && let Some(answered) = &duties.answered {
         let pending = database.pending_requests();
         if pending.rotate.is_some() && pending.rotate == answered.rotate {
             prepared.to_mut().status.rotation = pending.rotate;
@@ -81,10 +84,13 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
         if pending.revoke.is_some() && pending.revoke == answered.revoke {
             let status = &mut prepared.to_mut().status;
             status.revocation = pending.revoke;
+            // If an earlier Tenant was deleted, record that the password that its team knew no longer works.
             if database.awaits_revocation() && (status.release.is_some() || status.last_release.is_some()) {
                 status.former_password = Some(REVOKED.to_owned());
             }
         }
+        // This flag reminds Covenant to enable a role that it disabled during a password change. `answered` is only set
+        // when no such change is under way, so the reminder can go.
         if database.status.login_was_open {
             prepared.to_mut().status.login_was_open = false;
         }

@@ -15,8 +15,10 @@ use crate::rules::commands;
 pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
     let Some(exposure) = planner.exposure else { return Vec::new() };
     let database = planner.database;
+    // Always warn of logins that survived a revocation, and of an imported role's access beyond its own database.
     let mut notes: Vec<String> = exposure.survivors.iter().chain(&exposure.reach).cloned().collect();
-    // A waiting Tenant binds a re-opened Database at once, before anyone has read the note of the Available one.
+    // Under a later Tenant, keep listing the other roles. That Tenant may have bound the Database as soon as it became
+    // Available, before anyone could read the warning.
     let has_first_tenant = database.tenant_ref.is_some() && database.status.last_release.is_none();
     let is_reach_unknown = database.is_import() && exposure.is_unknown;
     if !has_first_tenant || exposure.is_after_revocation || is_reach_unknown {
@@ -36,9 +38,12 @@ pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
         return exposure.connect_notes();
     }
     let mut notes = commands::connect_notes(planner.database.message().unwrap_or_default());
+    // With no stored warnings, an older or incomplete check is better than none.
     if notes.is_empty() {
         notes = planner.exposure.map(Exposure::connect_notes).unwrap_or_default();
     }
+    // Silence would suggest that no other role can connect, so say if that could not be checked. The warnings about PUBLIC
+    // and about surviving logins do not answer that question.
     let mentions_other_roles =
         notes.iter().any(|note| !note.starts_with(OPEN_TO_ALL) && !note.starts_with(LOGIN_MAY_SURVIVE));
     if !mentions_other_roles && has_check_failed(planner) {

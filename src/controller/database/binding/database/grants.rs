@@ -14,6 +14,7 @@ const ENDING: &str = DatabaseCondition::GrantsEnding.as_str();
 /// Brings `status.hasGrants`, `status.guestRoles` and the condition GrantsEnding of `database` up to date. Only a check of the
 /// server changes the two fields.
 pub(super) fn update_status(planner: &Planner<'_>, database: &mut Cow<'_, Database>) {
+    // `identity` is set once the database has been verified. Guest roles are other Tenants' roles that may have access.
     if database.status.identity.is_some()
         && let Some(report) = &planner.duties.grants
     {
@@ -37,7 +38,8 @@ fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
     let cause = duties.cause(Duty::EndGrants)?;
     let reason = match duties.obstacle(Duty::EndGrants) {
         Some(obstacle) => obstacle.reason,
-        // The server cannot be asked. The owner's status says whether a grant has to end.
+        // The cause is not a grant but, for example, an outage. If the Database has a Tenant, leave the report to that
+        // Tenant's status, which says whether any grant has to end.
         None if planner.graph.bound_tenant(database).is_some() => return None,
         None => GrantReason::GrantPending,
     };

@@ -33,7 +33,9 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             Operation::HandBack { object: database.metadata.clone(), tenant_ref, keeps_annotation },
         )
     };
+    // The first write is done: the status names the new Tenant.
     if let Some(tenant) = accepted_tenant(database) {
+        // A Lease from a backup still has the Database's old UID, and nothing else would delete it.
         if let Some(lease) = planner.graph.restored_claim(database) {
             return delete(StepName::DropStaleClaim, &lease.metadata);
         }
@@ -97,6 +99,7 @@ pub(crate) fn is_hand_back_accepted(database: &Database) -> bool {
 fn accepted_tenant(database: &Database) -> Option<TenantRef> {
     let new = database.recorded_tenant()?;
     let former = database.status.release.as_ref()?.tenant_ref.as_ref()?;
+    // `spec.tenantRef` is replaced in two writes, so it either still names the former Tenant or has just been removed.
     let is_under_way = database.is_being_handed_back()
         && new.uid != former.uid
         && (database.tenant_ref.is_none() || database.is_assigned_to(&former.uid));

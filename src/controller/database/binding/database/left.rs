@@ -20,6 +20,9 @@ use crate::controller::database::objects::Database;
 /// needed.
 ///
 /// To save a second write, this also sets the Database's phase and Ready condition.
+///
+/// Without that field, the Database could look unused once the Tenant is gone, and another Tenant could bind it without an
+/// administrator's approval.
 pub(crate) fn restore_tenant_record(
     database: &Database,
     tenant: &TenantRef,
@@ -35,6 +38,7 @@ pub(crate) fn restore_tenant_record(
         // Nothing to repair: the Database and the Tenant in its `spec.tenantRef` still refer to each other. If the deleted
         // `tenant` is a different Tenant, its reference to this Database is wrong and can be ignored.
         Some(bound) if graph.referrers(database).any(|other| other.metadata.uid == bound.uid) => return None,
+        // No Tenant's status confirms `spec.tenantRef`, so it is unclear whose Database this is.
         Some(_) => contested_phase(database),
     };
     let fields = status_with_tenant(database, tenant);

@@ -32,7 +32,8 @@ pub(super) fn plan_spared(planner: &Planner<'_>, spared: &Spared) -> Step {
     if let Some(blocker) = explain_blocked_deletion(planner) {
         return report(DatabaseReason::ConflictOnDelete, texts::spared_for_now(spared, &blocker));
     }
-    // The status has warned the team of the drop, and a foreign finalizer may keep it in view. So correct it first.
+    // The status still announces the drop, and another controller's finalizer may keep the object around. So correct the
+    // status first, and remove the finalizer once there is nothing left to write (`Idle`).
     let message = texts::spared(database, spared, duties.is_data_gone);
     let event = texts::spared_event(&message, spared);
     match report(DatabaseReason::Conflict, message) {
@@ -59,6 +60,7 @@ fn explain_blocked_deletion(planner: &Planner<'_>) -> Option<String> {
 fn remove_finalizer_with_event(planner: &Planner<'_>, reason: EventReason, mut kept: Option<String>) -> Step {
     let Planner { database, duties, .. } = *planner;
     if has_unfinished_revocation(planner) {
+        // Whether the revocation got as far as disabling the roles of a verified database.
         let has_closed_logins = duties.is_done(Duty::Revoke) && database.status.identity.is_some();
         kept = Some(texts::revocation_given_up(kept.as_deref(), has_closed_logins));
     } else if may_be_locking_out(planner) {
@@ -101,6 +103,7 @@ fn has_unfinished_revocation(planner: &Planner<'_>) -> bool {
 /// its new password is set. Unlike a revocation, neither delays the deletion, so the caller only warns.
 fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     let Planner { database, duties, now, .. } = *planner;
+    // Covenant locks nobody out of a database that is imported, was never verified, or is being dropped.
     if database.is_import()
         || database.status.identity.is_none()
         || database.has_started_drop()
@@ -108,6 +111,7 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     {
         return false;
     }
+    // The Database is unbound but not Available yet, and still has the second login role from the former team's rotations.
     let is_reopening = database.tenant_ref.is_none()
         && database.status.twin_role.is_some()
         && database.phase() != Some(DatabasePhase::Available);

@@ -21,7 +21,10 @@ use crate::controller::database::binding::step::{
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::Database;
 
-/// Plans the next step in linking the Tenant to `database`.
+/// Plans the next step for a Tenant that `database` names in `spec.tenantRef`, but that has no `status.databaseRef` yet.
+///
+/// Unless the two conflict, the steps are: add the Tenant's finalizer, write the phase Binding (which freezes the database
+/// and role names against edits), add the Database's finalizer, reserve the names, and write `status.databaseRef`.
 pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     let tenant = planner.tenant;
     let metadata = &database.metadata;
@@ -95,7 +98,9 @@ fn stop_if_write_failed(planner: &Planner<'_>) -> ControlFlow<Step> {
             Break(planner.report_not_ready(phase, TenantReason::AdmissionDenied, text).or_wait())
         }
         Some(Outcome::TimedOut) => Break(planner.report_timeout()),
+        // A transient error, or the webhook's cache does not have the Tenant yet. Retry without reporting it.
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Break(Step::Wait),
+        // A passed dry run and a conflict with a newer version are not failures.
         Some(Outcome::Admitted | Outcome::Changed) | None => Continue(()),
     }
 }
@@ -131,6 +136,7 @@ pub(super) fn stop_if_instance_is_untrusted(
 ///
 /// - Otherwise, the Tenant returns to Pending and reports a Conflict.
 fn acquire_claims(planner: &Planner<'_>, database: &Database, was_bound: bool) -> ControlFlow<Step> {
+    // The Leases' names are derived from the Instance's UID, so they are unknown while the Instance is missing.
     let Some(claims) = &planner.claims else { return Break(Step::Wait) };
     match acquire_leases(claims, database)? {
         None => Continue(()),
@@ -169,6 +175,8 @@ fn plan_for_deleting_database(planner: &Planner<'_>, database: &Database, matche
             ready,
         );
     }
+    // Covenant deletes an unprovisioned Database whose name another one has reserved. Report that cause instead, provided
+    // that this is the Database that the Tenant's spec asks for.
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.report_name_taken(claim);
     }

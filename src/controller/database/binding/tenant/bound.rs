@@ -20,7 +20,8 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
     let on_record = planner.assigned_databases.iter().find(|database| planner.tenant.records(database));
     match (on_record, planner.assigned_databases.as_slice()) {
         (Some(database), [_]) => plan_mutual_binding(planner, database),
-        // The hand-back was quicker than this Tenant's reconcile, so the status still has the Database's former UID.
+        // Both were restored from a backup, and an administrator has already returned the Database to this Tenant. The
+        // Tenant's status still has the Database's former UID.
         (None, [database]) if database.is_being_handed_back() && database.metadata.name == recorded => {
             Break(restored::plan(planner))
         }
@@ -32,6 +33,7 @@ pub(super) fn plan(planner: &Planner<'_>, recorded: &str) -> Decided {
             TenantReason::DatabaseLost,
             texts::lost(recorded),
         )),
+        // Several Databases name this Tenant, or the recorded one exists but no longer names it.
         _ => Break(planner.report_reference_conflict(Some(TenantPhase::Bound))),
     }
 }

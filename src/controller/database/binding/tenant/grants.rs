@@ -54,6 +54,7 @@ fn update_given_grants(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     }
     let is_same =
         |one: &GrantStatus, other: &GrantStatus| one.role == other.role && one.access == other.access;
+    // Removing a Waiting entry is not reported, because that grant was not active.
     let ended = stored
         .iter()
         .filter(|old| !old.is(GrantState::Waiting) && !grants.iter().any(|new| new.role == old.role));
@@ -99,12 +100,15 @@ fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> 
             format!("The Tenant has {access} access to the database {:?}.", tenant.shared_database(own)?);
         return Some(write_access(Some(access.clone())).with_event(EventReason::GrantActive, message));
     }
+    // No grant is active. If none is stored either, there is nothing to clear.
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
-    // The host's Database may have been abandoned, so the Tenant's own last check must agree.
+    // The owner's Database may have been deleted without revoking the access. So this Tenant's side must agree: its role
+    // has no grants, it no longer asks for the shared database, or it cannot connect to it.
     let has_lost_access = !own.status.has_grants
         || tenant.shared_database(own).is_none()
         || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
-    // This field is what shows that the access has ended, so Ready must report that first.
+    // Without a test login, the Ready condition detects the lost access from `grantedAccess`. So keep the field until the
+    // Tenant has stopped reporting Ready.
     let is_unreported = tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
     if is_listed_as_guest(planner, own) || !has_lost_access || is_unreported {
         return None;
@@ -140,6 +144,7 @@ pub(super) fn find_received_grant<'a>(
     let Some((_, Some(owner))) = planner.graph.host_of(own) else { return None };
     let access = owner.grants.get(&name)?;
     let waits = |cause: &str| Err(format!("The grant to this Tenant is not active yet. {cause}"));
+    // NoConsent says that this Tenant does not ask for the database. It does now, so such an entry is stale.
     let entry = owner.grant_status(&name).filter(|entry| entry.reason != GrantReason::NoConsent.as_str());
     Some(match entry {
         Some(entry) if entry.reason == GrantReason::RevocationRequired.as_str() => waits(&format!(
@@ -151,6 +156,7 @@ pub(super) fn find_received_grant<'a>(
         Some(entry) if entry.access == access.as_str() && entry.role.as_ref() == Some(&own.login_role) => {
             Ok(entry)
         }
+        // The owner's status has no current entry, or one for another access level or role.
         _ => waits(&Obstacle::from(GrantReason::GrantPending).message),
     })
 }

@@ -60,6 +60,7 @@ pub(crate) fn plan(
     let Break(step) = plan_by_state(&planner);
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
+        // A passed dry run (`Admitted`) and a conflict with a newer version (`Changed`) are not failures.
         is_same && !matches!(tried.outcome, Outcome::Admitted | Outcome::Changed)
     };
     if context.tried.as_ref().is_some_and(has_failed) { Step::Wait } else { step }
@@ -90,6 +91,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
             fault.clone(),
         ));
     }
+    // The Tenant was restored before its original Database, and got an unused duplicate in the meantime.
     if let [one] = planner.assigned_databases.as_slice()
         && planner.graph.is_superseded(one, tenant)
     {
@@ -98,6 +100,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
     if planner.assigned_databases.is_empty() && planner.graph.has_restored_status(tenant) {
         return Break(restored::plan(planner));
     }
+    // Compare the Tenant's `status.databaseRef` with the Databases whose `spec.tenantRef` names the Tenant.
     match (tenant.recorded_database(), planner.assigned_databases.as_slice()) {
         (Some(recorded), _) => bound::plan(planner, recorded),
         (None, []) => unbound::plan(planner),
@@ -206,8 +209,11 @@ impl<'a> Planner<'a> {
     }
 
     /// Reports a Conflict because another Database has reserved the database or role name.
+    ///
+    /// If a deleted Tenant of the same name left that Database, the message describes its deletion or how to get it back.
+    /// Otherwise the message does not reveal the Database.
     fn report_name_taken(&self, claim: &Claim<'_>) -> Step {
-        let kept = match &claim.state {
+        let predecessor_message = match &claim.state {
             ClaimState::Taken(Holder::Rival(holder)) => {
                 self.describe_predecessor_deletion(holder).or_else(|| self.hand_back_advice(holder))
             }
@@ -215,7 +221,7 @@ impl<'a> Planner<'a> {
         };
         self.report_pending(
             TenantReason::Conflict,
-            kept.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim)),
+            predecessor_message.unwrap_or_else(|| texts::name_is_taken(&self.tenant.target, claim)),
         )
     }
 
@@ -276,6 +282,7 @@ fn differences(tenant: &Tenant, database: &Database) -> Vec<&'static str> {
     }
     match &tenant.target {
         Target::Provision { instance, database: name, login_role } => {
+            // A Database that Covenant creates for `spec.provision` is named `tenant-<UID>`.
             if !database.is_dynamic() {
                 fields.push("metadata.name");
             }

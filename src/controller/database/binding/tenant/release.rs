@@ -42,6 +42,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::refused("A write that is needed to delete the tenant", message);
         return report_releasing(planner, &message).or_wait();
     }
+    // Find out whether Covenant is being uninstalled, in which case the data must be retained.
     if context.crds == Crds::NotRead {
         return Step::Act(Act::ReadCrds);
     }
@@ -65,10 +66,11 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             return delete(StepName::DeleteDatabase, &database.metadata);
         }
     }
-    let left = planner
+    // If the Database has lost its record of this Tenant, restore that first. Otherwise it would look unused afterwards.
+    let repair = planner
         .find_recorded_database()
         .and_then(|database| restore_tenant_record(database, &tenant.identity(), graph, planner.now));
-    left.unwrap_or_else(|| {
+    repair.unwrap_or_else(|| {
         remove_finalizer(StepName::RemoveTenantFinalizer, &tenant.metadata, names::TENANT_FINALIZER)
     })
 }
@@ -120,14 +122,20 @@ impl BindingState {
     /// Works out whether `database`, whose `spec.tenantRef` names the Tenant, certainly belongs to that Tenant, and whether
     /// their binding had finished. The result decides whether deleting the Tenant may drop the data.
     fn of(planner: &Planner<'_>, database: &Database) -> Self {
-        let is_on_record = planner.tenant.records(database);
-        let is_unambiguous = is_on_record
+        let tenant_records_database = planner.tenant.records(database);
+        // Without `status.databaseRef`, this must be the only Database that names the Tenant.
+        let is_unambiguous = tenant_records_database
             || (planner.tenant.recorded_database().is_none() && planner.assigned_databases.len() == 1);
         let uid = &planner.tenant.metadata.uid;
-        let was_recorded = database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
-        let is_incomplete =
-            is_unambiguous && !is_on_record && !was_recorded && !planner.tenant.may_be_bound();
-        let completed = if is_on_record {
+        let database_records_tenant =
+            database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
+        // The binding certainly never finished if neither status records it, and the Tenant shows no other sign of it.
+        let is_incomplete = is_unambiguous
+            && !tenant_records_database
+            && !database_records_tenant
+            && !planner.tenant.may_be_bound();
+        // `None` means that it is unknown whether the binding had finished.
+        let completed = if tenant_records_database {
             Some(true)
         } else if is_incomplete {
             Some(false)
@@ -153,6 +161,7 @@ fn plan_release_record(planner: &Planner<'_>, database: &Database) -> Step {
     let policy = if !is_owner || database.reclaim_policy == ReclaimPolicy::Retain {
         ReclaimPolicy::Retain
     } else {
+        // Deleting Covenant's CRDs deletes every Tenant, and must not drop their data. Wait if that cannot be ruled out.
         match planner.context.crds {
             Crds::Installed => ReclaimPolicy::Delete,
             Crds::Deleted => ReclaimPolicy::Retain,

@@ -42,11 +42,13 @@ fn find_delivered_database<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
     (database.is_assigned_to(&tenant.metadata.uid) && tenant.records(database)).then_some(database)
 }
 
-/// Whether the Secret must be compared now, because a request may have replaced its password. This holds even if the Tenant
-/// has a problem that otherwise stops deliveries.
+/// Whether the Secret must be brought up to date before the other steps, because a `rotate` or `revoke` request may have
+/// replaced its password. That applies even if the Tenant has a problem that otherwise stops deliveries, except for an
+/// invalid spec or a missing or replaced Instance.
 pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
     let tenant = planner.tenant;
     let Some(database) = find_delivered_database(planner) else { return false };
+    // The Database has completed a request whose password has not reached the Secret.
     let is_behind = database.status.answered().is_pending(&tenant.status.answered_of_database());
     planner.context.delivery == Delivery::Due
         && (tenant.awaits_revocation() || is_behind)
@@ -75,6 +77,7 @@ pub(super) fn add_request_progress(
         status.conditions = conditions(planner, database, &status);
     }
     if let Some(change) = pending_change(planner, &status, &ready) {
+        // Fold the other notes into the message, so that this note comes last.
         ready.message = end_sentence(&ready.text());
         ready.notes.clear();
         change.append_to(&mut ready.message);
@@ -105,6 +108,7 @@ fn pending_change(
     let pending = planner.tenant.pending_requests().unanswered(&status.answered());
     let has_had_secret = status.binding.is_some();
     if pending.revoke.is_none() {
+        // Report a rotation only if a problem of the Tenant holds it up.
         let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
         if has_had_secret && pending.rotate.is_some() && !is_delivering {
             return Some(PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
@@ -119,6 +123,7 @@ fn pending_change(
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
             texts::blocked_duty(RevocationPending, &texts::for_team(message, planner.tenant), &ready.text())
         }
+        // The server has carried out this revocation, but the new password is not in the Secret yet.
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
             PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
         }
@@ -155,8 +160,9 @@ pub(super) fn conditions(
     status: &PostgreSQLTenantStatus,
 ) -> Vec<Condition> {
     let tenant = planner.tenant;
-    let uses_twin = status.login.as_ref().is_some_and(|login| login.username != database.login_role);
-    if tenant.rotation.is_none() && !has_overlap(status) && !uses_twin {
+    let uses_second_role = status.login.as_ref().is_some_and(|login| login.username != database.login_role);
+    // During an overlap, the role from before the last rotation can still log in.
+    if tenant.rotation.is_none() && !has_overlap(status) && !uses_second_role {
         return status.conditions.iter().filter(|condition| condition.type_ != TYPE).cloned().collect();
     }
     let Some((reason, message)) = progress(planner, database, status) else {
@@ -177,6 +183,7 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     if database.is_import() {
         return Some((RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation.")));
     }
+    // The last check says what the rotation is waiting for. If that is the Secret, it may have been written since.
     if let Some(verification) = planner.context.observation.verification()
         && let Some(waiting) = &verification.rotation_waits
     {
@@ -187,6 +194,9 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     }
     // Use the Tenant's status to decide whether the rotation is finished, because the status describes the Secret that
     // applications read. The latest check of the PostgreSQL server may be older or newer than that Secret.
+    //
+    // It is unfinished while the previous role can still log in (the overlap), or a request is pending. Without
+    // `spec.rotation`, this function is only called while the switch back to the original role is unfinished.
     let is_unfinished =
         has_overlap(status) || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
     if is_unfinished { progress_while_unfinished(planner, status) } else { progress_once_finished(planner) }
@@ -216,13 +226,14 @@ fn progress_while_unfinished(planner: &Planner<'_>, status: &PostgreSQLTenantSta
 /// verification on the server. Until then, `None` keeps the stored condition.
 fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
     let observation = &planner.context.observation;
-    // Covenant closes no login while the stored one does not work, so it cannot promise that only one is open.
+    // While the stored credentials are refused, Covenant disables no role, so it cannot promise that only one can log in.
     if let Observation::Failed { reason: DatabaseReason::CredentialRefused, message } = observation {
         let message = format!("The roles are not verified: {}", texts::from_server(message));
         return Some((RotationReason::RotationBlocked, message));
     }
-    // The server may be unusable for new databases, and still have carried the request out.
+    // Use the last verification, not `observation`. A server that is reported as unusable may still have done the rotation.
     let verification = planner.evidence.verification()?;
+    // That verification still saw a rotation in progress.
     if verification.rotation_waits.is_some() {
         return None;
     }
@@ -232,7 +243,9 @@ fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
     ))
 }
 
-/// Says whether the new login of a rotation that has begun is in the Secret.
+/// The reason and message for RotationComplete during a rotation. The new credentials are in the Secret if the status shows
+/// an overlap (the previous role can still log in), and no further `rotate` request is pending. Otherwise they have yet to
+/// be delivered.
 fn progress_of_delivery(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> Progress {
     if has_overlap(status) && !tenant.requests.wants_rotation(&status.answered()) {
         (

@@ -25,6 +25,7 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         Some(verdict) => report_verdict(planner, database, &evaluate::mark_as_last_seen(planner, verdict)),
         None => report_unknown(planner, database),
     };
+    // `Unknown` with `fits_spec` means that the Secret was read, and only its password and endpoint could not be compared.
     let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.evidence.fits_spec;
     let awaits_password = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested)
         && evaluate::is_password_replaced(planner, database);
@@ -33,12 +34,15 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
 
 /// Whether the Secret may be written, given the result of the last test login. After a failed test, it may only if the
 /// server refused the credentials and the Tenant already has a Secret.
+///
+/// `None` means that no result is known. A new failure (`Fails`) and one from the stored status (`StillFails`) count alike.
 fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
     match login {
         None | Some(ReadyVerdict::Holds) => true,
         // The Secret may hold an outdated password, and the stored one may still work for the application.
         Some(ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)) => {
-            *reason == TenantReason::CredentialRefused && planner.tenant.status.binding.is_some()
+            let has_had_secret = planner.tenant.status.binding.is_some();
+            *reason == TenantReason::CredentialRefused && has_had_secret
         }
     }
 }
@@ -46,6 +50,7 @@ fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
 /// Plans the status write that reports `verdict` as the Tenant's phase and Ready condition, with any warnings as notes.
 fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) -> Step {
     let phase = phase_for_verdict(verdict);
+    // The phase Bound means that the login or the Secret does not work. In the other phases, both do.
     let fields = if phase == TenantPhase::Bound {
         bound_fields(planner, database)
     } else {
@@ -67,7 +72,7 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
             Ready::yes(TenantReason::Ready, message).with_notes(warning).with_notes(notes)
         }
         ReadyVerdict::Fails(reason, message) => Ready::no(*reason, message).with_notes(notes),
-        // The stored message has its notes already.
+        // Nothing newer is known than the failure in the stored status. Reuse its message, which has its notes already.
         ReadyVerdict::StillFails(reason) => {
             Ready::no(*reason, pending::plain_message(&planner.tenant.status.conditions))
         }

@@ -40,6 +40,7 @@ struct Bindable<'a> {
 /// Plans the next step for a Tenant without a Database: checks that the new or existing Database in its spec can be bound,
 /// and then starts the binding.
 pub(super) fn plan(planner: &Planner<'_>) -> Decided {
+    // The phase shows that the Tenant was bound before its references were cleared. It must not get a second Database.
     if planner.tenant.has_lost_its_record() {
         return Break(report_lost_references(planner));
     }
@@ -77,6 +78,7 @@ fn check_new_database<'a>(
     login_role: &'a str,
 ) -> ControlFlow<Step, Bindable<'a>> {
     let database = tenant_database(&planner.tenant.metadata.uid);
+    // A Database already has the name that the new one would get, but is not assigned to this Tenant.
     if let Some(existing) = planner.graph.database(&database) {
         let fields = super::differences(planner.tenant, existing);
         return Break(planner.report_pending(TenantReason::Conflict, texts::differs(&database, &fields)));
@@ -91,6 +93,7 @@ fn check_new_database<'a>(
             return reject(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
         }
         Some(instance) => {
+            // No Tenant may ask for the database that Covenant's admin connection uses.
             let rule = RuleId::TenantReservedName;
             if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
                 return reject(TenantReason::InvalidSpec, fault.line());
@@ -135,12 +138,16 @@ fn check_new_database<'a>(
 
 /// Checks whether the Database in `spec.databaseRef` can be bound. The message does not say why not, so that a team cannot
 /// probe for other teams' Databases.
+///
+/// The exception is a Database that a deleted Tenant of the same name has left. On success, returns the write that sets the
+/// Database's `spec.tenantRef` and finalizer.
 fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
     let reject = |reason| Break(planner.report_pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return reject(TenantReason::NotAvailable) };
     if database.tenant_ref.is_some() {
-        let is_held = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
-        let reason = if is_held { TenantReason::NotAvailable } else { TenantReason::Conflict };
+        let is_released =
+            matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
+        let reason = if is_released { TenantReason::NotAvailable } else { TenantReason::Conflict };
         let message = match planner.left_by_predecessor(name) {
             Some(former) if former.awaits_drop() => texts::former_is_dropped(former),
             _ => planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name)),
@@ -197,6 +204,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
             return Break(step.or_wait());
         }
         Some(Outcome::TimedOut) => return Break(planner.report_timeout()),
+        // The webhook's cache does not have the Tenant yet. That is normal at first, so retry without reporting it.
         Some(Outcome::NotSeenYet { times }) if *times < 3 => return Break(Step::Wait),
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
             let step = planner.report_not_ready(
@@ -207,6 +215,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
             return Break(step.or_wait());
         }
         Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Break(Step::Wait),
+        // A passed dry run and a conflict with a newer version are not failures.
         Some(Outcome::Admitted | Outcome::Changed) | None => {}
     }
     planner.stop_if_namespace_is_terminating()?;
@@ -221,17 +230,21 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         return Break(bindable.write.into_dry_run());
     }
     planner.ensure_finalizer()?;
+    // First write the phase Binding, after which admission rejects edits of the database and role names.
     if !has_frozen_names(planner, bindable.name, bindable.login_role) {
         return Break(begin_binding(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Break(bindable.write)
 }
 
-/// Keeps the Tenant Pending while a foreign Secret has the name that it wants. Once binding has begun, that name is frozen.
+/// Keeps the Tenant Pending while an unrelated Secret has the name that it wants. This is checked before binding begins,
+/// while the team can still edit that name.
 fn stop_if_secret_name_is_taken(planner: &Planner<'_>) -> ControlFlow<Step> {
     match (planner.context.secret_name, planner.graph.wanted_secret(planner.tenant)) {
         (SecretName::Free, _) | (_, None) => Continue(()),
+        // The Secret has not been looked up yet.
         (SecretName::Due, _) => Break(Step::Act(Act::CheckSecretName)),
+        // The lookup failed.
         (SecretName::Unknown, _) => Break(Step::Wait),
         (SecretName::Taken, Some(wanted)) => {
             Break(planner.report_pending(TenantReason::SecretNameTaken, texts::secret_name_is_taken(&wanted)))

@@ -33,7 +33,8 @@ impl ReadyVerdicts {
     /// `None` if a needed verdict is unknown. The login and the Secret are evaluated before the extensions and the shared
     /// database.
     pub(super) fn ready(&self) -> Option<&ReadyVerdict> {
-        // The later pair counts only once the first holds. `stored` relies on that.
+        // Within a pair, a failure wins over an unknown verdict. The second pair counts only once the first has passed, so
+        // `Self::stored` can infer from a reported extension failure that the login and the Secret were fine.
         for pair in [[&self.login, &self.secret], [&self.extensions, &self.shared_database]] {
             if let Some(failure) = pair.into_iter().flatten().find(|verdict| **verdict != ReadyVerdict::Holds)
             {
@@ -51,10 +52,13 @@ impl ReadyVerdicts {
     /// Secret had passed.
     ///
     /// `secret` is `Holds` even after an edit of the Tenant, so the caller must also check the Secret against the spec.
+    ///
+    /// `Holds` is a pass, `StillFails` is a failure whose message is in the stored condition, and `None` is unknown.
     pub(super) fn stored(tenant: &Tenant) -> Self {
         let condition = tenant.status.conditions.iter().find(|condition| condition.type_ == READY);
         let Some((condition, reason)) = condition.zip(tenant.reason()) else { return Self::default() };
         let is_current = condition.observed_generation == Some(tenant.metadata.generation);
+        // A verdict that depends on the spec becomes unknown when the Tenant is edited.
         let for_this_spec = |verdict| is_current.then_some(verdict);
         let delivered =
             Self { login: Some(ReadyVerdict::Holds), secret: Some(ReadyVerdict::Holds), ..Self::default() };
@@ -68,6 +72,7 @@ impl ReadyVerdicts {
             | TenantReason::ConnectionNotSecure => {
                 Self { secret: for_this_spec(ReadyVerdict::StillFails(reason)), ..Self::default() }
             }
+            // No installation was attempted yet, so there is no failure to remember.
             TenantReason::ExtensionPending => delivered,
             TenantReason::ExtensionNotAvailable => {
                 Self { extensions: for_this_spec(ReadyVerdict::StillFails(reason)), ..delivered }

@@ -188,13 +188,15 @@ pub(crate) fn former_is_being_deleted(former: &Database) -> String {
         database(&former.metadata.name)
     );
     let stored = former.message().unwrap_or_default();
-    // Only the Database's planner knows whether a drop that has started is past the data.
+    // `DROP_PENDING` warns that the data will be dropped. Once the drop has started, the data may be gone already, so repeat
+    // the warning only if the Database's own message still starts with it.
     from_server(&match stored.strip_prefix(DROP_PENDING) {
         Some(progress) if former.awaits_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform team:{progress}")
         }
-        // The stored message is from before the annotation abandon, or from before the deletion.
+        // The stored warning is out of date, for example because the annotation `abandon` has cancelled the drop.
         Some(_) => format!("{waits}."),
+        // The drop is still to come, but the Database's message does not say so yet.
         None if former.awaits_drop() && !former.has_started_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty.")
         }
@@ -208,6 +210,8 @@ pub(crate) fn former_is_dropped(former: &Database) -> String {
         "{} of a former tenant of this name is being deleted, so it cannot be bound. Tell the platform team.",
         database(&former.metadata.name)
     );
+    // Once the drop has started, the data may be gone already. Then say that it "will be dropped" only if the Database's
+    // own message still does.
     let is_warned = former.message().is_some_and(|stored| stored.starts_with(DROP_PENDING));
     with_drop_warning(is_warned || !former.has_started_drop(), &text)
 }

@@ -20,6 +20,7 @@ pub(in super::super) fn blocked_duty(
     message: &str,
 ) -> PendingChange {
     let opening = match reason {
+        // The revocation has already disabled the roles and ended their sessions.
         PasswordChangeReason::RevocationPending if cause.contains(LOGINS_CLOSED) => {
             "the revocation is not done until there is a new password"
         }
@@ -52,6 +53,8 @@ pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
 }
 
 /// The Event for a Database that is gone with an unfinished revocation. `kept` says what became of its data.
+///
+/// `has_closed_logins` says that the revocation got as far as disabling the roles.
 pub(crate) fn revocation_given_up(kept: Option<&str>, has_closed_logins: bool) -> String {
     let revocation = if has_closed_logins {
         "The revocation disabled the roles, but set no new password."

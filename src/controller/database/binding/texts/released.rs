@@ -19,6 +19,8 @@ pub(crate) fn released(
 ) -> String {
     let name = &database.metadata.name;
     let former = tenant(former);
+    // The former Tenant never got a Secret, so advise deleting the Database. That advice is given only if a new Tenant is
+    // waiting for the names, or provisioning had begun.
     if database.was_never_ready() && (is_awaited || database.has_provisioning_record()) {
         return format!(
             "{former} {NEVER_READY} Deleting this object drops nothing on the server. To free the names: \
@@ -28,6 +30,7 @@ pub(crate) fn released(
     let revoke = format!(" To lock the former team out: {}", Request::Revoke.on_database(name));
     let reopen = format!(" To re-open it for other tenants: covenant reopen pgdb/{name}");
     let kept = |access: &str| format!("the database was kept. {access}");
+    // `login_was_open` means that Covenant has disabled the role, and will enable it again with a new password.
     let is_requested =
         !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open;
     let (state, next_step) = if database.is_import() {
