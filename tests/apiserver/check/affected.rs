@@ -128,6 +128,10 @@ mod nightly {
         let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
             "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
         let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
-        assert!(run.out.contains("is expected to make it") && !run.out.contains("create it"), "{}", run.out);
+        assert!(
+            run.out.contains("is expected to make it") && !run.out.contains("create the Secret yourself"),
+            "{}",
+            run.out
+        );
     }
 }

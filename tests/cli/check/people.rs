@@ -139,7 +139,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let web = contract("web", "{secretRef: {name: web}, requiredKeys: [{name: API_TOKEN}, {name: url}]}");
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
-    let message = "-:4: error: \"API_TOKEN\" did you mean missing [KeysInvalid]\n    → is \"API_TOKN\", on line 9? Give the key the same name ";
+    let message = "-:4: error: \"API_TOKEN\" is missing [KeysInvalid]\n    → did you mean \"API_TOKN\", on line 9? Give the key the same name ";
     assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));

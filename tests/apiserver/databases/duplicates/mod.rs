@@ -69,7 +69,8 @@ fn until_spared(world: &World, database: &str, other: &str, login: &Value) -> St
     assert_has_row(world, login);
     let event = eventually("the Event that names the other Database", || {
         let mut events = world.database_events(database).into_iter();
-        events.find(|event| note(event).contains(&format!("for PostgreSQLDatabase \"{other}\"")))
+        let cause = format!("PostgreSQLDatabase \"{other}\" prevented the drop");
+        events.find(|event| note(event).contains(&cause))
     });
     assert!(event["type"] == "Warning" && event["reason"] == "Conflict", "{event}");
     assert!(note(&event).contains("The data was kept") && !note(&event).contains(WARNING), "{event}");

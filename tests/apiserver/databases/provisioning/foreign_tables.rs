@@ -32,12 +32,12 @@ fn tables_of_other_roles_are_reported_with_sql_to_transfer_them() {
         world.sql("old", &shadow_catalog("old"));
         world.tenant("old", &json!({"databaseRef": {"name": "old"}}));
         world.restart_controllers();
-        follow_note("old", "old", "of \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
+        follow_note("old", "old", "owned by \"postgres\" and 1 more (3 in all)", "ALTER TABLE");
 
         world.tenant("shop", &rotating_database());
         world.annotate(TENANT, "shop", "rotate", "1");
         world.sql_as(&world.until_rotated("shop", "1"), "SET ROLE NONE; CREATE TABLE orders ()");
         world.switch_login("shop", "2");
-        follow_note("shop", "shop", "of \"_shop\" (1 in all)", "REASSIGN OWNED");
+        follow_note("shop", "shop", "owned by \"_shop\" (1 in all)", "REASSIGN OWNED");
     });
 }

@@ -105,6 +105,7 @@ fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
         status["login"]["revoked"] == "1"
             && status["pendingRequests"].is_null()
             && !messages(tenant).contains("waits")
+            && !messages(tenant).contains("Rotation is blocked")
     });
     assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
 }
