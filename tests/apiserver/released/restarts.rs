@@ -70,8 +70,18 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
         assert_eq!(now["status"]["content"], stored["status"]["content"], "{namespace}");
         // A restart is recorded before it happens.
         let unchanged = if namespace == "proven" { "/status/workloads/0" } else { "/status/workloads" };
-        assert_eq!(now.pointer(unchanged), stored.pointer(unchanged), "{namespace}");
+        assert_eq!(now.pointer(unchanged), reworded(stored).pointer(unchanged), "{namespace}");
     }
+}
+
+/// Returns the `stored` contract with the current wording in the messages of its workloads.
+fn reworded(stored: &Value) -> Value {
+    let text = stored
+        .to_string()
+        .replace("runs with replaced content", "runs with outdated Secret content")
+        .replace("the restart waits for that of", "waiting for")
+        .replace("to finish. If it cannot,", "to finish restarting. If it cannot finish,");
+    serde_json::from_str(&text).unwrap()
 }
 
 /// Each namespace of this state has a Deployment `web` with one old Pod, and a contract `web` that is not Ready. Except in
