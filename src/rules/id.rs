@@ -98,45 +98,45 @@ rules! {
     TenantReferenceName = "tenant/reference-name", [Cel, Webhook, Controller], "The Instance, Database and Secret names in a Tenant are valid Kubernetes object names.";
     TenantExtensionName = "tenant/extension-name", [Cel, Webhook, Controller], "An extension name consists of letters, digits and underscores, with single hyphens between them.";
     TenantLocale = "tenant/locale", [Cel, Webhook, Controller], "provision.locale is a well-formed locale name.";
-    TenantDelivery = "tenant/delivery", [Webhook, Controller], "delivery has a valid, unreserved database name, an absolute caPath, valid new keys, known placeholders, and no reserved label or annotation.";
+    TenantDelivery = "tenant/delivery", [Webhook, Controller], "spec.delivery customizes the Tenant's Secret. Its database must be a valid name that is not reserved, and its caPath an absolute path. Its keys must be valid Secret keys that Covenant does not write already, and their templates may use only known placeholders. It may not set reserved labels or annotations.";
     TenantRotation = "tenant/rotation", [Webhook, Controller], "The durations in rotation are Go durations. rotation.every is at least 1h, and rotation.maxOverlap is at least rotation.minOverlap.";
-    TenantGrants = "tenant/grants", [Webhook, Controller], "Each grant names another Tenant by a valid namespace and name, and no Tenant has two grants.";
+    TenantGrants = "tenant/grants", [Webhook, Controller], "Each entry of spec.grants names another Tenant by a valid namespace and name, and no Tenant is listed twice.";
     TenantHook = "tenant/hook", [Webhook], "A Tenant should not be a hook of Argo CD or Helm, because those tools delete their hooks. A hook annotation causes a warning.";
 
-    TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "provision, databaseRef and secretName are immutable once binding has begun.";
+    TenantTarget = "tenant/frozen-target", [Cel, Webhook, Controller], "provision, databaseRef and secretName are immutable once Covenant has begun to bind the Tenant to a Database.";
     TenantInstalledExtensions = "tenant/installed-extensions", [Cel, Webhook], "An installed extension cannot be removed from spec.extensions.";
     TenantDuplicate = "tenant/duplicate", [Webhook, Controller], "No other Tenant or Database uses the same database or role name on the same Instance.";
     TenantDuplicateDelivery = "tenant/duplicate-delivery", [Webhook, Controller], "No two Tenants in a namespace have the same Secret or ExternalSecret name.";
-    TenantReferenceExists = "tenant/reference-exists", [Webhook, Controller], "The Instance that a Tenant names exists, or the Database that it names can be bound.";
+    TenantReferenceExists = "tenant/reference-exists", [Webhook, Controller], "The Instance in a Tenant's spec.provision exists, or the Database in its spec.databaseRef is available for binding.";
 
     DatabaseReservedName = "database/reserved-name", [Cel, Webhook, Controller], "A database or login role does not take a name that PostgreSQL or Covenant reserves.";
     DatabaseCredential = "database/credential", [Cel, Webhook, Controller], "credentialRef is required for an imported database, and not allowed for any other.";
-    DatabaseCredentialPath = "database/credential-path", [Cel, Webhook, Controller], "The credential's mount and path have no empty or dot segments and no URL escapes, and are under a path that the installation allows.";
+    DatabaseCredentialPath = "database/credential-path", [Cel, Webhook, Controller], "The mount and path in credentialRef have no empty, '.' or '..' segments and no URL escapes, and are under a path that the installation allows.";
     DatabaseReferenceName = "database/reference-name", [Cel, Webhook, Controller], "instanceRef.name is a valid Kubernetes object name.";
-    DatabaseTenantRef = "database/tenant-ref", [Cel, Webhook, Controller], "tenantRef is absent or complete.";
+    DatabaseTenantRef = "database/tenant-ref", [Cel, Webhook, Controller], "If tenantRef is set, it has a namespace, a name and a uid.";
     DatabaseSettings = "database/settings", [Cel, Webhook, Controller], "locale is a well-formed locale name; an imported database may not set locale, encoding or connectionLimit.";
     DatabaseHook = "database/hook", [Webhook], "A Database should not be a hook of Argo CD or Helm, because those tools delete their hooks. A hook annotation causes a warning.";
 
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
     DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once Covenant has seen the database on the server, or the Database has been bound to a Tenant.";
-    DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the database is being released or deleted.";
+    DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the Database is being deleted, or released from its deleted Tenant.";
     DatabasePolicyDelete = "database/policy-delete", [Webhook], "Changing the reclaimPolicy of a bound Database to Delete gets a warning that names the Tenant and the database; in covenant check it is a note.";
-    DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database can be bound only to a Tenant that asks for it. It can be re-opened for other Tenants only when that Tenant is gone.";
+    DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database can be bound only to a Tenant whose spec.databaseRef or spec.provision matches it. The Database's spec.tenantRef records the binding. That field can be removed, to let another Tenant bind the Database, only when the bound Tenant is gone.";
     DatabaseDuplicate = "database/duplicate", [Webhook, Controller], "No other Database or Tenant uses the same database or role name on the same Instance.";
     DatabaseDuplicateCredential = "database/duplicate-credential", [Webhook], "No two Databases have the same credentialRef.";
     DatabaseInstanceExists = "database/instance-exists", [Webhook, Controller], "The Instance of a Database exists.";
     DatabaseDeletion = "database/deletion", [Webhook, Controller], "A Database cannot be deleted while a Tenant uses it.";
 
-    InstanceOwnDatabase = "instance/own-database", [Webhook], "No Tenant or Database may use the database that the Instance names in endpoint.database.";
+    InstanceOwnDatabase = "instance/own-database", [Webhook], "No Tenant or Database may use the database in the Instance's endpoint.database, which Covenant itself connects to.";
     InstanceDeletion = "instance/deletion", [Webhook, Controller], "An Instance cannot be deleted while a Database or an unbound Tenant refers to it.";
-    InstanceHost = "instance/host", [Cel, Webhook, Controller], "endpoint.host is a DNS name in lower case, or an address with addressPolicy Resolve.";
+    InstanceHost = "instance/host", [Cel, Webhook, Controller], "endpoint.host is a DNS name in lower case. If addressPolicy is Resolve, it may also be an IP address.";
     InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address, and is absent with addressPolicy Resolve.";
     InstanceDatabase = "instance/database", [Cel, Webhook, Controller], "endpoint.database has at most 63 bytes and no zero byte.";
     InstanceAdminCredential = "instance/admin-credential", [Cel, Webhook, Controller], "adminCredentialRef has a valid Secret name and valid Secret keys.";
-    InstanceConnectRole = "instance/connect-role", [Cel, Webhook, Controller], "connectRole is not public, and has at most 63 bytes and no zero byte.";
+    InstanceConnectRole = "instance/connect-role", [Cel, Webhook, Controller], "connectRole is not the name public, which stands for all roles, and has at most 63 bytes and no zero byte.";
     InstanceInsecureTransport = "instance/insecure-transport", [Webhook, Controller], "sslMode should verify the server's certificate; disable and require get a warning.";
 
-    PodInjection = "pod/injection", [Webhook], "A Pod with the label secrets.codepop.tech/inject gets the variables of every contract that it names, or is refused.";
+    PodInjection = "pod/injection", [Webhook], "A Pod with the label secrets.codepop.tech/inject gets the environment variables of every SecretContract that its annotation lists. If they cannot be injected, the Pod is refused.";
 }
 
 impl RuleId {

@@ -95,7 +95,7 @@ fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Tim
         }
     }
     match entries {
-        0 => ("unregistered", "the webhook configuration has none of our entries".to_owned()),
+        0 => ("unregistered", "the webhook configuration has none of Covenant's webhooks".to_owned()),
         _ => ("trusted", String::new()),
     }
 }

@@ -99,39 +99,45 @@ closed_words! {
 closed_words! {
     /// All reasons that an entry of a Tenant's `status.grants` can have.
     pub enum GrantReason {
-        /// Active: the guest can connect, and has the privileges of the grant.
+        /// Active: the guest (the Tenant that the grant names) can connect, and has the privileges of the grant.
         Granted,
         /// Waiting or Ending: the server has not confirmed the change yet.
         GrantPending => "wait a moment; if this persists, check the condition ServerReachable",
-        /// Waiting: the guest does not exist, or does not name this database in `spec.delivery.database`.
+        /// Waiting: the guest (the Tenant that the grant names) does not exist, or does not name this database in
+        /// `spec.delivery.database`.
         NoConsent
             => "check the namespace and name in the grant, and ask the guest Tenant's team to set its \
                 spec.delivery.database to this database",
-        /// Waiting: the guest has no verified role of its own yet.
+        /// Waiting: the guest (the Tenant that the grant names) has no verified role of its own yet.
         GuestNotReady => "ask the guest Tenant's team to check that Tenant's Ready condition",
         /// Waiting: the granting Tenant's database or login cannot be used now.
         OwnerNotReady => "check the Ready condition of the granting Tenant and of its Database",
-        /// Waiting: the guest is on another Instance.
+        /// Waiting: the guest (the Tenant that the grant names) is on another Instance.
         OtherInstance => "create the guest Tenant on the same Instance as the granting Tenant",
-        /// Waiting: the database of the granting Tenant or of the guest is imported.
+        /// Waiting: the database of the granting Tenant or of the receiving Tenant is imported, and Covenant does not
+        /// change imported databases or their roles.
         ImportNotSupported => "remove the grant, and give the access with SQL",
-        /// Waiting: the guest's Database was re-opened after it had belonged to another Tenant, whose team may still know
-        /// the password.
+        /// Waiting: the guest (the Tenant that the grant names) has a Database that once belonged to another Tenant,
+        /// whose team may still know the password.
         RevocationRequired => "revoke the guest's password",
-        /// Waiting: the guest was restored from a backup. It keeps the access that it had until its Database is handed back.
+        /// Waiting: the guest (the Tenant that the grant names) was restored from a backup, and is not bound to its
+        /// former Database yet. Until `covenant hand-back` binds them again, the guest keeps the access that it had.
         AwaitingHandBack => "ask the platform team to hand the guest Tenant's former Database back to that Tenant",
-        /// Waiting: every role may create objects in a schema of the database, so a guest could run code as the owner.
+        /// Waiting: every role may create objects in a schema of the database, so the Tenant that the grant names could
+        /// run code as the database's owner.
         PublicCanCreate => "ask a superuser to run the SQL statements in the message",
         /// Waiting: Covenant is granting the privileges on the existing tables.
         Preparing => "wait a moment; if this persists, end the long transactions in the database",
         /// Waiting or Ending: Covenant needs two group roles for the database's readers and writers. A role with one of
         /// their names exists, but is not marked as created by Covenant.
         GroupConflict => "give the message to the platform team",
-        /// Waiting: the guest cannot become a reader, because Covenant cannot take it out of the group of writers.
+        /// Waiting: the grant is for reading only, but Covenant cannot remove the receiving Tenant's role from the
+        /// PostgreSQL role that gives write access.
         MembershipRemains => "give the message to the platform team",
         /// Waiting or Ending: a statement has failed on the server.
         GrantFailed => "correct the problem that the message names; the controller retries automatically",
-        /// Ending: Covenant has revoked what it granted, but something else still lets the guest in.
+        /// Ending: Covenant has revoked what it granted, but something else still gives the other Tenant access to the
+        /// database.
         AccessRemains => "revoke the remaining access that the message names",
     }
 }

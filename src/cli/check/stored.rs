@@ -33,7 +33,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let limit = if !contains_fields(stored.get("spec"), object.get("spec")) {
         "that status describes the spec in the cluster, which differs from this manifest"
     } else if ready.observed_generation < generation {
-        "that status describes an older spec; the controller has not evaluated this one yet"
+        "that status describes an older spec; the controller has not evaluated the current spec yet"
     } else {
         ""
     };

@@ -4,8 +4,9 @@
 pub const GLOSSARY: [(&str, &str); 18] = [
     (
         "abandon",
-        "To give up a drop that cannot finish. Covenant skips the remaining steps, and leaves on the server what it has not \
-         dropped yet. A resource administrator asks for it with the abandon annotation.",
+        "To stop dropping a database, for example because the drop cannot finish. Covenant skips the remaining steps, \
+         and leaves on the server what it has not dropped yet. A resource administrator requests this by setting \
+         the abandon annotation on the Database.",
     ),
     (
         "admin role",
@@ -14,8 +15,8 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "claim",
-        "A Tenant or a Database that asks for the name of a database or role on an Instance. Only one claim can have each \
-         name; a Released Database keeps its names.",
+        "A Tenant or a Database whose spec reserves a database name or role name on an Instance. Each name can be \
+         reserved only once. A Released Database, whose Tenant was deleted, keeps its names reserved.",
     ),
     (
         "cluster administrator",
@@ -33,8 +34,8 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "hand back",
-        "To bind a Released Database to a new Tenant that has the namespace and name of its former Tenant, for example \
-         after a restore. A resource administrator asks for it with `covenant hand-back`.",
+        "To bind a Released Database, whose Tenant was deleted, to a new Tenant with the same namespace and name, for \
+         example after a restore. A resource administrator does so with `covenant hand-back`.",
     ),
     (
         "maker",
@@ -47,8 +48,8 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "re-open",
-        "To make a Released Database, with its data, available to other Tenants. A resource administrator does so \
-         with `covenant reopen`.",
+        "To let other Tenants bind a Released Database, whose own Tenant was deleted, and so get its data. A resource \
+         administrator does so with `covenant reopen`.",
     ),
     (
         "resource administrator",
@@ -56,7 +57,7 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "revoke",
-        "To replace a password at once and without an overlap, because it has leaked. Logins with the old password fail.",
+        "To replace a password at once, because it has leaked. There is no grace period: logins with the old password fail.",
     ),
     (
         "root",
@@ -68,8 +69,9 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "stray",
-        "Describes a plain folder, or a kustomization nested in another one's folder, that neither Flux nor Argo CD refers \
-         to. It may be only an example, so its Secrets do not count for the roots that are deployed.",
+        "Describes a folder of manifests that neither Flux nor Argo CD refers to, and that either has no kustomization \
+         or is inside the folder of another kustomization. It may be only an example, so `covenant scan` does not \
+         assume that deployed workloads can use the Secrets defined there.",
     ),
     (
         "superuser",
@@ -78,8 +80,9 @@ pub const GLOSSARY: [(&str, &str); 18] = [
     ),
     (
         "twin",
-        "The second login role of a database, such as _orders beside orders. Its sessions act as the owner role. Rotations \
-         alternate between the two roles.",
+        "The second login role of a database, such as _orders beside orders. Its sessions act as the role that owns \
+         the database. Password rotations alternate between the two roles, so that the old credentials keep working \
+         for a while.",
     ),
 ];
 
@@ -101,7 +104,8 @@ const FURTHER_WORDS: &[(&str, &str)] = &[
     ),
     (
         "duplicate",
-        "A Database that refers to the same database or role as another one, through a second Instance of the same server.",
+        "A Database object that refers to the same PostgreSQL database or role as another Database object, because \
+         a second Instance points to the same server.",
     ),
     (
         "platform team",
@@ -110,8 +114,9 @@ const FURTHER_WORDS: &[(&str, &str)] = &[
     ),
     (
         "spared",
-        "Describes a database that was not dropped despite the policy Delete, because a duplicate still refers to it. The \
-         deletion ends as with Retain.",
+        "Describes a database that was not dropped despite reclaimPolicy Delete, because a second Database object \
+         still refers to it through another Instance of the same server. The data stays on the server, as with \
+         Retain.",
     ),
     (
         "team that owns the database",

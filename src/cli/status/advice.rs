@@ -58,13 +58,13 @@ pub(super) fn check_controller() -> Remedy {
 pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
     if message.starts_with(DROP_PENDING) {
         Some(
-            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; once the cause of the delay is \
-             removed, the database is dropped for good",
+            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; otherwise, as soon as nothing \
+             delays the drop, the database is dropped for good",
         )
     } else if message.starts_with(LAST_SEEN) {
         Some(
-            "the last check failed, so first fix the cause that the message gives for that; the next check will show \
-             whether the earlier problem remains",
+            "the last check failed, so the message shows an earlier problem, and then why the check failed. Fix \
+             that cause first; the next check will show whether the earlier problem remains",
         )
     } else if message.contains(AWAITS_LOGINS) {
         Some("wait; Covenant continues when those login attempts have finished")

@@ -74,7 +74,7 @@ pub fn pointer_to_scan(report: &Report) -> &'static str {
         ""
     } else if report.suggests_affected {
         "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n\
-         With --server --affected, it is checked against the contracts in your cluster.\n"
+         With --server --affected, the input is checked against the contracts in your cluster.\n"
     } else {
         "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n"
     }

@@ -92,7 +92,8 @@ impl HandBack {
         };
         if !asks_for(tenant, database) {
             return Err(format!(
-                "{title} asks for another database. Its Instance, database, role, locale and encoding must match this Database"
+                "{title} asks for another database. The Tenant's Instance, database, role, locale and encoding must \
+                 match this Database"
             ));
         }
         let bound_to = text_at(tenant, "/status/databaseRef/name");
@@ -146,7 +147,8 @@ impl Plan for HandBack {
         let database = &objects.object;
         let Some(tenant) = objects.found_peer().filter(|tenant| uid(tenant) == self.tenant_uid) else {
             return Progress::Failed(
-                "its new Tenant was deleted, or it was re-opened in the meantime".to_owned(),
+                "its new Tenant was deleted, or the Database was re-opened for other Tenants in the meantime"
+                    .to_owned(),
             );
         };
         if tenant_uid(database) != self.tenant_uid {

@@ -31,7 +31,8 @@ pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
     };
     let Some(remedy) = remedy_for_force(object, handling, by) else { return Vec::new() };
     let summary = format!(
-        "{reference} is applied with force, so any invalid edit deletes it, and it cannot be created again. {effect}"
+        "{reference} is applied with force, so any invalid edit deletes it, and the invalid manifest cannot recreate \
+         it. {effect}"
     );
     vec![Finding { secret, ..Finding::warning(ScanReason::AppliedWithForce, reference, summary, &remedy) }]
 }

@@ -38,7 +38,7 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
         return None;
     };
     let summary = format!(
-        "{reference} {mismatch}. If it was sealed for the value in the template, it cannot be decrypted"
+        "{reference} {mismatch}. If it was sealed for the name and namespace in the template, it cannot be decrypted"
     );
     let finding = Finding::warning(ScanReason::SealedForOtherNamespace, reference, summary, &remedy);
     Some(finding)

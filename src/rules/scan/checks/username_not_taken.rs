@@ -21,7 +21,8 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
         let container =
             containers.into_iter().find(|container| delivery.gives_only_password(keys_of(*container)))?;
         let summary = format!(
-            "container {} of {} takes the password from {} without the user name, and each rotation of {tenant} changes both",
+            "container {} of {} takes the password from {} without the user name, and each password rotation of \
+             {tenant} changes both",
             quote_bounded(container),
             user.object,
             row.secret

@@ -37,8 +37,8 @@ pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
     if !facts.may_release_sync {
         return None;
     }
-    let summary = "The ExternalSecret cannot sync now, but this contract changes the rules by which Covenant's sync guard \
-        refuses updates of the Secret";
+    let summary = "The ExternalSecret cannot sync now, but may once this contract is applied: Covenant refuses syncs \
+        that break the contract's rules, and this manifest changes those rules";
     let remedy = "apply the contract; after the next sync, covenant status shows the result";
     Some(Verdict::unknown(ContractReason::Pending, summary).advising(remedy))
 }
@@ -48,7 +48,7 @@ fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, so the contract must refer to that name", quote_bounded(name))
     } else if facts.deleted_by.is_some() {
-        "use the new name in the contract and its workloads too, or keep the old one".to_owned()
+        "use the Secret's new name in the contract and its workloads too, or keep the old one".to_owned()
     } else if let Some(maker) = &facts.made_by {
         format!("{maker} is expected to make it: apply that, and check its status")
     } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {

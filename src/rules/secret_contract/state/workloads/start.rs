@@ -155,7 +155,7 @@ fn missing_variable(mounts: &[VolumeMount], variables: &Variables<'_>) -> Option
         let missing = used.into_iter().find(|used| variables.lack(&used.name))?;
         let variable = quote_bounded(&missing.name);
         let volume = quote_bounded(&mount.name);
-        Some(format!("the subPathExpr for volume {volume} uses variable {variable}, which it does not have"))
+        Some(format!("the subPathExpr for volume {volume} uses variable {variable}, which is not defined"))
     })
 }
 

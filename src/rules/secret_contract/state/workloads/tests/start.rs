@@ -195,6 +195,6 @@ fn messages_name_the_container_and_the_place() {
     assert_eq!(
         message(json!({"name": "app", "volumeMounts": mounts})),
         "Deployment \"web\" has a container \"app\" that cannot start: the subPathExpr for volume \"e\" uses variable \
-         \"A\", which it does not have; correct the volumes and volumeMounts of the pod template."
+         \"A\", which is not defined; correct the volumes and volumeMounts of the pod template."
     );
 }
