@@ -97,7 +97,7 @@ async fn a_privilege_from_a_third_role_is_left_to_its_grantor() {
 
         let (_, message) = fixture.report(fixture.drop_role().await).await;
 
-        assert!(message.contains("its grantor must revoke it"), "{message}");
+        assert!(message.contains("Grantors must revoke any that stay"), "{message}");
         server.sql("market", r#"SET ROLE broker; REVOKE SELECT ON t FROM "covenant-drop-uid-passed on""#);
         fixture.drop_role().await.unwrap();
     }

@@ -87,10 +87,10 @@ async fn privileges_in_another_database_block_only_the_role() {
             message,
             r#"Done: logins are disabled, the database "granted ""Shop"" d'été" is gone. Left: the role "covenant-drop-uid-granted". "#
                 .to_owned()
-                + r#"Privileges remain in the database U&"granted\+000009""; DROP  ROLE x; --". "#
-                + "Ask an administrator of the PostgreSQL server to connect to it and run: "
+                + r#"Privileges remain in database U&"granted\+000009""; DROP  ROLE x; --". "#
+                + "There, ask an administrator of the PostgreSQL server to run: "
                 + r#"DROP OWNED BY "covenant-drop-uid-granted"; "#
-                + "If a privilege stays, its grantor must revoke it."
+                + "Grantors must revoke any that stay."
         );
         fixture.as_administrator(&other.database, &statements(&message).concat());
         fixture.drop_role().await.unwrap();
@@ -108,7 +108,7 @@ async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
 
         fixture.drop_database().await.unwrap();
         let (_, message) = fixture.report(fixture.drop_role().await).await;
-        assert!(message.contains("Objects remain in the database \"host\""), "{message}");
+        assert!(message.contains("Objects remain in \"host\""), "{message}");
         server.sql("host", &statements(&message).concat());
         fixture.drop_role().await.unwrap();
         assert_eq!(server.sql("host", "TABLE precious"), "7");

@@ -79,7 +79,7 @@ fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
     world.sql("postgres", "CREATE ROLE shop LOGIN");
     let mut spec = new_database();
     world.lab.create(TENANT, "shop", &spec);
-    world.until_message(TENANT, "shop", "must delete this PostgreSQLDatabase too");
+    world.until_message(TENANT, "shop", "a resource administrator must delete this PostgreSQLDatabase");
 
     let database = world.release("shop");
     world.lab.delete(DATABASE, &database);

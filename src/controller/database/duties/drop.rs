@@ -17,9 +17,16 @@ pub(crate) const DROP_STARTED: &str = DatabaseCondition::DropStarted.as_str();
 
 /// The message of the DropStarted condition. It opens with a warning while the data still exists.
 pub(crate) fn started_message(is_data_gone: bool) -> String {
-    let text = "The drop has started. Setting the annotation abandon stops the drop at its next step, but does not undo \
-        earlier steps.";
-    if is_data_gone { text.to_owned() } else { format!("{DROP_PENDING} {text}") }
+    let text = "The drop has started, and runs in several steps. Setting the annotation abandon skips the remaining \
+        steps, but does not reverse finished ones.";
+    if is_data_gone {
+        text.to_owned()
+    } else {
+        format!(
+            "{DROP_PENDING} {text} So it saves the data only if the database \
+        still exists."
+        )
+    }
 }
 
 /// Whether the server has no database left that a drop could remove. A database whose ownership is undecided counts as

@@ -159,7 +159,7 @@ impl Remains {
         match blocker {
             // The admin role would join the role's groups too, and such a group would lock it out.
             DropBlocker::NotAMember(role) => format!(
-                "The role {user} may not manage {role}. Remove the latter from any group that restricts logins, such as \
+                "Role {user} may not manage {role}. Remove the latter from any group that restricts logins, such as \
                  rds_iam. Then, as a superuser or the former admin role, run: GRANT {role} TO {user} WITH ADMIN OPTION;",
                 role = identifier(role)
             ),
@@ -181,7 +181,7 @@ impl Remains {
                     format!("GRANT pg_signal_backend TO {user}")
                 };
                 format!(
-                    "The database has sessions of {roles}, which {user} may not end. Disconnect them, or ask a superuser \
+                    "The database has sessions of {roles}, which {user} may not end. End them, or ask a superuser \
                      to run: {remedy};"
                 )
             }
@@ -200,8 +200,8 @@ impl Remains {
             ),
             // This moves no object inside the database, and no code runs with the rights of a database's owner.
             DropBlocker::OwnedDatabase(database) => format!(
-                "A role to be dropped also owns the database {database}. To keep that database, log in as {user} or a \
-                 superuser and run: ALTER DATABASE {database} OWNER TO {user};",
+                "One role also owns database {database}. To keep it, as {user} or a superuser, run: ALTER DATABASE \
+                 {database} OWNER TO {user};",
                 database = identifier(database)
             ),
             DropBlocker::Dependencies { database, new_owner } => {
@@ -218,8 +218,8 @@ impl Remains {
         let Some(new_owner) = new_owner else {
             // DROP OWNED revokes only what an object's owner has granted. The grantors are not visible from another database.
             return format!(
-                "Privileges remain in the database {database}. Ask an administrator of the PostgreSQL server to connect to \
-                 it and run: DROP OWNED BY {roles}; If a privilege stays, its grantor must revoke it."
+                "Privileges remain in database {database}. There, ask an administrator of the PostgreSQL server to run: \
+                 DROP OWNED BY {roles}; Grantors must revoke any that stay."
             );
         };
         let owner = identifier(new_owner);
@@ -235,7 +235,7 @@ impl Remains {
         let block = literal(&format!(
             "BEGIN {creation}REASSIGN OWNED BY {roles} TO {owner}; DROP OWNED BY {roles}; END"
         ));
-        format!("Objects remain in the database {database}. Ask {who} to connect to it and run: DO {block};")
+        format!("Objects remain in {database}. There, ask {who} to run: DO {block};")
     }
 
     /// Returns a phrase such as "In database x, ask a superuser to run:". If the drop has blocked connections

@@ -60,7 +60,7 @@ pub(crate) fn privileges(ownership: &Ownership) -> Option<String> {
     let statements =
         alter_role_statements(ownership, |role| role.needs_superuser, "NOSUPERUSER NOREPLICATION")?;
     Some(format!(
-        "A role has SUPERUSER or REPLICATION, so its password cannot be revoked or rotated. Ask a superuser to run: \
+        "A role has SUPERUSER or REPLICATION: its password cannot be revoked or rotated. Ask a superuser to run: \
          {statements}"
     ))
 }

@@ -14,29 +14,29 @@ use crate::rules::text::first_of;
 pub(super) const fn default_message(reason: GrantReason) -> &'static str {
     match reason {
         GrantReason::NoConsent => {
-            "The guest Tenant does not exist, or its spec.delivery.database does not name this database. If it is in \
-             another namespace, set tenantRef.namespace in the grant."
+            "The Tenant named in the grant does not exist, or its spec.delivery.database does not name this database. If \
+             it is in another namespace, set tenantRef.namespace in the grant."
         }
         GrantReason::GuestNotReady => {
-            "The guest Tenant has no role of its own on the server yet. Its Ready condition says why."
+            "The Tenant named in the grant has no role of its own on the server yet. Its Ready condition says why."
         }
         GrantReason::OwnerNotReady => {
             "Covenant cannot work on the shared database now. The Ready condition of the granting Tenant or of its Database says why."
         }
         GrantReason::OtherInstance => {
-            "The guest Tenant is on another Instance, and its role can log in only to its own server."
+            "The Tenant named in the grant is on another Instance, and its role can log in only to its own server."
         }
         GrantReason::ImportNotSupported => {
-            "The database of the granting Tenant or of the guest is imported, so Covenant would be unable to revoke this \
+            "The database of the granting or the receiving Tenant is imported, so Covenant would be unable to revoke this \
              access later. Remove the grant, and give the access with SQL."
         }
         GrantReason::RevocationRequired => {
-            "The guest Tenant's Database was used before, and its former team may still know the password. To activate the \
-             grant, ask the guest's team to revoke its password."
+            "The receiving Tenant's Database was used before, and its former team may still know the password. To \
+             activate the grant, ask that Tenant's team to revoke its password."
         }
         GrantReason::AwaitingHandBack => {
-            "The guest Tenant was restored from a backup. It keeps its access while it waits for its own Database to be \
-             handed back to it."
+            "The Tenant named in the grant was restored from a backup. It keeps its access while it waits for its own \
+             Database to be bound to it again (covenant hand-back)."
         }
         GrantReason::Preparing => "Covenant is granting the privileges on the existing tables.",
         _ => "The server has not confirmed this change yet.",
@@ -46,8 +46,8 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
 /// The message for a guest that has not named this database yet, once the group roles have their privileges.
 pub(super) fn no_consent_when_prepared(ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "{} The group roles {} and {} are prepared for guests. To withhold a table, revoke their privileges on it before \
-         the guest sets spec.delivery.database.",
+        "{} The group roles {} and {} are prepared, and that Tenant will get its access through one of them. To keep a \
+         table private, revoke their privileges on it before that Tenant sets spec.delivery.database.",
         default_message(GrantReason::NoConsent),
         identifier(&ownership.readers.name),
         identifier(&ownership.writers.name)
@@ -58,7 +58,7 @@ pub(super) fn no_consent_when_prepared(ownership: &Ownership) -> Obstacle {
 /// The message for a guest that has not named this database yet, while `cause` delays the group roles' privileges.
 pub(super) fn no_consent_when_unprepared(cause: &Obstacle) -> Obstacle {
     let message = format!(
-        "{} The group roles for guests are not ready, so you cannot withhold a table from them yet. {}",
+        "{} Also, sharing is not set up yet, so it is too early to exclude a table with REVOKE: {}",
         default_message(GrantReason::NoConsent),
         cause.message
     );
@@ -76,7 +76,7 @@ pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
         format!("COMMENT ON ROLE {} IS {};", identifier(&group.name), literal(&marker))
     };
     let message = format!(
-        "A role needed for guests has no comment naming this Database: {}. If it is someone else's, rename it. If Covenant \
+        "A role used for sharing has no comment naming this Database: {}. If it is someone else's, rename it. If Covenant \
          created it, ask an administrator of the PostgreSQL server to check its members and run: {}",
         first_of(groups.iter().map(|group| identifier(&group.name)), 2),
         groups.iter().map(statement).collect::<Vec<_>>().join(" ")
@@ -127,7 +127,7 @@ fn revoke_advice(role: &GuestRole, narrowest: Access, ownership: &Ownership) -> 
 
 pub(super) fn membership_remains(role: &GuestRole, ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "The guest would keep write access, because Covenant's admin role cannot revoke what another role has granted. {}",
+        "The grantee would keep write access, because Covenant's admin role cannot revoke what another role has granted. {}",
         revoke_advice(role, Access::ReadWrite, ownership)
     );
     Obstacle::new(GrantReason::MembershipRemains, message)
@@ -214,8 +214,8 @@ fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String
         statements.push(format!("GRANT USAGE ON SCHEMA {schema} TO {group};"));
     }
     format!(
-        "The guest lacks privileges on some objects, such as {name}. It was withheld, or another role created it. If the \
-         guest should have it, run as its owner: {}",
+        "The grantee lacks privileges on some objects, such as {name}. They were revoked, or another role created it. If \
+         it should be shared, run as its owner: {}",
         statements.join(" ")
     )
 }
@@ -231,7 +231,7 @@ fn unshared_kinds(kinds: &[String], access: Access, owner: &str, group: &str) ->
         format!("ALTER DEFAULT PRIVILEGES FOR ROLE {owner} GRANT {privileges} ON {kind} TO {group};")
     };
     Some(format!(
-        "The guest cannot use future {}. To share them, run as the owner: {}",
+        "The grantee cannot use future {}. To share them, run as owner: {}",
         kinds.join(" or ").to_lowercase(),
         kinds.iter().map(statement).collect::<Vec<_>>().join(" ")
     ))
@@ -244,8 +244,7 @@ pub(super) fn other_members(roles: &[&GuestRole], ownership: &Ownership) -> Opti
     }
     let names = first_of(roles.iter().map(|role| identifier(&role.name)), 3);
     let note = format!(
-        "The guest groups have members without a grant ({names}). Only an administrator of the PostgreSQL server can \
-         remove them."
+        "Sharing roles have members with no grant ({names}); only an administrator of the PostgreSQL server can remove them."
     );
     // Suggest a REVOKE only for a Tenant's role. Any other member may be a former admin role, and the memberships that
     // it granted to guests depend on its own.

@@ -9,8 +9,8 @@ use crate::format::sql::{identifier, literal};
 /// Both names become immutable once the controller starts to bind a Tenant.
 const OTHER_NAMES: &str = "recreate the PostgreSQLTenant with other names to start empty";
 /// Deleting the Tenant only releases its Database, which goes on reserving both names.
-const NAMES_STAY: &str = "Before a new tenant or an import can use either name, a resource administrator must delete this \
-    PostgreSQLDatabase too";
+const NAMES_STAY: &str = "To reuse or import the old database name or role name, a resource administrator must delete \
+    this PostgreSQLDatabase";
 
 impl Ownership {
     /// Why `role` is not changed, and what an administrator can do. `None` if it does not wait for an administrator.
@@ -34,11 +34,15 @@ impl Ownership {
                      team uses".to_owned()
                 } else {
                     format!(
-                        "All PostgreSQLInstances for one server share its role names, so {OTHER_NAMES}. {NAMES_STAY}"
+                        "Role names are unique on a server, even across PostgreSQLInstances. To start empty, recreate \
+                         the PostgreSQLTenant with other names in spec.provision.database and loginRole. {NAMES_STAY} \
+                         ({})",
+                        claimant.name
                     )
                 };
                 return Some(format!(
-                    "the role {name} belongs to the PostgreSQLDatabase {other}, which still exists, so it is not taken over. {advice}"
+                    "the role {name} belongs to another PostgreSQLDatabase, {other}, which still exists, so this one \
+                     cannot use it. {advice}"
                 ));
             }
             Attribution::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {

@@ -121,9 +121,9 @@ impl Logins<'_> {
             return None;
         }
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
-        let head = format!("The roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
+        let head = format!("Roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
         let text = |shown| {
-            let more = if shown < differences.len() { " More statements follow after that." } else { "" };
+            let more = if shown < differences.len() { " More SQL will follow." } else { "" };
             Some(format!("{head}{}{more}", format_fixes(differences.get(..shown)?)))
         };
         // Each fix is longer than 30 bytes, so at most `room / 30` can fit. This bounds the work for a role with thousands
@@ -355,6 +355,6 @@ mod tests {
         let names: Vec<String> = (0..20).map(|number| format!("p{number}")).collect();
         let parameters: Vec<_> = names.iter().map(|name| (name.as_str(), "1", false, Some("user"))).collect();
         let text = blocker(&role("shop", &parameters), &role("_shop", &[])).unwrap();
-        assert!(text.len() <= 400 && text.ends_with("\"; More statements follow after that."), "{text}");
+        assert!(text.len() <= 400 && text.ends_with("\"; More SQL will follow."), "{text}");
     }
 }

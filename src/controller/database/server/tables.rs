@@ -47,7 +47,7 @@ pub(crate) fn twin_tables_note(role: &str, owners: &[(String, usize)]) -> Option
     let twin = identifier(&twin);
     let role = identifier(role);
     Some(format!(
-        "{} To fix it, ask an administrator of the PostgreSQL server to run in the database: REASSIGN OWNED BY {twin} TO \
+        "{} To fix, ask an administrator of the PostgreSQL server to run in the database: REASSIGN OWNED BY {twin} TO \
          {role};",
         summary(*count, &twin)
     ))

@@ -167,7 +167,7 @@ fn every_message_about_a_pending_drop_opens_with_the_warning() {
         "dropped for good once this is solved: no answer",
         "The drop has started",
         "deletes the data for good. A superuser runs: SELECT 1;",
-        "which keeps the data and maybe the password",
+        "which keeps the data and any valid password",
         "and starts empty.",
         "so it cannot be bound",
     ] {

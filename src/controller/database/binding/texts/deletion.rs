@@ -40,8 +40,8 @@ pub(super) fn with_abandon_command(message: &str, database: &Database) -> String
 /// The advice to cancel a drop with the `abandon` annotation. If the drop has started, it does not promise that the data
 /// still exists.
 fn abandon_advice(database: &Database) -> String {
-    let data = if database.has_started_drop() { "any remaining data" } else { "the data" };
-    format!("set the annotation abandon, which keeps {data} and maybe the password.")
+    let data = if database.has_started_drop() { "what is left" } else { "the data" };
+    format!("set the annotation abandon, which keeps {data} and any valid password.")
 }
 
 /// Ends `message` as a sentence. It may end in an SQL statement, so no full stop is added after a semicolon.
@@ -69,7 +69,8 @@ pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) 
         format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
         format!(
-            "{DROP_PENDING} The drop is blocked; unblocking it deletes the data for good. {cause} To cancel the drop, {}",
+            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To stop it, as in that \
+             guide, {}",
             abandon_advice(database)
         )
     };
@@ -82,7 +83,7 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
     let Database { database: name, login_role, .. } = own;
     let outcome = if is_data_gone { "Nothing was dropped" } else { "The data was kept" };
     let password = if spared.import_needs_password {
-        "The import needs the new password, because Covenant did not find the current one in the import's credentials \
+        "The import needs the new password, as the current one was not found in its credentials \
          (docs/postgresql-duplicates.md#give-an-import-a-new-password)."
     } else {
         "The password stays valid."
@@ -96,7 +97,7 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
         return message;
     }
     format!(
-        "{message} The database refuses connections. To allow them, ask an administrator of the PostgreSQL server to run: \
+        "{message} Connections are disabled. To allow them, ask an administrator of the PostgreSQL server to run: \
          ALTER DATABASE {} ALLOW_CONNECTIONS true;",
         identifier(name)
     )
@@ -134,7 +135,7 @@ pub(crate) fn cannot_drop(undropped: &Database) -> String {
         sure: "provisioning had begun, but the server has not been contacted. Nothing was dropped",
         unsure: "what exists on the PostgreSQL server and in the credential store",
         check: "Check both. To finish the deletion without a drop, set the annotation abandon, which keeps the data and \
-            maybe the password",
+            any valid password",
     };
     with_drop_warning(true, &conflict.text())
 }

@@ -67,9 +67,9 @@ pub(crate) fn revocation_given_up(kept: Option<&str>, has_closed_logins: bool) -
 
 /// The Event for a Database that is gone while its former team was being locked out. `kept` says what became of its data.
 pub(crate) fn lock_out_given_up(kept: Option<&str>) -> String {
-    let warning = "A re-opening or rotation may be unfinished, so the owner role may be disabled, or may still have its old \
-                   password. Before you use the database again, ask an administrator of the PostgreSQL server to give that \
-                   role a new password and LOGIN.";
+    let warning = "A password change for a rotation or for a new team may be unfinished, so the owner role may be \
+        disabled, or may still have its old password. Before you use the database again, ask an administrator of the \
+        PostgreSQL server to give that role a new password and LOGIN.";
     kept.map_or_else(|| warning.to_owned(), |kept| format!("{kept} {warning}"))
 }
 
