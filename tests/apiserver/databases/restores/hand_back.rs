@@ -113,7 +113,7 @@ fn ten_tenants_survive_a_restore(statuses: Statuses) {
             |object: &Value| message(object).contains(&format!("covenant hand-back pgdb/{database}"));
         let kept = lab.until(DATABASE, database, "it is Released and names the command", is_advised);
         assert_eq!(kept["status"]["phase"], "Released");
-        assert!(!message(&kept).contains("no database was made"), "{}", message(&kept));
+        assert!(!message(&kept).contains("kubectl delete"), "{}", message(&kept));
         lab.until(TENANT, name, "it names the command", is_advised);
     }
     lab.cluster().kubectl(&["annotate", "pgdb", "--all", &format!("{HAND_BACK}=now")]).success();
