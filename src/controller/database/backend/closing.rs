@@ -122,10 +122,7 @@ impl Closing {
     /// Polls once for login attempts in progress that may belong to the disabled roles, and tries to terminate them.
     ///
     /// The first round takes a list and sets a deadline. Later rounds only shrink the list, so that new clients cannot
-    /// prolong the wait. Only an attempt that has reached a database can be signalled. A refused signal means that it belongs
-    /// to another role.
-    ///
-    /// Returns the PIDs for which no signal could be tried, and whether the wait is over.
+    /// prolong the wait. Each round also terminates the sessions of the roles.
     async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
         let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
         let started_at = Instant::now();
@@ -139,9 +136,11 @@ impl Closing {
         let mut logins = Vec::new();
         let mut unsignalled = Vec::new();
         for login in current {
+            // An attempt cannot be signalled until it has reached a database.
             if login.has_database {
                 match session.end_login(&login, &roles).await? {
                     Signal::Sent => {}
+                    // The attempt belongs to another role, so take it off the list.
                     Signal::Refused => continue,
                     Signal::Impossible => unsignalled.push(login.pid),
                 }
@@ -200,18 +199,18 @@ impl Worker<'_> {
     }
 
     /// Advances the wait for the login attempts of disabled roles as far as possible without sleeping.
-    ///
-    /// Once every attempt that has reached a database is terminated, removes the passwords again, because a session may have
-    /// set its own, and takes a new list of attempts. The wait is finished when the list is empty or its deadline has passed.
     async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
         while closing.progress == Progress::Waiting {
             let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
-            if round.unsignalled.is_empty() && !closing.has_removed_passwords {
+            let has_every_signal_worked = round.unsignalled.is_empty();
+            if has_every_signal_worked && !closing.has_removed_passwords {
+                // A session may have set a new password for its own role before the round terminated it.
                 self.remove_passwords(connection, &closing.roles).await?;
                 closing.has_removed_passwords = true;
                 // Without a list, the next round takes a new one, with a new deadline.
                 closing.list = None;
             } else if round.is_last {
+                // No listed attempt is left, or the deadline has passed.
                 closing.progress =
                     Progress::Finished { warning: self.warn_of_surviving_logins(&round.unsignalled) };
             } else {

@@ -198,6 +198,7 @@ impl Worker<'_> {
         state: &mut RunState,
         ownership: &Ownership,
     ) -> Result<(), Stop> {
+        // Without a drop step, this call drops nothing. It only terminates the sessions.
         self.drop_provisioned(connection, ownership, None).await?;
         self.await_dropped_logins(connection, ownership).await?;
         state.results.safeguards.record_access_ended();

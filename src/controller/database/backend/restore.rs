@@ -113,8 +113,8 @@ impl Worker<'_> {
     }
 
     /// Sets the annotation `credential-uid` to the Database's own UID. A restore from backup changes the UID, and the
-    /// annotation then leads to the stored credential. If this Database was itself restored, first deletes the credential
-    /// under the old UID.
+    /// annotation then leads to the stored credential. If the Database is being handed back to its recreated Tenant after
+    /// such a restore, first deletes the credential under the former UID.
     ///
     /// A failure is only logged. The database works without the annotation, and the next verification tries again.
     pub(super) async fn record_credential_uid(&self) {
@@ -124,9 +124,10 @@ impl Worker<'_> {
         }
         let store = &self.backend.credentials;
         if database.is_being_handed_back()
-            && let Some(uid) = &database.credential_uid
-            && let Ok(Some(own)) = store.read(self.uid()).await
-            && let Err(error) = store.forget_former(uid, &own.credential).await
+            && let Some(former_uid) = &database.credential_uid
+            // `forget_former` needs the current credential to check that both are for the same database.
+            && let Ok(Some(current)) = store.read(self.uid()).await
+            && let Err(error) = store.forget_former(former_uid, &current.credential).await
         {
             tracing::warn!(name = database.metadata.name, %error, "cannot delete the restored credential");
         }

@@ -20,13 +20,14 @@ impl Object {
         if self.metadata().uid != before.metadata().uid {
             return;
         }
+        let difference = Requests::unanswered;
         // `answered()` lists the completed requests. `unrecorded` gets the pending ones that the new status does not list.
         match (self, before) {
             (Self::Tenant(new), Self::Tenant(old)) if new.status.answered() == old.status.answered() => {
-                new.unrecorded = old.pending_requests().unanswered(&new.status.pending_requests);
+                new.unrecorded = difference(&old.pending_requests(), &new.status.pending_requests);
             }
             (Self::Database(new), Self::Database(old)) if new.status.answered() == old.status.answered() => {
-                new.unrecorded = old.pending_requests().unanswered(&new.status.pending_requests);
+                new.unrecorded = difference(&old.pending_requests(), &new.status.pending_requests);
             }
             _ => {}
         }

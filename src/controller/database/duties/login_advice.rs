@@ -19,31 +19,37 @@ pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
 
 /// The cause and the remedy for the refused password of `database`. `overlap_end` is when `maxOverlap` closes the old login.
 pub(crate) fn refusal(database: &Database, ownership: &Ownership, overlap_end: Option<Timestamp>) -> String {
-    let advice = if ownership.has_open_login() {
-        // A changed password looks the same as a lost revocation, after which `rotate` would leave the intruder's session.
-        expiry(ownership).unwrap_or_else(|| {
-            let cause = match hand_back_warning(database) {
-                Some(warning) => format!("{warning} If the server was restored, an earlier password may work."),
-                None => "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
-                         password may work."
-                    .to_owned(),
-            };
-            let command = Request::Revoke.on_database(&database.metadata.name);
-            format!("{cause} To set a new one and end all sessions: {command}")
-        })
-    } else {
-        format!(
-            "No role has LOGIN, so a new password would not help. Unless this is intended, ask an administrator of the \
-             PostgreSQL server to run: ALTER ROLE {} LOGIN;",
-            identifier(&ownership.owner.name)
-        )
-    };
+    let advice = refusal_advice(database, ownership);
     match overlap_end {
         Some(end) => {
             format!("maxOverlap disables the old role at {}, even if the new role fails. {advice}", time(end))
         }
         None => advice,
     }
+}
+
+/// The advice for the first cause that applies: no role has LOGIN, a role has expired, or the server has another password.
+fn refusal_advice(database: &Database, ownership: &Ownership) -> String {
+    if !ownership.has_open_login() {
+        return format!(
+            "No role has LOGIN, so a new password would not help. Unless this is intended, ask an administrator of the \
+             PostgreSQL server to run: ALTER ROLE {} LOGIN;",
+            identifier(&ownership.owner.name)
+        );
+    }
+    if let Some(advice) = expiry(ownership) {
+        return advice;
+    }
+    let cause = match hand_back_warning(database) {
+        Some(warning) => format!("{warning} If the server was restored, an earlier password may work."),
+        None => "The password was changed on the server, or a failover or restore has undone a change, so an earlier \
+                 password may work."
+            .to_owned(),
+    };
+    // Advise `revoke`, not `rotate`. If a failover has undone the revocation of a leaked password, an intruder may have
+    // logged in with it again, and `rotate` would leave that session open.
+    let command = Request::Revoke.on_database(&database.metadata.name);
+    format!("{cause} To set a new one and end all sessions: {command}")
 }
 
 /// The advice for roles whose `VALID UNTIL` has passed.

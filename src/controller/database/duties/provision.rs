@@ -30,24 +30,25 @@ pub(super) fn next_missing_part(
     next_creation(&cluster.claimant(server.login()), server.ownership)
 }
 
-/// Whether a restored Database has no stored credential, but may get the one that was backed up under its former UID. This
-/// comes before any `rotate` or `revoke` request, because that credential records which requests were handled already.
+/// Whether a Database that is being handed back to its recreated Tenant has no stored credential, but may inherit the one
+/// that was backed up under its former UID.
 pub(super) fn may_inherit_credential(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> bool {
     let ownership = server.ownership;
+    let is_still_searching = ownership.inquiry.is_some();
+    let has_found_credential = ownership.inherits_from.is_some();
     cluster.scope == Scope::Provision
         && cluster.database.is_being_handed_back()
         && matches!(server.stored, Ok(None))
         && ownership.owner.is_ours()
-        // A lookup is still outstanding, or the credential to copy has been found.
-        && (ownership.inquiry.is_some() || ownership.inherits_from.is_some())
+        && (is_still_searching || has_found_credential)
 }
 
 /// Decides the next step of provisioning: settle who owns the roles, update the stored state, create what is missing, test
-/// the credentials, and record the Tenant on the server.
+/// the credentials, record the Tenant on the server, and compare the stored credential with the Tenant's Secret.
 pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let database = cluster.database;
     if let Err(cause) = server.stored {
-        // The catalog alone shows that a verified database is gone.
+        // The credential store has failed. If the database is lost too, report that instead, because it is more serious.
         if server.ownership.database.found.is_none()
             && let Err(lost @ Blocker::Lost(_)) = next_missing_part(cluster, server)
         {
@@ -84,33 +85,36 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
 }
 
 /// Whether the provisioning `step` may run now. A Database that is bound or available (`Scope::Provision`) allows every
-/// step. One whose Tenant was deleted (released) allows only `Open`, which lets nobody but the owner connect, and a
-/// take-over of roles that the annotation `former-uid` requests. One that is being deleted allows that take-over if a
-/// revocation needs it.
+/// step. Any other allows at most the steps that create nothing. A Database is released when its Tenant was deleted.
 fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
+    if cluster.scope == Scope::Provision {
+        return true;
+    }
+    if step == Creation::Open {
+        // A database that was loaded from a dump lets every role connect. `Open` restricts that to its owner.
+        return cluster.is_released();
+    }
+    if step != Creation::TakeOver {
+        return false;
+    }
     let database = cluster.database;
-    let is_take_over_requested = database.former_uid.is_some() && !database.is_being_handed_back();
-    // A kept database that was loaded from a dump is open to everyone, and nothing needs to be created to restrict it.
-    let is_allowed_when_released =
-        step == Creation::Open || (step == Creation::TakeOver && is_take_over_requested);
-    // A deletion waits for a revocation, which in turn may wait for the take-over.
-    let unblocks_deletion = step == Creation::TakeOver
-        && is_take_over_requested
-        && database.metadata.is_deleting
-        && cluster.asks_for(Duty::Revoke);
-    cluster.scope == Scope::Provision
-        || (is_allowed_when_released && cluster.is_released())
-        || unblocks_deletion
+    // The annotations `former-uid` and `hand-back` both request a take-over. A hand-back waits for `Scope::Provision`.
+    if database.former_uid.is_none() || database.is_being_handed_back() {
+        return false;
+    }
+    // A deletion waits for a pending revocation, and Covenant must take the roles over before it may change them.
+    let unblocks_deletion = database.metadata.is_deleting && cluster.asks_for(Duty::Revoke);
+    cluster.is_released() || unblocks_deletion
 }
 
-/// The rotation state to store, or `None` if the stored one is up to date. The update forgets the requests that were
-/// handled for a former Tenant, refreshes the overlap limits, and records a former Tenant whose password no longer works.
+/// The rotation state to store, or `None` if the stored one is up to date.
 fn updated_rotation_state(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> Option<Rotation> {
     let login = server.login()?;
+    // This is a copy of the stored state, without the requests that were completed for a former Tenant.
     let mut rotation = server.rotation(cluster);
     let requests = cluster.requests(&rotation, Some(login));
-    // While the second login role (twin) is involved, the limits are needed even if the Tenant or `spec.rotation` is
-    // removed.
+    // Save the overlap limits of `spec.rotation`. If that field or the Tenant is removed, Covenant still needs them to
+    // finish the overlap, or to switch back from the second login role (twin).
     if requests.uses_twin || rotation.overlap.is_some() {
         rotation.limits = requests.limits();
     }
@@ -134,7 +138,8 @@ fn compare_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> St
     }
     match &server.results.secret {
         None => State::Runnable(Action::ReadSecret { tries_other: true }),
-        // A credential that was delivered last is not an older one, so a failed read does not fail a routine check.
+        // The Secret cannot be read, so it may have the newer login. That is ruled out only if it had the stored login at
+        // the last delivery (`was_current`).
         Some(SecretLogin { unread: Some(cause), was_current: false, .. }) => {
             State::Blocked(Cause::Failed(DatabaseReason::Provisioning, cause.clone()))
         }
@@ -209,7 +214,8 @@ pub(crate) fn next_creation(
     claimant: &Claimant<'_>,
     ownership: &Ownership,
 ) -> Result<Option<Creation>, Blocker> {
-    check_names(claimant, ownership)?;
+    check_owner_name(claimant, ownership)?;
+    check_database_name(claimant, ownership)?;
     // Take the roles over even if their database is gone, so that they can be dropped with this Database.
     if ownership.roles_to_take_over().next().is_some() {
         return Ok(Some(Creation::TakeOver));
@@ -251,24 +257,31 @@ pub(crate) fn next_creation(
     Ok(None)
 }
 
-/// Fails if the name of the owner role or of the database is taken by an object that is not ours and may not be taken over.
-/// The error is `Lost` if our own database or role has gone or the database has a new owner, and otherwise `Foreign`.
-fn check_names(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
+/// Fails if the name of the owner role is taken by a role that is not ours and may not be taken over.
+fn check_owner_name(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
     let Ownership { owner, database, .. } = ownership;
-    match (&owner.attribution, &database.attribution) {
-        (Attribution::Ours | Attribution::AfterTakeOver | Attribution::Absent, _) => {}
-        (
-            Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated),
-            Attribution::Absent,
-        ) => {
-            // The role lacks Covenant's comment, but the missing database is the more serious problem.
-            return Err(lost_error("database", claimant.database));
-        }
-        _ => return Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default())),
-    }
-    let (Attribution::Foreign(_), Some(found)) = (&database.attribution, &database.found) else {
+    if matches!(owner.attribution, Attribution::Ours | Attribution::AfterTakeOver | Attribution::Absent) {
         return Ok(());
-    };
+    }
+    let was_name_ours = matches!(
+        owner.attribution,
+        Attribution::Undecided(UndecidedReason::MarkerLost | UndecidedReason::Recreated)
+    );
+    if was_name_ours && database.attribution == Attribution::Absent {
+        // The missing database is more serious than the doubt about its role.
+        return Err(lost_error("database", claimant.database));
+    }
+    Err(Blocker::Foreign(ownership.conflict(owner, claimant).unwrap_or_default()))
+}
+
+/// Fails if the database with our name belongs to someone else. If ours has never existed, that is a name conflict
+/// (`Foreign`). Otherwise ours is `Lost`: its owner role is gone, or it was reassigned to another role.
+fn check_database_name(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
+    let Ownership { owner, database, .. } = ownership;
+    let Some(found) = &database.found else { return Ok(()) };
+    if !matches!(database.attribution, Attribution::Foreign(_)) {
+        return Ok(());
+    }
     if !claimant.has_existed() {
         return Err(Blocker::Foreign(ownership.foreign_database(found)));
     }

@@ -61,7 +61,8 @@ impl Run<'_> {
         self.backend.credentials.read(&database.metadata.uid).await.map_err(|error| error.to_string())
     }
 
-    /// Replaces this call's credential, catalog and Kubernetes objects with their current versions.
+    /// Replaces this call's credential, catalog and Kubernetes objects with their current versions. If the Database's spec
+    /// was edited, limits the rest of the call to ending access.
     ///
     /// The objects are read last. Otherwise the credential could record a newer `rotate` or `revoke` request than the objects
     /// show, and their older request would look unanswered.
@@ -85,7 +86,8 @@ impl Run<'_> {
             self.scope = Scope::Access;
         }
         self.job = Cow::Owned(live);
-        // A request to end access may have just appeared. It needs a new session, in case the endpoint has moved.
+        // After a failover, an open session may still lead to the former server, where ending access would achieve nothing.
+        // So before ending access, require a new session and repeat the reads. This recurses at most once.
         if self.must_end_access(state) && !connection.requires_new_login() {
             connection.require_new_login();
             return Box::pin(self.refresh_inputs(connection, state)).await;

@@ -9,19 +9,17 @@ use crate::rules::commands;
 
 /// The warnings of an Available or Bound Database about access that Covenant has not granted. The caller adds the one about
 /// PUBLIC.
-///
-/// While the Database has its first Tenant, other roles that can connect are listed only after a revocation, or if the
-/// access of an imported role could not be checked.
 pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
     let Some(exposure) = planner.exposure else { return Vec::new() };
     let database = planner.database;
     // Always warn of logins that survived a revocation, and of an imported role's access beyond its own database.
     let mut notes: Vec<String> = exposure.survivors.iter().chain(&exposure.reach).cloned().collect();
-    // Under a later Tenant, keep listing the other roles. That Tenant may have bound the Database as soon as it became
-    // Available, before anyone could read the warning.
-    let has_first_tenant = database.tenant_ref.is_some() && database.status.last_release.is_none();
+    // A former Tenant's team may have let other roles connect. Keep warning of them under the next Tenant, which may have
+    // bound the Database before anyone could read the warning.
+    let is_unbound_or_reused = database.tenant_ref.is_none() || database.status.last_release.is_some();
+    // If the roles could not be read, `reach` is empty, and only the note in `other_roles` says that the check has failed.
     let is_reach_unknown = database.is_import() && exposure.is_unknown;
-    if !has_first_tenant || exposure.is_after_revocation || is_reach_unknown {
+    if is_unbound_or_reused || exposure.is_after_revocation || is_reach_unknown {
         notes.extend(exposure.other_roles.clone());
     }
     notes
