@@ -94,6 +94,7 @@ impl Worker<'_> {
         let Some(database) = self.shared_database() else { return Ok(None) };
         // Outside an overlap, there is no previous login.
         let Some(overlap) = &credential.rotation.overlap else { return Ok(None) };
+        // The previous login was never delivered, or the shared database refused it too.
         if credential.rotation.is_previous_unused {
             return Ok(None);
         }

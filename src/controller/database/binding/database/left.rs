@@ -16,13 +16,11 @@ use crate::controller::database::binding::step::{Step, StepName};
 use crate::controller::database::binding::texts;
 use crate::controller::database::objects::Database;
 
-/// Plans to restore the Database's `status.tenantRef` for a Tenant that is being deleted. Returns `None` if that is not
-/// needed.
+/// Plans to write `tenant` to the Database's `status.tenantRef`, if the Database has no record of a Tenant. `tenant` is being
+/// deleted, and its status names this Database. Without the record, the Database could look unused afterwards, and another
+/// Tenant could bind it without an administrator's approval.
 ///
-/// To save a second write, this also sets the Database's phase and Ready condition.
-///
-/// Without that field, the Database could look unused once the Tenant is gone, and another Tenant could bind it without an
-/// administrator's approval.
+/// The same write reports a Conflict, because `spec.tenantRef` is missing or no Tenant confirms it.
 pub(crate) fn restore_tenant_record(
     database: &Database,
     tenant: &TenantRef,
@@ -34,6 +32,7 @@ pub(crate) fn restore_tenant_record(
         return None;
     }
     let phase = match &database.tenant_ref {
+        // Both references are lost. Report a phase in which the Database does not look free.
         None => taken_phase(database, DatabasePhase::Bound),
         // Nothing to repair: the Database and the Tenant in its `spec.tenantRef` still refer to each other. If the deleted
         // `tenant` is a different Tenant, its reference to this Database is wrong and can be ignored.

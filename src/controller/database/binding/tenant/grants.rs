@@ -107,10 +107,13 @@ fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> 
     let has_lost_access = !own.status.has_grants
         || tenant.shared_database(own).is_none()
         || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
-    // Without a test login, the Ready condition detects the lost access from `grantedAccess`. So keep the field until the
-    // Tenant has stopped reporting Ready.
-    let is_unreported = tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
-    if is_listed_as_guest(planner, own) || !has_lost_access || is_unreported {
+    if is_listed_as_guest(planner, own) || !has_lost_access {
+        return None;
+    }
+    // When no test login is possible, the Tenant becomes not Ready because it has `grantedAccess` but no grant
+    // (`has_ended_unchecked`). Clearing the field before that could leave the Tenant Ready without access.
+    let still_reports_ready = tenant.reason() == Some(TenantReason::Ready);
+    if still_reports_ready && has_ended_unchecked(planner, own) {
         return None;
     }
     Some(write_access(None).with_event(EventReason::GrantEnded, message))
