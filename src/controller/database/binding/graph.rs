@@ -154,12 +154,13 @@ impl Graph {
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
         match removed {
-            // Deleting a Lease frees a database or role name that any object may be waiting for, so enqueue all objects.
-            // Skip this if the Lease's Database is gone too: its deletion already enqueued the affected objects.
-            Some(Object::Lease(lease)) if lease.database.is_none() || self.holder(&lease).is_some() => {
-                self.keys()
+            Some(Object::Lease(lease)) => {
+                // Deleting a Lease frees a database or role name that any object may be waiting for, so enqueue all objects.
+                // Skip this if the Lease names a deleted Database: that deletion already enqueued the affected objects.
+                let names_deleted_database = lease.database.is_some() && self.holder(&lease).is_none();
+                if names_deleted_database { BTreeSet::new() } else { self.keys() }
             }
-            Some(Object::Lease(_)) | None => BTreeSet::new(),
+            None => BTreeSet::new(),
             Some(gone) => self.affected_objects(&gone),
         }
     }

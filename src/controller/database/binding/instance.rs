@@ -50,7 +50,7 @@ pub(crate) fn plan(
 }
 
 /// Plans the deletion of an Instance. Its finalizer stays while a Database or an unbound Tenant refers to it, unless
-/// Covenant's CRDs are being deleted. Until then its server is inspected as usual, because its Databases still need it.
+/// Covenant's CRDs are being deleted. Its server is still inspected as long as it has Databases.
 fn plan_deletion(
     graph: &Graph,
     instance: &Instance,
@@ -79,7 +79,8 @@ fn plan_deletion(
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
     // Report the deletion before inspecting, which may take long. But if the endpoint leads to a different server than the
     // recorded one, inspect first: reporting DeletionBlocked would erase the reason InstanceIdentityChanged.
-    let may_inspect = !databases.is_empty() && (instance.reports_deletion() || instance.is_another_server());
+    let must_report_first = !instance.reports_deletion() && !instance.is_another_server();
+    let may_inspect = !databases.is_empty() && !must_report_first;
     let (fields, ready) = match status_from_inspection(observation, instance) {
         // `None` means that an inspection is due.
         None if may_inspect => return Step::Act(Act::Inspect),

@@ -171,7 +171,8 @@ async fn delete(client: &Client, delivery: &Delivery<'_>, found: &StoredSecret) 
 
 /// Classifies a failed write as transient (`Unavailable`) or lasting (`Refused`). `place` names the object for the message.
 pub(super) fn to_error(place: &str, refusal: &RequestError) -> DeliveryError {
-    // The status does not show transient errors, and a slow or dead webhook can last until it is repaired.
+    // A slow or dead admission webhook can block the write until someone repairs it. Treat that as lasting, so that the
+    // Tenant's status reports it.
     if refusal.is_timeout() || refusal.message.contains("failed calling webhook") {
         return DeliveryError::Refused(format!("{place} cannot be written: {}", refusal.message));
     }

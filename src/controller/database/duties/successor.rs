@@ -14,13 +14,15 @@ pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'
     // A Tenant may have had a predecessor unless Covenant created the Database for it.
     let may_be_successor = match cluster.tenant {
         Some(tenant) => matches!(tenant.target, Target::Existing { .. }),
+        // Without the Tenant's spec, go by the UID in `spec.tenantRef`.
         None => !database.is_made_for(&database.tenant_ref.as_ref()?.uid),
     };
     // A Tenant in the comment, or a take-over by the annotation `former-uid`, also suggests an earlier Tenant.
     if !may_be_successor && recorded.is_none() && database.former_uid.is_none() {
         return None;
     }
-    cluster.claimant(None).tenant_name().filter(|tenant| Some(tenant) != recorded)
+    let current_tenant = cluster.claimant(None).tenant_name()?;
+    if recorded == Some(&current_tenant) { None } else { Some(current_tenant) }
 }
 
 /// The UID of the Database's former Tenant, if the new Tenant's rotations have invalidated the former Tenant's password.
@@ -29,11 +31,11 @@ pub(super) fn tenant_locked_out_by_rotation<'a>(
     cluster: &ClusterView<'a>,
     server: &ServerView<'_>,
 ) -> Option<&'a str> {
-    let release = cluster.reopened_release()?;
+    let deletion = cluster.former_tenant_deletion()?;
     // Only a rotation creates the second login role (twin).
     let has_rotated = cluster.tenant.is_some() && server.ownership.twin.is_ours();
-    if has_rotated && cluster.has_only_newer_password(server.login()?, release) {
-        tenant_uid(release)
+    if has_rotated && cluster.is_password_replaced_since(server.login()?, deletion) {
+        tenant_uid(deletion)
     } else {
         None
     }
@@ -46,15 +48,15 @@ fn tenant_uid(release: &Release) -> Option<&str> {
 impl<'a> ClusterView<'a> {
     /// Whether the password that the former Tenant of a re-opened Database had still works.
     pub(crate) fn is_password_inherited(&self, login: StoredLogin<'_>) -> bool {
-        self.reopened_release().is_some_and(|release| {
+        self.former_tenant_deletion().is_some_and(|release| {
             login.rotation.locked_out.as_deref() != tenant_uid(release)
-                && !self.has_only_newer_password(login, release)
+                && !self.is_password_replaced_since(login, release)
         })
     }
 
     /// The record of the former Tenant's deletion, if the Database has since been re-opened for another team. `None` if the
     /// new Tenant has the former Tenant's namespace and name, because that is the same team.
-    fn reopened_release(&self) -> Option<&'a Release> {
+    fn former_tenant_deletion(&self) -> Option<&'a Release> {
         let database = self.database;
         if database.status.release.is_some() || database.former_tenant_uid().is_some() {
             return None;
@@ -63,7 +65,7 @@ impl<'a> ClusterView<'a> {
     }
 
     /// Whether the only valid password was set after `release`, so that the former Tenant's team cannot know it.
-    fn has_only_newer_password(&self, login: StoredLogin<'_>, release: &Release) -> bool {
+    fn is_password_replaced_since(&self, login: StoredLogin<'_>, release: &Release) -> bool {
         // Compare whole seconds, because `releasedAt` is stored without fractions.
         let released_at = release.released_at.as_deref().and_then(rfc3339::parse);
         let is_newer = released_at.is_some_and(|at| login.changed_at.as_second() > at.as_second());

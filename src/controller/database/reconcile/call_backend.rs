@@ -87,6 +87,8 @@ impl Reconcile<'_> {
 
     /// Lets the backend do the work that is due for a Database, as far as `scope` allows, and records the result in the store.
     /// If the job becomes outdated meanwhile, the store cancels `superseded`, and the backend may return early.
+    ///
+    /// `sharing` has the grants from and to the Database. `namesakes` are the Databases that a new import may duplicate.
     async fn check_database(
         &mut self,
         job: &Job,
@@ -103,7 +105,8 @@ impl Reconcile<'_> {
         let call = backend.fulfil_until(job, sharing.guests.clone(), scope, cache);
         let check = Check { scope, ..self.publish_changes_during(call, &job.database, changes).await };
         // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
-        if superseded.is_cancelled() && check.observation == Observation::Due {
+        let was_interrupted = superseded.is_cancelled() && check.observation == Observation::Due;
+        if was_interrupted {
             self.steps -= 1;
         }
         if let Some(warning) = &check.unconfirmed {

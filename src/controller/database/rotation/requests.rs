@@ -65,17 +65,18 @@ impl RotationPlanner<'_> {
         self.policy?.due_time(changed_at)
     }
 
-    /// Returns the state to store after switching from the role `previous` to the other login role.
+    /// Returns the state to store after switching from the role `previous` to the other login role. It starts the overlap,
+    /// and marks the Tenant's `rotate` request as answered.
     pub fn switched(&self, previous: &str) -> Rotation {
-        let Rotation { tenant, .. } = self.stored;
-        let rotate =
-            self.tenant.and_then(|requests| requests.rotate.clone()).or_else(|| tenant.rotate.clone());
+        let answered_before = &self.stored.tenant;
+        let requested = self.tenant.and_then(|requests| requests.rotate.clone());
+        let rotate = requested.or_else(|| answered_before.rotate.clone());
         Rotation {
             method: Method::default(),
             overlap: Some(Overlap { previous: previous.to_owned(), delivered_at: None }),
             limits: self.limits(),
             is_reset: false,
-            ..self.stored.with_answers(self.tenant_uid, Requests { rotate, ..tenant.clone() })
+            ..self.stored.with_answers(self.tenant_uid, Requests { rotate, ..answered_before.clone() })
         }
     }
 }

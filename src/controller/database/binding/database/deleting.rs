@@ -26,8 +26,13 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Crds::Deleted => return finalize(planner),
         Crds::Installed | Crds::Unreadable => {}
     }
+    let is_named_in_a_tenant_status = || planner.has_referrers();
     let Some(tenant) = &database.tenant_ref else {
-        return if planner.has_referrers() { report_deletion_blocked(planner) } else { finalize(planner) };
+        return if is_named_in_a_tenant_status() {
+            report_deletion_blocked(planner)
+        } else {
+            finalize(planner)
+        };
     };
     let tenant_state = planner.tenant_state(&tenant.uid);
     // "Released" means that `status.release` records the Tenant's deletion. Then wait until the Tenant is gone.
@@ -36,11 +41,13 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let (phase, ready) = releasing_status(tenant, database, database.awaits_drop());
         return planner.report_status(phase, ready);
     }
-    if planner.has_referrers() {
+    if is_named_in_a_tenant_status() {
         return report_deletion_blocked(planner);
     }
     let may_have_data = database.has_provisioning_record() && !database.is_import();
     match tenant_state {
+        // The Tenant's status does not name the Database, but someone may have cleared that status. So keep the Database
+        // if it may have the Tenant's data, or if there are other signs of a binding.
         TenantState::Live(_) | TenantState::Deleting(_) if may_have_data => report_deletion_blocked(planner),
         TenantState::Live(live) if may_be_bound_to_it(planner, live) => report_deletion_blocked(planner),
         // The Tenant is in the middle of binding. Wait until its status shows that it will not finish.
@@ -68,20 +75,20 @@ fn report_deletion_blocked(planner: &Planner<'_>) -> Step {
     )
 }
 
-/// Whether the Tenant may be bound to this Database. Normally the Tenant's `status.databaseRef` decides.
-///
-/// If that field is empty, someone may have cleared it and forged the phase Pending. So a Pending Tenant counts as bound if
-/// this Database holds the Leases for its database name and role name. This does not apply if the Database is an unused
-/// duplicate (see `is_superseded`).
+/// Whether the Tenant may be bound to this Database, even if someone has cleared the Tenant's `status.databaseRef`.
 fn may_be_bound_to_it(planner: &Planner<'_>, tenant: &Tenant) -> bool {
     if tenant.recorded_database().is_some() {
         return tenant.records(planner.database);
     }
-    let was_managed = tenant.metadata.has_finalizer(names::TENANT_FINALIZER);
-    if was_managed && tenant.phase() == Some(TenantPhase::Pending) {
-        return planner.graph.leases_of(planner.database).count() >= CLAIMS
-            && !planner.graph.is_superseded(planner.database, tenant);
+    let has_finalizer = tenant.metadata.has_finalizer(names::TENANT_FINALIZER);
+    if has_finalizer && tenant.phase() == Some(TenantPhase::Pending) {
+        // Pending normally means unbound, but the edit that cleared `databaseRef` may have forged the phase too. So go by
+        // the Database instead: a bound Database has reserved its database name and its role name, with one Lease each.
+        let has_reserved_both_names = planner.graph.leases_of(planner.database).count() >= CLAIMS;
+        let is_unused_duplicate = || planner.graph.is_superseded(planner.database, tenant);
+        return has_reserved_both_names && !is_unused_duplicate();
     }
+    // Otherwise, a Tenant with the finalizer counts as bound unless its phase is Binding.
     tenant.may_be_bound()
 }
 
@@ -182,7 +189,8 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
         return end;
     }
     let observation = &planner.context.observation;
-    if *observation == Observation::NotObserved {
+    let has_contacted_no_server = *observation == Observation::NotObserved;
+    if has_contacted_no_server {
         return report(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
     }
     if let Err(blocker) = planner.instance() {

@@ -32,12 +32,13 @@ pub(super) fn update_status(planner: &Planner<'_>, database: &mut Cow<'_, Databa
 }
 
 /// The condition GrantsEnding, which says why another Tenant's access to this database could not be revoked yet. `None` if
-/// no such revocation is blocked.
+/// no such revocation is blocked, or if the report is left to the Database's Tenant.
 fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
     let Planner { database, duties, .. } = *planner;
     let cause = duties.cause(Duty::EndGrants)?;
-    let reason = match duties.obstacle(Duty::EndGrants) {
-        Some(obstacle) => obstacle.reason,
+    let problem_with_a_grant = duties.obstacle(Duty::EndGrants);
+    let reason = match problem_with_a_grant {
+        Some(problem) => problem.reason,
         // The cause is not a grant but, for example, an outage. If the Database has a Tenant, leave the report to that
         // Tenant's status, which says whether any grant has to end.
         None if planner.graph.bound_tenant(database).is_some() => return None,

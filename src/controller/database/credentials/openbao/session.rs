@@ -108,7 +108,7 @@ impl Session {
     }
 
     /// Returns the login token, and renews it once half of its lease has passed. Logs in if there is no token or the renewal
-    /// fails.
+    /// is refused.
     async fn token(&self) -> Result<Password, StoreError> {
         let mut held = self.token.lock().await;
         if let Some(old) = held.take_if(|token| token.since.elapsed() >= token.lease / 2) {
