@@ -143,13 +143,20 @@ impl LiveReads {
     /// Adds the objects that must be read from the API server before a Database's reconcile writes: the Tenants that refer
     /// to it or may bind it, other Databases of the same Tenant, and conflicting Leases.
     fn add_database_reads(&self, graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
-        let Database { metadata, .. } = database;
         if is_hand_back_accepted(database) {
             // The Database is being returned to a recreated Tenant (a hand-back). The remaining writes depend only on whether
             // a Lease from before a restore is gone, which the cache may not show yet.
             reads.extend(graph.restored_claim(database).map(|lease| Read::Object(lease.metadata.key())));
             return;
         }
+        Self::add_related_tenant_reads(graph, database, reads);
+        Self::add_sibling_reads(graph, database, reads);
+        self.add_claim_reads(graph, graph.database_claims(database), reads);
+    }
+
+    /// Adds the Tenants that refer to `database`, that it names, or that may be binding it.
+    fn add_related_tenant_reads(graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
+        let Database { metadata, .. } = database;
         let mut tenants: Vec<ObjectName> = Vec::new();
         if database.may_be_assigned_or_removed() {
             reads.push(list(Resource::Tenant, "status.databaseRef.uid", &metadata.uid));
@@ -166,6 +173,11 @@ impl LiveReads {
             tenants.extend(made_for.map(|tenant| tenant.metadata.key().1));
         }
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
+    }
+
+    /// Adds the other Databases of the same Tenant, before a deletion or a hand-back.
+    fn add_sibling_reads(graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
+        let Database { metadata, .. } = database;
         // If several Databases name the same Tenant, a deletion drops none of them. So list them before a deletion is
         // recorded. Otherwise the cache is enough: a change to one of these Databases enqueues the others, and a Tenant that
         // has vanished always leaves its data.
@@ -175,8 +187,8 @@ impl LiveReads {
             reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
             reads.extend(graph.carrying(&bound.uid).map(|sibling| Read::Object(sibling.metadata.key())));
         }
-        // A hand-back must not give the Tenant a second Database. Covenant binds it only to the Database that it names, or
-        // hands back a Database retained for its name.
+        // A hand-back must not give the Tenant a second Database. So read the Databases that it could get instead: the
+        // Database that it names, and those retained for a former Tenant of its name.
         if database.wants_hand_back
             && let Some(tenant) = graph.tenant_of(database)
         {
@@ -184,7 +196,6 @@ impl LiveReads {
             let kept = graph.databases_by(Link::Tenant(tenant.metadata.key().1));
             reads.extend(kept.map(|kept| Read::Object(kept.metadata.key())));
         }
-        self.add_claim_reads(graph, graph.database_claims(database), reads);
     }
 
     /// Adds the reads that confirm a conflict over a database or role name: the name's Lease, and the other Database that

@@ -48,7 +48,10 @@ impl ResetPlanner<'_> {
         if matches!(self.rotation.pending(), Some(Method::Reset { .. })) {
             return Reset::Begun;
         }
-        if self.rotation.wants_reset() || self.is_left_closed() || self.is_reopened() {
+        if self.rotation.wants_reset()
+            || self.is_still_disabled_by_revocation()
+            || self.must_lock_out_former_tenant()
+        {
             return Reset::Requested;
         }
         Reset::NotRequested
@@ -63,32 +66,34 @@ impl ResetPlanner<'_> {
             matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let pending_ends_sessions =
             matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
+        let finishes_revocation = self.was_open;
         let method = Method::Reset {
             // Also terminate sessions if the Database has no Tenant. The former Tenant's team could otherwise use an open
             // session to set the old password again.
             ends_sessions: rotation.wants_revocation()
-                || self.was_open
+                || finishes_revocation
                 || pending_ends_sessions
                 || rotation.tenant.is_none(),
             // The owner gets LOGIN if the team can log in now, or could before Covenant disabled its roles.
             opens_owner: self.is_open || self.was_open || pending_restores_login,
         };
-        // Record that the former Tenant has lost access. Exception: a Database with a second login role needs one more
-        // password reset when `spec.tenantRef` is removed. Recording it before that removal would prevent the reset.
-        let locked_out = if self.has_twin && rotation.is_taken { None } else { self.former_tenant };
+        // With a twin, `must_lock_out_former_tenant` asks for another reset once `spec.tenantRef` is removed, unless
+        // `locked_out` already names that Tenant. So do not record the Tenant before the removal.
+        let has_tenant_ref = rotation.is_taken;
+        let locked_out = if self.has_twin && has_tenant_ref { None } else { self.former_tenant };
         let answered = rotation.answered();
         Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
     }
 
     /// Whether the logins are still disabled after a revocation that ran while the credential store was down. A password
     /// reset is then needed to restore access, even without a new `revoke` request.
-    const fn is_left_closed(&self) -> bool {
+    const fn is_still_disabled_by_revocation(&self) -> bool {
         self.was_open && !self.is_open
     }
 
     /// Whether a password reset is needed to lock out the former Tenant. This is the case if `spec.tenantRef` has been
     /// removed, and the former Tenant may still be able to use the second login role.
-    fn is_reopened(&self) -> bool {
+    fn must_lock_out_former_tenant(&self) -> bool {
         let has_access = self.has_twin && self.rotation.stored.locked_out.as_deref() != self.former_tenant;
         !self.rotation.is_taken && (has_access || self.rotation.has_two_logins())
     }

@@ -237,8 +237,8 @@ impl CredentialStore {
     /// Deletes the credential that is stored under `uid`, the former UID of a recreated PostgreSQLDatabase. Call this after
     /// the new credential, `successor`, was verified.
     ///
-    /// Does nothing if the two credentials are for different databases on the server, or if a Database with `uid` still
-    /// exists.
+    /// Does nothing if the two credentials are for different roles or databases on the server, or if a Database with `uid`
+    /// still exists.
     pub async fn forget_former(&self, uid: &str, successor: &Credential) -> Result<(), StoreError> {
         let Some(former) = self.read(uid).await? else { return Ok(()) };
         let is_same = former.credential.username == successor.username

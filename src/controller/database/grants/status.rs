@@ -45,46 +45,42 @@ fn entry_from_report(
 fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> Option<GrantStatus> {
     let Some(stored) = stored.filter(|stored| stored.role.is_some()) else {
         // No role is recorded, so no access was given. The entry is Waiting, or is removed with its grant.
-        let guest = guest?;
-        let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
-        // Keep the stored message, which has details from the server about the group roles.
-        if let Some(stored) = stored
-            && reason == GrantReason::NoConsent
-            && stored.reason == reason.as_str()
-        {
-            return Some(GrantStatus { access: guest.access.to_string(), ..stored.clone() });
-        }
-        return Some(declared_entry(
-            guest,
-            Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) },
-        ));
+        return guest.map(|guest| entry_without_access(guest, stored));
     };
     if stored.is(GrantState::Ending) {
         return Some(stored.clone());
     }
-    let keeps_role = |guest: &&Guest| {
-        // A guest that was restored from a backup keeps its role's access while it waits to get its Database back.
-        let awaits_hand_back =
-            stored.reason == GrantReason::AwaitingHandBack.as_str() && !guest.kept.is_empty();
-        guest.role() == stored.role.as_deref() || awaits_hand_back
-    };
-    if let Some(guest) = guest.filter(keeps_role) {
-        if guest.access.as_str() == stored.access {
-            return Some(stored.clone());
-        }
-        if guest.access == Access::ReadWrite {
-            let reason = if guest.role() == stored.role.as_deref() {
-                GrantReason::GrantPending
-            } else {
-                GrantReason::AwaitingHandBack
-            };
-            return Some(declared_entry(
-                guest,
-                Finding { role: stored.role.clone(), state: Err(reason.into()) },
-            ));
-        }
+    let ending = || ending_entry(stored, GrantReason::GrantPending.into());
+    let Some(guest) = guest else { return Some(ending()) };
+    let has_same_role = guest.role() == stored.role.as_deref();
+    // A guest that was restored from a backup keeps its role's access while it waits to get its Database back.
+    let has_retained_database = !guest.kept.is_empty();
+    let awaits_hand_back = stored.reason == GrantReason::AwaitingHandBack.as_str() && has_retained_database;
+    if !has_same_role && !awaits_hand_back {
+        return Some(ending());
     }
-    Some(ending_entry(stored, GrantReason::GrantPending.into()))
+    if guest.access.as_str() == stored.access {
+        return Some(stored.clone());
+    }
+    let is_widened = guest.access == Access::ReadWrite;
+    if !is_widened {
+        return Some(ending());
+    }
+    let reason = if has_same_role { GrantReason::GrantPending } else { GrantReason::AwaitingHandBack };
+    Some(declared_entry(guest, Finding { role: stored.role.clone(), state: Err(reason.into()) }))
+}
+
+/// The Waiting entry of a guest that has not been given access yet.
+fn entry_without_access(guest: &Guest, stored: Option<&GrantStatus>) -> GrantStatus {
+    let reason = guest.login.as_ref().err().copied().unwrap_or(GrantReason::GrantPending);
+    // While consent is still missing, keep the stored message, which has details from the server about the group roles.
+    if let Some(stored) = stored
+        && reason == GrantReason::NoConsent
+        && stored.reason == reason.as_str()
+    {
+        return GrantStatus { access: guest.access.to_string(), ..stored.clone() };
+    }
+    declared_entry(guest, Finding { role: guest.role().map(str::to_owned), state: Err(reason.into()) })
 }
 
 /// The status entry of a grant in `spec.grants`: Active, or Waiting with the cause.

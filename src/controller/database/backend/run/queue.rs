@@ -107,8 +107,7 @@ impl<'a> Run<'a> {
                 || self.overlap_left(state) == Some(Duration::ZERO))
     }
 
-    /// Whether this call may create the database, or has done so. Such a call is never interrupted: if the Database is
-    /// deleted meanwhile, only this call knows that there is a new database to drop.
+    /// Whether this call may create the database, or has done so.
     fn may_create(&self) -> bool {
         (self.scope == Scope::Provision && self.job.database.status.identity.is_none())
             || self.created.is_some()
@@ -125,6 +124,7 @@ impl<'a> Run<'a> {
     /// Never completes if the caller passed no cancellation token, or if the call may create a database.
     async fn wait_until_outdated(&self, overlap_left: Option<Duration>) {
         let Some(superseded) = &self.superseded else { return pending().await };
+        // Do not interrupt: if the Database is deleted meanwhile, only this call knows that there is a new database to drop.
         if self.may_create() {
             return pending().await;
         }

@@ -48,8 +48,8 @@ pub(crate) fn plan(
     let mut prepared = prepare_for_planning(database, &duties);
     let planner = Planner { duties: &duties, ..planner };
     grants::update_status(&planner, &mut prepared);
-    let planner = Planner { database: &prepared, ..planner };
-    let step = plan_by_state(&planner);
+    let step = plan_by_state(&Planner { database: &prepared, ..planner });
+    // A step that calls the backend needs nothing added, because the backend lists the duties itself.
     match step {
         Step::Act(Act::Drop) => return (step, Scope::Drop(DropCause::Deletion)),
         Step::Act(_) => return (step, Scope::Provision),
@@ -132,16 +132,6 @@ fn add_notes_to_step(
     notes: &[(PasswordChangeReason, &str)],
     now: Timestamp,
 ) -> Step {
-    let add = |status: &mut PostgreSQLDatabaseStatus| {
-        let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) else {
-            return;
-        };
-        let changes = notes.iter().map(|(reason, cause)| texts::blocked_duty(*reason, cause, &ready.message));
-        if let Some(change) = changes.reduce(|first, next| first.and(&next, &ready.message)) {
-            change.append_to(&mut ready.message);
-            change.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);
-        }
-    };
     if notes.is_empty() && *prepared == stored.status {
         return step;
     }
@@ -150,14 +140,33 @@ fn add_notes_to_step(
             return step;
         }
         if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
-            add(status);
+            add_notes_to_status(status, stored, notes, now);
             return if **status == stored.status { Step::Idle } else { step };
         }
     }
     let mut status = prepared.clone();
-    add(&mut status);
+    add_notes_to_status(&mut status, stored, notes, now);
     match stored.write_status(StepName::ReportStatus, status) {
         Step::Idle => step,
         write => write,
+    }
+}
+
+/// Joins `notes` into one, appends it to the Ready message of `status`, and records it as the condition
+/// PasswordChangePending. Does nothing if `status` has no Ready condition.
+fn add_notes_to_status(
+    status: &mut PostgreSQLDatabaseStatus,
+    stored: &Database,
+    notes: &[(PasswordChangeReason, &str)],
+    now: Timestamp,
+) {
+    let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) else {
+        return;
+    };
+    // The Ready message is passed so that the notes neither repeat its cause nor exceed its size limit.
+    let worded = notes.iter().map(|(reason, cause)| texts::blocked_duty(*reason, cause, &ready.message));
+    if let Some(joined) = worded.reduce(|first, next| first.and(&next, &ready.message)) {
+        joined.append_to(&mut ready.message);
+        joined.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);
     }
 }

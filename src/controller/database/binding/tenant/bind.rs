@@ -51,16 +51,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     // would suggest that the two were never fully linked.
     let was_bound = was_bound(planner, database);
     if !was_bound && !has_frozen_names(planner, &database.database, &database.login_role) {
-        // Write the phase Binding, or report a Conflict if another Database has reserved the database or role name.
-        //
-        // If our Database is unprovisioned, write the phase even then, because a later step deletes that Database. The write
-        // fails if our copy of the Tenant is stale, so stale data cannot cause the deletion.
-        if let Some(claim) = planner.taken_claim()
-            && !is_unprovisioned(planner, database)
-        {
-            return Break(planner.report_name_taken(claim));
-        }
-        return Break(begin_binding(planner, &metadata.name, &database.database, &database.login_role));
+        return Break(freeze_names_or_report_conflict(planner, database));
     }
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Break(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
@@ -74,19 +65,34 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     Break(complete_binding(planner, database))
 }
 
+/// Writes the phase Binding, or reports a Conflict if another Database has reserved the database or role name.
+fn freeze_names_or_report_conflict(planner: &Planner<'_>, database: &Database) -> Step {
+    // An unprovisioned Database whose name is taken goes on to `acquire_claims`, which deletes it. Writing the phase first
+    // makes that safe: the write fails if our copy of the Tenant is stale.
+    if let Some(claim) = planner.taken_claim()
+        && !is_unprovisioned(planner, database)
+    {
+        return planner.report_name_taken(claim);
+    }
+    begin_binding(planner, &database.metadata.name, &database.database, &database.login_role)
+}
+
 /// Whether the Tenant was bound to this Database before its `status.databaseRef` was cleared.
 ///
-/// The Tenant must have its finalizer, and a phase after Binding. If the phase was cleared too, the Database decides: its
-/// `status.tenantRef` must name the Tenant, or it must have its finalizer and the Leases for its database and role names.
-///
-/// All of this can be forged. Use the result only to keep an existing binding, never to grant a new one.
+/// All of the evidence can be forged. Use the result only to keep an existing binding, never to grant a new one.
 fn was_bound(planner: &Planner<'_>, database: &Database) -> bool {
     let tenant = planner.tenant;
-    let record = database.status.tenant_ref.as_ref();
-    tenant.may_be_bound()
-        && (tenant.phase().is_some()
-            || record.is_some_and(|record| record.uid == tenant.metadata.uid)
-            || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && planner.holds_claims()))
+    if !tenant.may_be_bound() {
+        return false;
+    }
+    // `may_be_bound` has ruled out Pending and Binding, so any phase is a later one.
+    if tenant.phase().is_some() {
+        return true;
+    }
+    // The phase was cleared too, so look for traces of the binding on the Database.
+    let records_tenant =
+        database.status.tenant_ref.as_ref().is_some_and(|record| record.uid == tenant.metadata.uid);
+    records_tenant || (database.metadata.has_finalizer(names::DATABASE_FINALIZER) && planner.holds_claims())
 }
 
 /// Stops planning if an earlier write in this reconcile was refused or admission was unavailable.
