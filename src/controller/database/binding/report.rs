@@ -150,7 +150,7 @@ impl Database {
         let generation = self.metadata.generation;
         let wanted = ready.wanted(DatabaseReason::as_str);
         let mut conditions = merged(&fields.conditions, [wanted], generation, now);
-        // In the other phases, the reason of Ready says whether the login works.
+        // Only a Released Database keeps the LoginVerified condition. For any other, Ready says whether the login works.
         conditions.retain(|condition| condition.type_ != LOGIN_VERIFIED || phase == DatabasePhase::Released);
         let status = PostgreSQLDatabaseStatus {
             observed_generation: Some(generation),
@@ -159,7 +159,9 @@ impl Database {
             ..fields
         };
         let write = self.write_status(step, status);
-        if ready.reason == DatabaseReason::Released && self.reason() != Some(ready.reason) {
+        let is_newly_released =
+            ready.reason == DatabaseReason::Released && self.reason() != Some(ready.reason);
+        if is_newly_released {
             return write.with_event(EventReason::Released, ready.text());
         }
         write

@@ -110,7 +110,7 @@ impl<'a> Comparison<'a> {
     /// revoked.
     pub(crate) fn to_end(self) -> Vec<Membership> {
         let mut memberships: Vec<Membership> = self
-            .unwanted_roles()
+            .roles_to_remove()
             .filter(|role| self.may_change(role))
             .map(|role| self.membership(role, &role.groups))
             .collect();
@@ -122,12 +122,12 @@ impl<'a> Comparison<'a> {
     }
 
     /// Why a former guest still has access after Covenant has revoked [all that it may](Self::to_end). `None` if no former
-    /// guest has access, or if this Database does not have to report it.
+    /// guest has access, or if nothing suggests that this Database has granted it.
     pub(crate) fn revocation_obstacle(self) -> Option<Obstacle> {
-        if self.unwanted_roles().any(|role| role.can_connect || role.has_sessions) {
-            // A restored Database without a record of grants owes nothing until it is handed back.
-            let is_responsible = self.ownership.owner.is_ours() || self.database.status.has_grants;
-            return is_responsible.then(|| self.ownership_obstacle());
+        // Any role that is still to be removed was skipped by `to_end`, because its group or the database is not ours.
+        if self.roles_to_remove().any(|role| role.can_connect || role.has_sessions) {
+            let may_have_granted_access = self.ownership.owner.is_ours() || self.database.status.has_grants;
+            return may_have_granted_access.then(|| self.ownership_obstacle());
         }
         // While the Database has a Tenant, that Tenant's `status.grants` reports the remaining access.
         if self.is_in_use {
@@ -152,7 +152,7 @@ impl<'a> Comparison<'a> {
         let is_due = |(guest, role): &(&Guest, &GuestRole)| {
             !(guest.has_group(role) && role.has_connect)
                 && role.groups.iter().all(|group| *group <= guest.access)
-                && !self.is_unwanted(role)
+                && !self.must_be_removed(role)
                 && self.list.recorded.contains(&role.name)
                 && self.database.status.guest_roles.contains(&role.name)
         };
@@ -204,27 +204,28 @@ impl<'a> Comparison<'a> {
             obstacle.cloned().unwrap_or_else(|| GrantReason::GrantPending.into())
         };
         // A membership that Covenant may not revoke is reported only while the role has access.
-        let unwanted = self
-            .unwanted_roles()
+        let to_remove = self
+            .roles_to_remove()
             .filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
-        let unwanted = unwanted.map(|role| (role.name.clone(), or_pending(revoke_obstacle)));
+        let to_remove = to_remove.map(|role| (role.name.clone(), or_pending(revoke_obstacle)));
         let finding =
             |guest: &Guest| (guest.name.clone(), self.grant_state(guest, or_pending(admit_obstacle)));
         // Members that have no grant, but that Covenant does not remove, such as roles that an administrator added.
         let is_other_member = |role: &&GuestRole| {
             !role.groups.is_empty()
                 && self.may_change(role)
-                && !self.is_wanted(role)
-                && !self.is_unwanted(role)
+                && !self.is_covered_by_grant(role)
+                && !self.must_be_removed(role)
         };
         let other_members: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_other_member).collect();
         let is_guest_elsewhere =
             self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
+        let may_have_guests = revoke_obstacle.is_some() || self.list.is_in_effect();
         GrantReport {
             list: self.list.clone(),
             guests: self.list.guests.iter().map(finding).collect(),
-            ending: self.former_guests_with_access().chain(unwanted).collect(),
-            has_grants: is_guest_elsewhere || revoke_obstacle.is_some() || self.list.is_in_effect(),
+            ending: self.former_guests_with_access().chain(to_remove).collect(),
+            has_grants: is_guest_elsewhere || may_have_guests,
             note: texts::other_members(&other_members, self.ownership),
         }
     }
@@ -261,34 +262,35 @@ impl<'a> Comparison<'a> {
     }
 
     /// Whether a declared grant justifies the group memberships of `role`.
-    fn is_wanted(self, role: &GuestRole) -> bool {
+    fn is_covered_by_grant(self, role: &GuestRole) -> bool {
         let mut guests = self.list.guests.iter();
         guests.any(|guest| guest.covers(role) && (guest.is_entitled(role) || guest.awaits_hand_back(role)))
     }
 
     /// Whether `role` must be removed from this database's guest groups: it is another Database's login role, no grant
     /// covers its memberships, and this backend call has not revoked them already.
-    fn is_unwanted(self, role: &GuestRole) -> bool {
+    fn must_be_removed(self, role: &GuestRole) -> bool {
         // `Foreign(None)` is a role that has the group's name but nothing to do with Covenant. Its members are not guests.
         let may_be_our_group =
             |group: &Access| self.ownership.group(*group).attribution != Attribution::Foreign(None);
         database_of_guest(role).is_some()
             && role.name != self.database.login_role
             && role.groups.iter().any(may_be_our_group)
-            && !self.is_wanted(role)
+            && !self.is_covered_by_grant(role)
             && !self.ended.iter().any(|ended| ended.role == role.name)
     }
 
-    fn unwanted_roles(self) -> impl Iterator<Item = &'a GuestRole> {
-        self.catalog.roles.iter().filter(move |role| self.is_unwanted(role))
+    fn roles_to_remove(self) -> impl Iterator<Item = &'a GuestRole> {
+        self.catalog.roles.iter().filter(move |role| self.must_be_removed(role))
     }
 
     /// The former guests' roles that can still connect or still have sessions, each with a message that says why.
     fn former_guests_with_access(self) -> impl Iterator<Item = (String, Obstacle)> {
         let remains = move |role: &&GuestRole| {
-            (role.can_connect || role.has_sessions)
-                && !self.is_wanted(role)
-                && !self.list.guests.iter().any(|guest| guest.role() == Some(&role.name))
+            let has_access = role.can_connect || role.has_sessions;
+            let is_current_guest = self.list.guests.iter().any(|guest| guest.role() == Some(&role.name));
+            // A guest that was restored from a backup may have no `role()` yet, but its grant still covers its old role.
+            has_access && !is_current_guest && !self.is_covered_by_grant(role)
         };
         let is_public = self.ownership.database.found.as_ref().is_some_and(|found| found.is_public);
         let recorded = self.list.recorded.iter().filter_map(move |name| self.catalog.role(name));
@@ -310,7 +312,8 @@ impl<'a> Comparison<'a> {
         if database.is_ours() {
             return self.group_conflict().unwrap_or_else(|| GrantReason::OwnerNotReady.into());
         }
-        // The Ready condition of a Database that is being deleted does not name this cause.
+        // The owner role is ours, but a different role owns the database. This needs its own message: `OwnerNotReady` only
+        // points to the Ready condition, which does not name this cause while the Database is being deleted.
         if let Some(found) = &database.found
             && owner.is_ours()
             && found.owner != owner.name

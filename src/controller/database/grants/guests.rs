@@ -50,9 +50,11 @@ impl Login {
 }
 
 impl GuestList {
-    /// Builds the list of guests from `spec.grants` of `owner`, the Tenant that `database` is bound to. Without an owner,
-    /// there are no guests, only the roles that the status has recorded. `find` looks up a Tenant, and the Databases that
-    /// refer to it.
+    /// Builds the list of guests from `spec.grants` of `owner`, the Tenant that `database` is bound to. `find` looks up a
+    /// Tenant, and the Databases that refer to it.
+    ///
+    /// The owner's status records the roles that may have access already. If the owner is gone or being deleted, there are
+    /// no guests, and those roles come from the copy in the Database's status.
     pub(crate) fn new<'a>(
         database: &Database,
         owner: Option<&Tenant>,
@@ -70,10 +72,11 @@ impl GuestList {
         let guest = |(name, access): (&ObjectName, &Access)| {
             let (tenant, mut databases) = find(name);
             databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
-            // A Database that names the guest, but has yet to be handed back to it, as after a restore from backup.
+            // After a restore from backup, a Database names the guest but still has to be handed back (bound again) to it.
             let is_kept = |own: &&Database| {
                 let is_bound = tenant.is_some_and(|tenant| own.is_assigned_to(&tenant.metadata.uid));
-                own.instance == database.instance && (!is_bound || own.is_being_handed_back())
+                let awaits_hand_back = !is_bound || own.is_being_handed_back();
+                own.instance == database.instance && awaits_hand_back
             };
             Guest {
                 name: name.clone(),

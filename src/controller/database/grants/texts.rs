@@ -163,13 +163,14 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
     Obstacle::new(GrantReason::AccessRemains, message)
 }
 
-/// Says how the privileges of an active guest differ from its grant.
+/// The warnings for an active grant: the guest has extra privileges, a schema lets every role create objects, or the
+/// guest's group lacks privileges on existing or future objects.
 pub(super) fn notes(
     role: &GuestRole,
     access: Access,
     ownership: &Ownership,
     privileges: Option<&DatabasePrivileges>,
-    open: Option<Obstacle>,
+    schema_warning: Option<Obstacle>,
 ) -> String {
     let mut notes: Vec<String> = Vec::new();
     if role.has_own_privileges {
@@ -178,17 +179,17 @@ pub(super) fn notes(
             identifier(&role.name)
         ));
     }
-    notes.extend(open.map(|open| open.message));
+    notes.extend(schema_warning.map(|warning| warning.message));
     if let Some(privileges) = privileges {
-        let unshared = match access {
+        let missing = match access {
             Access::ReadOnly => &privileges.readers,
             Access::ReadWrite => &privileges.writers,
         };
         let group = identifier(&ownership.group(access).name);
-        notes.extend(unshared.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)));
-        notes.extend(unshared_kinds(&unshared.future_kinds, access, &ownership.owner.name, &group));
+        notes.extend(missing.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)));
+        notes.extend(unshared_kinds(&missing.future_kinds, access, &ownership.owner.name, &group));
     }
-    // A statement must not be cut. The last note appears once there is room.
+    // Drop whole notes to fit the limit, because truncating the text could cut an SQL statement that the user will copy.
     while notes.len() > 1 && notes.join(" ").len() > MAX_MESSAGE_BYTES {
         notes.pop();
     }

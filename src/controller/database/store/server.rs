@@ -223,8 +223,8 @@ impl Store {
             }
             Err(unusable) => server.record_failure(unusable, self.inspect_interval, now),
         };
-        // Pass the current epoch, so that `pause` always applies. Otherwise failed checks and inspections could trigger each
-        // other in a busy loop.
+        // Always wait for the whole `pause`, or failed database checks and inspections could trigger each other in a busy
+        // loop. `record` retries early if it is given an outdated epoch, so give it the current one.
         server.schedule.record(server.schedule.epoch(), pause, now);
         self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok())
     }

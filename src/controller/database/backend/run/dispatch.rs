@@ -119,8 +119,8 @@ impl<'a> Run<'a> {
         let result = self.worker().execute(action, connection, state).await;
         if matches!(result, Err(Stop::AwaitsLogins(..))) {
             self.awaits_logins = true;
-            // An action that disables a role waits for login attempts after its commit. SetPassword waits before its commit,
-            // so it has changed nothing yet.
+            // The action has stopped because clients are still in the middle of logging in. An action that disables a role
+            // stops after its commit, so it has succeeded. SetPassword stops before its commit, so it has changed nothing.
             if ends_login && !sets_password {
                 self.login = self.login.after(ActionOutcome::Succeeded);
             }
@@ -135,7 +135,8 @@ impl<'a> Run<'a> {
             self.login = self.login.after(outcome);
         }
         self.has_set_password |= sets_password && result.is_ok();
-        // A new password must reach the Secret soon, so do not wait for a session if the server is full.
+        // A new password must reach the Secret soon. So from now on, if the server refuses a session because it is full,
+        // release the connection and fail instead of waiting.
         if self.must_deliver() {
             connection.release_if_refused();
         }
