@@ -169,7 +169,7 @@ impl Graph {
             let state = match self.lease(&lease) {
                 Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => ClaimState::Held,
                 Some(lease) => match self.holder(lease) {
-                    // The Lease does not name its Database.
+                    // The Lease does not name its Database, so the holder cannot be looked up and may still exist.
                     None if lease.database.is_none() => ClaimState::Taken(Holder::Nameless),
                     // The Lease's Database no longer exists.
                     None => unless_reserved(ClaimState::Stale(lease.metadata.clone())),

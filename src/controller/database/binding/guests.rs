@@ -27,8 +27,10 @@ impl Graph {
     pub(crate) fn sharing(&self, database: &Database) -> Sharing {
         let role = &database.login_role;
         // The Tenants that share their database with this Database's Tenant, their guest.
-        let owners =
-            self.bound_tenant(database).into_iter().flat_map(|guest| self.owners_of(guest.metadata.key().1));
+        let owners = self
+            .bound_tenant(database)
+            .into_iter()
+            .flat_map(|guest| self.tenants_granting_to(guest.metadata.key().1));
         let received =
             owners.flat_map(|owner| &owner.status.grants).filter(|entry| entry.role.as_ref() == Some(role));
         Sharing {
@@ -54,7 +56,7 @@ impl Graph {
     }
 
     /// The Tenants whose spec or status has a grant to `guest`.
-    fn owners_of(&self, guest: ObjectName) -> impl Iterator<Item = &Tenant> {
+    fn tenants_granting_to(&self, guest: ObjectName) -> impl Iterator<Item = &Tenant> {
         self.tenants_by(Link::Guest(guest))
     }
 
@@ -75,7 +77,8 @@ impl Graph {
         let mut tenants: Vec<&Tenant> = Vec::new();
         match object {
             Object::Tenant(tenant) => {
-                tenants.extend(self.owners_of(tenant.metadata.key().1));
+                let (_, name) = tenant.metadata.key();
+                tenants.extend(self.tenants_granting_to(name));
                 tenants.extend(
                     tenant
                         .named_guests()
@@ -85,7 +88,7 @@ impl Graph {
             }
             Object::Database(database) => {
                 if let Some((namespace, name)) = database.named_tenant() {
-                    tenants.extend(self.owners_of(ObjectName::new(namespace, name)));
+                    tenants.extend(self.tenants_granting_to(ObjectName::new(namespace, name)));
                 }
                 for role in &database.status.guest_roles {
                     let guests = self.databases_by(Link::claim(&database.instance, ClaimKind::Role, role));
@@ -94,8 +97,8 @@ impl Graph {
             }
             Object::Instance(_) | Object::Lease(_) => {}
         }
-        let databases = tenants.iter().flat_map(|tenant| self.carrying(&tenant.metadata.uid));
-        databases
+        let their_databases = tenants.iter().flat_map(|tenant| self.carrying(&tenant.metadata.uid));
+        their_databases
             .map(|database| database.metadata.key())
             .chain(tenants.iter().map(|tenant| tenant.metadata.key()))
             .collect()

@@ -35,12 +35,15 @@ impl Graph {
     /// If `tenant` is already bound to `database`, then `database` must also hold both Leases that reserve its database and
     /// role names. Otherwise this returns false, and an administrator must resolve the conflict.
     pub(super) fn is_superseded(&self, database: &Database, tenant: &Tenant) -> bool {
-        let holds_claims = || self.leases_of(database).count() >= CLAIMS;
+        let original_exists = || {
+            self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|other| other.is_kept_for(tenant))
+        };
+        let holds_both_leases = || self.leases_of(database).count() >= CLAIMS;
         database.is_made_for(&tenant.metadata.uid)
             && database.reason() == Some(DatabaseReason::Conflict)
             && !database.has_provisioning_record()
-            && (!tenant.records(database) || holds_claims())
-            && self.databases_by(Link::Tenant(tenant.metadata.key().1)).any(|kept| kept.is_kept_for(tenant))
+            && (!tenant.records(database) || holds_both_leases())
+            && original_exists()
     }
 
     /// Whether the status of `tenant` was restored from a backup of its predecessor: it names a Database that is kept for a

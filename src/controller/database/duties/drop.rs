@@ -48,23 +48,26 @@ impl Database {
             && conditions.any(|found| found.type_ == DROP_STARTED || blocked.contains(&found.reason.as_str()))
     }
 
-    fn has_recorded_drop(&self) -> bool {
+    fn has_drop_started_condition(&self) -> bool {
         self.status.conditions.iter().any(|condition| condition.type_ == DROP_STARTED)
     }
 }
 
 /// Decides the next step of dropping a database. For a deleted Database, the first change on the server comes only after a
 /// search for another Database with the same data, and after the start is recorded in the status.
+///
+/// A drop can also undo a CREATE DATABASE during which the Database was deleted. That needs no reclaim policy, search or
+/// record.
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
-    // The only other cause is undoing a CREATE DATABASE during which the Database was deleted. That needs no reclaim
-    // policy, but must not drop a database that has replaced the new one.
-    let is_requested = cause != DropCause::Deletion || database.is_to_be_dropped() || database.is_abandoned;
-    let is_replaced = cause != DropCause::Deletion
+    let undoes_creation = cause != DropCause::Deletion;
+    // An abandoned drop passes this check only so that its progress is reported below.
+    let is_requested = undoes_creation || database.is_to_be_dropped() || database.is_abandoned;
+    let is_new_database_replaced = undoes_creation
         && [&server.ownership.database, &server.ownership.renamed_database]
             .iter()
             .any(|entry| entry.attribution == Attribution::Undecided(UndecidedReason::Recreated));
-    if !is_requested || is_replaced {
+    if !is_requested || is_new_database_replaced {
         return blocked_by_conflict(
             "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
                 .to_owned(),
@@ -79,7 +82,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
         return State::Done;
     }
     // The Database that this new, empty database was made for is gone, so there is nothing to write the start to.
-    if cause != DropCause::Deletion {
+    if undoes_creation {
         return next;
     }
     // The annotation `abandon` stops the drop. Only report how far it got.
@@ -95,7 +98,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
             Some(DropVerdict::Allowed) => {}
         }
     }
-    if matches!(next, State::Runnable(_)) && !database.has_recorded_drop() {
+    if matches!(next, State::Runnable(_)) && !database.has_drop_started_condition() {
         return State::Runnable(Action::StartDrop);
     }
     next
@@ -114,14 +117,15 @@ fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
     }
     let step = next_drop(server.ownership);
     if step == DropAction::Done {
-        // The database and its login roles are gone. Drop the group roles for guests, and then run `Drop(Done)`, which
-        // deletes the stored credential. An abandoned drop runs no actions, so there it is enough that none is stored.
+        // The database and its login roles are gone. Only the guests' group roles and the stored credential may be left.
         if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
             return State::Runnable(Action::DropGroup(*access));
         }
+        let delete_credential = Action::Drop(DropAction::Done);
+        // The caller discards the actions of an abandoned drop, so that drop is done if no credential is stored.
         let is_credential_gone = server.results.safeguards.is_credential_removed()
             || (database.is_abandoned && matches!(server.stored, Ok(None)));
-        return if is_credential_gone { State::Done } else { State::Runnable(Action::Drop(step)) };
+        return if is_credential_gone { State::Done } else { State::Runnable(delete_credential) };
     }
     if step == DropAction::CloseLogins {
         return State::Runnable(Action::Drop(step));
@@ -130,7 +134,8 @@ fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
     if !server.results.safeguards.has_ended_access() {
         return State::Runnable(Action::EndSessions);
     }
-    // A renamed role would no longer be recognized as a guest.
+    // The drop renames the owner role. If that role still had access to another Tenant's database, it would no longer be
+    // recognized as a guest there.
     if let Some(cause) = server.results.failure(Duty::EndGrants) {
         let message = format!("The grants must end first. {}", cause.message());
         return State::Blocked(Cause::Failed(DatabaseReason::DropBlocked, message));
@@ -196,15 +201,17 @@ pub enum DropAction {
 /// Objects that are not ours are ignored, so a newer database that reuses the names is never dropped.
 pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
     let Ownership { database, owner, twin, renamed_database, renamed_owner, identity, .. } = ownership;
+    let awaits_rename = owner.is_ours();
+    // Until the rename, no `renamed_*` object exists and the twin waits, so the three drops are skipped.
     if ownership.has_open_login() {
         DropAction::CloseLogins
     } else if renamed_database.is_ours() {
         DropAction::DropDatabase
-    } else if twin.is_ours() && !owner.is_ours() {
+    } else if twin.is_ours() && !awaits_rename {
         DropAction::DropTwin
     } else if renamed_owner.is_ours() {
         DropAction::DropRole
-    } else if owner.is_ours() {
+    } else if awaits_rename {
         let with_database = database.is_ours();
         // The OIDs are checked again before the rename commits. 0 stands for no database.
         let database_oid = if with_database { identity.database_oid } else { 0 };

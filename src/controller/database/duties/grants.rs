@@ -85,8 +85,7 @@ pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     }
 }
 
-/// Decides the next step in giving guest Tenants access: inspect the database's privileges, grant privileges to the reader
-/// and writer group roles, and then add the guests' roles to those groups.
+/// Decides the next step in giving guest Tenants access. It is blocked until the Tenant that owns the database is ready.
 pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let ownership = server.ownership;
     let results = &server.results.grants;
@@ -99,13 +98,19 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
         return State::Done;
     }
     let is_tenant_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
-    if cluster.scope != Scope::Provision
-        || !is_tenant_valid
-        || !ownership.database.is_ours()
-        || !server.results.has_logged_in
-    {
+    let is_owner_ready = cluster.scope == Scope::Provision
+        && is_tenant_valid
+        && ownership.database.is_ours()
+        && server.results.has_logged_in;
+    if !is_owner_ready {
         return blocked(GrantReason::OwnerNotReady);
     }
+    plan_admission(comparison, results)
+}
+
+/// The next step once the owner is ready: upgrade existing guests, read the database's privileges, grant privileges to the
+/// reader and writer group roles, and then add the new guests to those groups.
+fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
     // A GRANT can succeed without effect, so each is tried once per backend call and otherwise reported as pending.
     let is_untried = |guests: &[Membership]| guests.iter().any(|guest| !results.admitted.contains(guest));
     // Upgrade read-only guests to read-write first. They can connect already, so this need not wait for the privileges to
@@ -121,7 +126,7 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
         return blocked(obstacle);
     }
     if !comparison.is_prepared() {
-        return plan_group_privileges(comparison, &server.results.grants);
+        return plan_group_privileges(comparison, results);
     }
     let guests = comparison.to_admit();
     if is_untried(&guests) {
@@ -135,6 +140,8 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
 
 /// Decides the next step in granting table privileges to the reader and writer group roles. A comment on each group records
 /// that this is done ("prepared"), so that privileges which the owner revokes later are not granted again.
+///
+/// Called only if a group lacks that record, or the groups have no privileges at all.
 fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> State {
     let ownership = comparison.ownership;
     let was_prepared = ownership.prepared_groups() > 0;
@@ -142,8 +149,10 @@ fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> 
     if was_prepared && comparison.catalog.has_privileges {
         return run(GrantAction::MarkGroups { is_prepared: true });
     }
-    // An outdated record must go before the privileges return, or a crash in between would look like completion.
-    if was_prepared || ownership.groups().any(|group| group.found.is_none()) {
+    // `MarkGroups` creates missing groups, and here also clears the record of groups that have lost all privileges. If that
+    // record stayed, a crash after the first batch of tables would leave the groups looking fully prepared.
+    let is_group_missing = ownership.groups().any(|group| group.found.is_none());
+    if was_prepared || is_group_missing {
         return run(GrantAction::MarkGroups { is_prepared: false });
     }
     // Each `Prepare` handles one batch of tables. The limit lets the Database's other duties run in between.

@@ -58,10 +58,13 @@ impl Database {
     /// old password again.
     pub(crate) fn needs_revocation(&self, tenant: Option<&Tenant>) -> bool {
         let is_inherited = match self.status.former_password.as_deref() {
-            Some(word) => word != REVOKED,
-            // Older versions of Covenant did not write `formerPassword`. Assume a change of team if there was an earlier Tenant,
-            // unless it had the current Tenant's namespace and name. Only in that case is `former_tenant_uid` set.
-            None => self.status.last_release.is_some() && self.former_tenant_uid().is_none(),
+            Some(password_state) => password_state != REVOKED,
+            // Older versions of Covenant did not write `formerPassword`. Infer a change of team from the Tenants' names.
+            None => {
+                let had_earlier_tenant = self.status.last_release.is_some();
+                let had_same_namespace_and_name = self.former_tenant_uid().is_some();
+                had_earlier_tenant && !had_same_namespace_and_name
+            }
         };
         is_inherited && tenant.is_none_or(|tenant| tenant.status.answered().revoke.is_none())
     }

@@ -77,11 +77,15 @@ pub(super) async fn begin_as_member<'a>(
 
 /// Finds the `roles` of which the admin role is no longer a member, and builds the GRANT that restores each membership.
 async fn lost_memberships(client: &Client, roles: &[&str]) -> Result<Vec<LostMembership>, PgError> {
-    let prefix = marker("");
-    let parameters: [(&(dyn ToSql + Sync), Type); 2] = [(&roles, Type::TEXT_ARRAY), (&prefix, Type::TEXT)];
+    let comment_prefix = marker("");
+    let parameters: [(&(dyn ToSql + Sync), Type); 2] =
+        [(&roles, Type::TEXT_ARRAY), (&comment_prefix, Type::TEXT)];
     let mut lost = Vec::new();
     for row in client.query_typed(closing::LOST_MEMBERSHIPS, &parameters).await? {
-        let grant = statements::grant_role(row.try_get(0)?, row.try_get(1)?, true);
+        let role: &str = row.try_get(0)?;
+        let admin_role: &str = row.try_get(1)?;
+        let with_admin_option = true;
+        let grant = statements::grant_role(role, admin_role, with_admin_option);
         lost.push(LostMembership { grant, has_foreign_group: row.try_get(2)? });
     }
     Ok(lost)

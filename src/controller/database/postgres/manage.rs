@@ -49,11 +49,13 @@ impl Session {
             self.check_server(&client, identity).await?;
             let transaction = client.transaction().await?;
             for (name, inspected) in roles {
-                let before = query_catalog(&transaction, "", name, uid).await?.role;
+                let no_database = "";
+                // Read the comment before it is overwritten.
+                let before = query_catalog(&transaction, no_database, name, uid).await?.role;
                 let marker = replaced_marker(inspected.comment.as_deref(), uid);
-                // This locks the role, so its OID cannot change after the second look.
+                // Writing the comment locks the role, so the OID that is read next stays valid until the commit.
                 transaction.batch_execute(&statements::set_marker(name, &marker)).await?;
-                let after = query_catalog(&transaction, "", name, uid).await?.role;
+                let after = query_catalog(&transaction, no_database, name, uid).await?.role;
                 if before.is_none_or(|role| role.comment != inspected.comment)
                     || after.is_none_or(|role| role.oid != inspected.oid)
                 {

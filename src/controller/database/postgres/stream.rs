@@ -28,7 +28,7 @@ use crate::controller::database::server::Endpoint;
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 
 /// The length of the header of an authentication request: `R`, a length and a code.
-const AUTHENTICATION_REQUEST: usize = 9;
+const AUTHENTICATION_HEADER_LEN: usize = 9;
 
 /// The connect timeout for each address of a host except the last.
 const PER_ADDRESS: Duration = Duration::from_secs(2);
@@ -119,9 +119,11 @@ impl Stream {
     }
 
     /// Fails if the server's first message requests cleartext authentication or none. `bytes` is the data that was just
-    /// read.
+    /// read. The message may arrive in pieces, so its header is collected in `answer`.
+    ///
+    /// Also records in `has_asked_for_password` whether the message is an authentication request of any kind.
     fn check_authentication_request(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let missing = AUTHENTICATION_REQUEST.saturating_sub(self.answer.len());
+        let missing = AUTHENTICATION_HEADER_LEN.saturating_sub(self.answer.len());
         if missing == 0 {
             return Ok(());
         }

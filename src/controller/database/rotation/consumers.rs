@@ -30,12 +30,12 @@ impl Consumer {
         // Pods in a list response have no `kind`, which `WorkloadFacts` needs.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
         let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
-        // For each container, its references to `secret`.
-        let mut taken: Vec<Vec<Taken<'_>>> = spec.taken().map(|(_, taken)| taken).collect();
-        for taken in &mut taken {
-            taken.retain(|taken| taken.shows(secret));
+        let mut references_by_container: Vec<Vec<Taken<'_>>> =
+            spec.taken().map(|(_, references)| references).collect();
+        for references in &mut references_by_container {
+            references.retain(|reference| reference.shows(secret));
         }
-        if taken.iter().all(Vec::is_empty) {
+        if references_by_container.iter().all(Vec::is_empty) {
             return None;
         }
         let metadata = pod.get("metadata");
@@ -45,7 +45,8 @@ impl Consumer {
             created_at: time(metadata, "creationTimestamp").unwrap_or_default(),
             restarted_for: time(raw::object(metadata, "annotations"), names::SECRET_CHANGED_ANNOTATION),
             is_finished: matches!(raw::text(pod.get("status"), "phase"), Some("Succeeded" | "Failed")),
-            lacks_username: !terminating && taken.iter().any(|keys| lacks_username(keys, delivery)),
+            lacks_username: !terminating
+                && references_by_container.iter().any(|references| lacks_username(references, delivery)),
         })
     }
 

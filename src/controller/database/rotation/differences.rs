@@ -198,15 +198,16 @@ impl Logins<'_> {
         Difference { name, by_administrator: vec![statement], needs_superuser, ..Difference::default() }
     }
 
-    /// The role attributes that differ between the two roles, each with its fix. A value is copied from the current role if
-    /// that has one, and otherwise to it.
+    /// The role attributes that differ between the two roles, each with its fix. The fix copies the current role's value to
+    /// the next role. If only the next role has a value, that is copied to the current role.
     fn attribute_differences(&self) -> impl Iterator<Item = Difference> {
         // `value` returns the SQL that follows the attribute's name, or `None` if the role lacks the attribute.
         let attribute = |name: &str, value: fn(&RoleSettings) -> Option<String>| {
             let (value, target) = match (value(self.current), value(self.next)) {
                 (current, next) if current == next => return None,
                 (Some(current), _) => (current, self.next),
-                (None, next) => (next?, self.current),
+                (None, Some(next)) => (next, self.current),
+                (None, None) => return None,
             };
             let statement = format!("{} {name}{value}", self.alter_role_prefix(target, false));
             Some(Difference {

@@ -143,8 +143,8 @@ impl BindingState {
             None
         };
         Self {
-            // A Database that the Tenant did not create belongs to the Tenant only once the binding has finished. Until then,
-            // deleting the Tenant retains the data, even with the policy Delete.
+            // If the binding certainly never finished, the Tenant owns only a Database that was created for it. Any other
+            // Database keeps its data, even with the policy Delete.
             is_owner: is_unambiguous && (!is_incomplete || database.is_made_for(uid)),
             completed,
         }

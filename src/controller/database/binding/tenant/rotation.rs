@@ -48,12 +48,15 @@ fn find_delivered_database<'a>(planner: &Planner<'a>) -> Option<&'a Database> {
 pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
     let tenant = planner.tenant;
     let Some(database) = find_delivered_database(planner) else { return false };
-    // The Database has completed a request whose password has not reached the Secret.
-    let is_behind = database.status.answered().is_pending(&tenant.status.answered_of_database());
+    let requests_done_on_server = database.status.answered();
+    let requests_in_secret = tenant.status.answered_of_database();
+    let is_secret_behind = requests_done_on_server.is_pending(&requests_in_secret);
+    let is_instance_trusted =
+        || stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound).is_continue();
     planner.context.delivery == Delivery::Due
-        && (tenant.awaits_revocation() || is_behind)
+        && (tenant.awaits_revocation() || is_secret_behind)
         && tenant.fault.is_none()
-        && stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound).is_continue()
+        && is_instance_trusted()
 }
 
 /// Adds the progress of the `rotate` and `revoke` requests to a status that is about to be written. It records which
@@ -105,7 +108,8 @@ fn pending_change(
     if database.is_some_and(Database::is_import) {
         return None;
     }
-    let pending = planner.tenant.pending_requests().unanswered(&status.answered());
+    let pending_in_stored_status = planner.tenant.pending_requests();
+    let pending = pending_in_stored_status.unanswered(&status.answered());
     let has_had_secret = status.binding.is_some();
     if pending.revoke.is_none() {
         // Report a rotation only if a problem of the Tenant holds it up.
@@ -116,7 +120,8 @@ fn pending_change(
         return None;
     }
     if !has_had_secret {
-        // The annotation may be an old request, and the Tenant may have no right to the database yet.
+        // A Tenant that was restored without its status may still have the annotation of a finished revocation. Until its
+        // Secret is delivered, say only that the revocation cannot be confirmed.
         return Some(PendingChange::new(RevocationPending, NOT_CONFIRMED.to_owned()));
     }
     Some(match &planner.context.observation {

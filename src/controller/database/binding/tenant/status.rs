@@ -22,13 +22,17 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         return Step::Act(Act::Deliver);
     }
     let step = match verdicts.ready() {
-        Some(verdict) => report_verdict(planner, database, &evaluate::mark_as_last_seen(planner, verdict)),
+        Some(verdict) => {
+            // An earlier failure that the last check could not test again is reworded to "When last seen, ...".
+            let verdict = evaluate::mark_as_last_seen(planner, verdict);
+            report_verdict(planner, database, &verdict)
+        }
         None => report_unknown(planner, database),
     };
     // `Unknown` with `fits_spec` means that the Secret was read, and only its password and endpoint could not be compared.
     let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.evidence.fits_spec;
-    let awaits_password = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested)
-        && evaluate::is_password_replaced(planner, database);
+    let may_be_outdated = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested);
+    let awaits_password = may_be_outdated && evaluate::is_password_replaced(planner, database);
     if has_failed_to_read || awaits_password { step.or_wait() } else { step }
 }
 
@@ -102,13 +106,15 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     let fields = bound_fields(planner, database);
     let failure = match &planner.context.observation {
         Observation::Unreachable { message } => {
-            Some((evaluate::explain_unverified(planner, database).0, message))
+            let (reason, _) = evaluate::explain_unverified(planner, database);
+            Some((reason, message))
         }
         Observation::Failed { message, .. } => Some((TenantReason::ProvisioningFailed, message)),
         _ => None,
     };
-    let was_delivered = matches!(tenant.phase(), Some(TenantPhase::Ready | TenantPhase::Provisioning));
-    if !was_delivered && let Some((reason, cause)) = failure {
+    // In the phase Provisioning, only an extension or the access to a shared database is missing.
+    let has_working_secret = matches!(tenant.phase(), Some(TenantPhase::Ready | TenantPhase::Provisioning));
+    if !has_working_secret && let Some((reason, cause)) = failure {
         let ready = Ready::no(reason, texts::not_verified(cause));
         return planner.report(StepName::ReportStatus, TenantPhase::Bound, fields, ready);
     }
