@@ -74,11 +74,11 @@ rules! {
     ContractKeyName = "contract/key-name", [Webhook, Controller], "Each name in requiredKeys and rotation.ignoreKeys is a valid Secret key.";
     ContractNonEmptyMaxLength = "contract/non-empty-max-length", [Webhook, Controller], "maxLength is 0 only if nonEmpty is false.";
     ContractLengthBounds = "contract/length-bounds", [Webhook, Controller], "minLength is not above maxLength.";
-    ContractPattern = "contract/pattern", [Webhook, Controller], "pattern and forbiddenPattern are Go regular expressions within the limits of the API version.";
+    ContractPattern = "contract/pattern", [Webhook, Controller], "pattern and forbiddenPattern are Go regular expressions that do not exceed the size limits of this API version.";
     ContractMinValidity = "contract/min-validity", [Webhook, Controller], "minValidity is a Go duration from zero to ten years, and is not combined with the format JSON or URI.";
     ContractEnvNameGrammar = "contract/env-name-grammar", [Webhook, Controller], "envName is a portable environment variable name.";
     ContractEnvNameUnique = "contract/env-name-unique", [Webhook, Controller], "No two keys map to one environment variable.";
-    ContractNonPortableKey = "contract/non-portable-key", [Webhook], "If a workload has consumption EnvVars, a key whose name is not a portable environment variable name should have an envName (a warning).";
+    ContractNonPortableKey = "contract/non-portable-key", [Webhook], "If a workload has consumption EnvVars, a key whose name is not a portable environment variable name should have an envName. Omitting it causes a warning.";
     ContractExternalSecretName = "contract/external-secret-name", [Webhook, Controller], "externalSecretRef.name is a valid ExternalSecret name.";
     ContractExternalSecretVersion = "contract/external-secret-version", [Webhook, Controller], "externalSecretRef.apiVersion is one of the versions that the installation allows.";
     ContractWorkloadName = "contract/workload-name", [Webhook, Controller], "Each name in workloadRefs is a valid workload name.";
@@ -89,7 +89,7 @@ rules! {
     ContractRestartOnChange = "contract/restart-on-change", [Webhook, Controller], "rotation.restartOnChange may be true only if workloadRefs lists at least one workload that can be restarted.";
     ContractMaxAge = "contract/max-age", [Webhook, Controller], "rotation.maxAge is a Go duration above zero and at most ten years.";
     ContractRotatedAtAnnotation = "contract/rotated-at-annotation", [Webhook, Controller], "rotation.rotatedAtAnnotation is an annotation key with a prefix outside kubernetes.io and k8s.io, and requires rotation.maxAge.";
-    ContractPolicyConfig = "contract/policy-requires-config", [Webhook, Controller], "If spec.policy requires a check, the spec must also configure that check.";
+    ContractPolicyConfig = "contract/policy-requires-config", [Webhook, Controller], "If spec.policy requires a check, the spec must also say what to check, such as which ExternalSecret or workloads.";
 
     TenantSource = "tenant/one-source", [Cel, Webhook, Controller], "A Tenant has exactly one of provision and databaseRef.";
     TenantReservedName = "tenant/reserved-name", [Cel, Webhook, Controller], "A database or login role does not take a name that PostgreSQL or Covenant reserves.";
@@ -119,8 +119,8 @@ rules! {
 
     DatabaseInstanceImmutable = "database/instance-immutable", [Cel, Webhook], "A Database never moves to another Instance.";
     DatabaseFrozen = "database/frozen", [Cel, Webhook], "database, loginRole, source, locale, encoding and credentialRef are immutable once Covenant has seen the database on the server, or the Database has been bound to a Tenant.";
-    DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the Database is being deleted, or released from its deleted Tenant.";
-    DatabasePolicyDelete = "database/policy-delete", [Webhook], "Changing the reclaimPolicy of a bound Database to Delete gets a warning that names the Tenant and the database; in covenant check it is a note.";
+    DatabasePolicyFrozen = "database/policy-frozen", [Cel, Policy, Webhook], "reclaimPolicy is immutable while the Database is being deleted, and once the deletion of its Tenant has released it, until it is reopened.";
+    DatabasePolicyDelete = "database/policy-delete", [Webhook], "Changing the reclaimPolicy of a bound Database to Delete gets a warning that names the Tenant and the database whose data would be dropped. covenant check prints this warning as a note.";
     DatabaseBinding = "database/binding", [Cel, Policy, Webhook, Controller], "A Database can be bound only to a Tenant whose spec.databaseRef or spec.provision matches it. The Database's spec.tenantRef records the binding. That field can be removed, to let another Tenant bind the Database, only when the bound Tenant is gone.";
     DatabaseDuplicate = "database/duplicate", [Webhook, Controller], "No other Database or Tenant uses the same database or role name on the same Instance.";
     DatabaseDuplicateCredential = "database/duplicate-credential", [Webhook], "No two Databases have the same credentialRef.";
@@ -133,7 +133,7 @@ rules! {
     InstanceHostAddress = "instance/host-address", [Cel, Webhook, Controller], "endpoint.hostaddr is one IPv4 or IPv6 address, and is absent with addressPolicy Resolve.";
     InstanceDatabase = "instance/database", [Cel, Webhook, Controller], "endpoint.database has at most 63 bytes and no zero byte.";
     InstanceAdminCredential = "instance/admin-credential", [Cel, Webhook, Controller], "adminCredentialRef has a valid Secret name and valid Secret keys.";
-    InstanceConnectRole = "instance/connect-role", [Cel, Webhook, Controller], "connectRole is not the name public, which stands for all roles, and has at most 63 bytes and no zero byte.";
+    InstanceConnectRole = "instance/connect-role", [Cel, Webhook, Controller], "connectRole must not be public, which in PostgreSQL means all roles. The name has at most 63 bytes and no zero byte.";
     InstanceInsecureTransport = "instance/insecure-transport", [Webhook, Controller], "sslMode should verify the server's certificate; disable and require get a warning.";
 
     PodInjection = "pod/injection", [Webhook], "A Pod with the label secrets.codepop.tech/inject gets the environment variables of every SecretContract that its annotation lists. If they cannot be injected, the Pod is refused.";

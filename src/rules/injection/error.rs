@@ -99,21 +99,21 @@ impl Error {
             }
             Self::TooManyContracts => "merge contracts, or use secretKeyRef for some Secrets",
             Self::UnknownContract(_) => {
-                "create the contract in this namespace, set its spec.injection.mode to EnvVars, or correct the annotation"
+                "create the contract in this namespace, set its spec.injection.mode to EnvVars, or correct its name in the Pod annotation"
             }
             Self::InvalidContract { .. } => "correct the contract",
             Self::NoOwner(_) => {
-                "run it as a Job that the contract lists, or use secretKeyRef and remove the label"
+                "run it as a Job that the contract lists, or use secretKeyRef and remove the inject label"
             }
             Self::NotListed { kind, .. } => match kind.as_str() {
                 "Deployment" | "StatefulSet" | "DaemonSet" | "CronJob" => {
-                    "add the workload to spec.workloadRefs of the contract, or correct the annotation"
+                    "add the workload to spec.workloadRefs of the contract, or correct the contract's name in the Pod annotation"
                 }
                 "Job" => {
                     "add the Job or its CronJob to spec.workloadRefs of the contract; a Job that you create from a CronJob \
                      needs the name CRONJOB-NUMBER"
                 }
-                _ => "a contract cannot list this kind, so use secretKeyRef and remove the label",
+                _ => "a contract cannot list this kind, so use secretKeyRef and remove the inject label",
             },
             Self::NoContainer { .. } => {
                 "correct spec.workloadRefs[].containers of the contract, or the pod template"
@@ -200,7 +200,7 @@ impl fmt::Display for Error {
             }
             Self::InitContainer { contract, container } => write!(
                 out,
-                "has {} as an init container, and {} does not include those",
+                "has {} as an init container, and {} excludes init containers",
                 quote_bounded(container),
                 named(contract)
             ),

@@ -134,7 +134,7 @@ fn all_errors_are_reported_together() {
         "names SecretContract \"a\", which does not exist or does not have injection turned on",
         "names SecretContract \"b\", which is invalid (spec.requiredKeys[0].envName: Invalid value: \"9\"",
         "has no container \"ap\", which SecretContract \"c\" lists",
-        "has \"migrate\" as an init container, and SecretContract \"c\" does not include those",
+        "has \"migrate\" as an init container, and SecretContract \"c\" excludes init containers",
         "names SecretContract \"shop/d\", which does not exist",
     ];
     assert_eq!(errors.len(), starts.len(), "{errors:?}");

@@ -12,13 +12,13 @@ use crate::rules::id::RuleId;
 const HOOKS: [(&str, &str, &str); 2] = [
     (
         "argocd.argoproj.io/hook",
-        "Argo CD deletes a hook to run it again, which releases the database, or drops it with reclaimPolicy Delete",
-        "remove the annotation, and run a migration as a Sync hook in a later sync wave",
+        "Argo CD deletes a hook to rerun it, which releases the database, or drops it with reclaimPolicy Delete",
+        "remove the annotation; run schema migrations as later-wave Sync hooks",
     ),
     (
         "helm.sh/hook",
-        "Helm deletes a hook to run it again, which releases the database, or drops it with reclaimPolicy Delete",
-        "remove the annotation, and run a migration as a plain Job or a post-install and post-upgrade hook",
+        "Helm deletes a hook to rerun it, which releases the database, or drops it with reclaimPolicy Delete",
+        "remove the annotation, and run any schema migration as a plain Job",
     ),
 ];
 

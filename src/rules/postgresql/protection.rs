@@ -60,7 +60,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         "the PostgreSQLTenant that spec.tenantRef names".to_owned()
     } else {
         format!(
-            "every PostgreSQLTenant that records it (kubectl get {} -A --field-selector {RECORD}={uid})",
+            "every PostgreSQLTenant that is bound to it (kubectl get {} -A --field-selector {RECORD}={uid})",
             Kind::PostgreSQLTenant.resource()
         )
     };

@@ -245,12 +245,12 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
         return None;
     }
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
-        "before another tenant binds, change it on the server and in the secret that spec.credentialRef names"
+        "before another tenant binds, change the password on the server and in the secret that spec.credentialRef names"
     } else {
-        "use covenant revoke before another tenant binds, unless you have done so"
+        "before another tenant binds, use covenant revoke to replace the password, unless you already have"
     };
     let text = Message::new(
-        "re-opening does not replace the password, so the former tenant may still log in",
+        "removing this field is allowed, but keeps the password, so the former tenant may still log in",
         remedy,
     );
     let finding = Finding::invalid(

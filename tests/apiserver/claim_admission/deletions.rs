@@ -125,7 +125,7 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     );
     let text = bound_text("legacy").replace(
         "the PostgreSQLTenant that spec.tenantRef names",
-        &format!("every PostgreSQLTenant that records it ({found})"),
+        &format!("every PostgreSQLTenant that is bound to it ({found})"),
     );
     assert_eq!(printed, text);
     let arguments: Vec<&str> = found.split(' ').skip(1).chain(["-o", "name"]).collect();

@@ -317,7 +317,7 @@ fn secret_is_found_through_its_producer() {
     let certificate = "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: shop}\nspec:";
     for (maker, spec, code, expected) in [
         (external, "{target: {name: web}, data: [{secretKey: user}]}", 1, "\"password\" is missing"),
-        (external, "{target: {name: web}, dataFrom: [{}]}", 0, "is made by ExternalSecret \"shop\""),
+        (external, "{target: {name: web}, dataFrom: [{}]}", 0, "is managed by ExternalSecret \"shop\""),
         (certificate, "{secretName: web}", 1, "\"password\" is missing"),
     ] {
         let run = check_input(&["-"], &format!("{web}---\n{maker} {spec}\n"));

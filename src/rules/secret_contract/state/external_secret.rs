@@ -125,8 +125,7 @@ fn not_ready(name: &str, producer: &ExternalSecretFacts) -> Option<Verdict> {
         "ExternalSecret \"{name}\" does not say yet whether it is ready: it has no Ready condition that is True or False, \
          as is normal in a manifest"
     );
-    let remedy =
-        "once it is applied, the External Secrets Operator writes its status; check that it is running";
+    let remedy = "if it is already applied, check that the External Secrets Operator, which writes its status, is running";
     Some(Verdict::unknown(ContractReason::Pending, message).advising(remedy))
 }
 
@@ -202,13 +201,13 @@ fn not_owned(
                 "Covenant cannot tell whether Secret \"{secret_name}\" belongs to ExternalSecret \"{name}\": the \
                  ExternalSecret in the input has no metadata.uid"
             );
-            let remedy = "pass both objects as exported from the cluster";
+            let remedy = "export the ExternalSecret and the Secret from the cluster, and check those files";
             Some(Verdict::unknown(ContractReason::NotInInput, message).advising(remedy))
         }
         (false, _) => {
             let message = format!(
                 "Secret \"{secret_name}\" is not owned by ExternalSecret \"{name}\", whose creationPolicy is Owner: \
-                 something else made it"
+                 something else created the Secret"
             );
             Some(Verdict::no(ContractReason::NotOwned, message))
         }

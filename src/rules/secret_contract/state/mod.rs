@@ -345,7 +345,7 @@ impl Report {
         let summary = errors.iter().map(|finding| finding.line()).collect::<Vec<_>>().join("; ");
         let later = errors.iter().all(|finding| is_of_a_later_version(finding));
         let (ready, rest) = if later {
-            let rest = "Not evaluated: this version does not support all of the spec";
+            let rest = "Not evaluated: this version of Covenant does not support all of the spec";
             (Verdict::unknown(ContractReason::NotSupported, summary), rest)
         } else {
             let rest = "Not evaluated: the spec is invalid";

@@ -37,7 +37,7 @@ pub(super) fn awaiting_sync(facts: &ContractFacts) -> Option<Verdict> {
     if !facts.may_release_sync {
         return None;
     }
-    let summary = "The ExternalSecret cannot sync now, but may once this contract is applied: Covenant refuses syncs \
+    let summary = "The ExternalSecret cannot sync now, but might once this contract is applied: Covenant refuses syncs \
         that break the contract's rules, and this manifest changes those rules";
     let remedy = "apply the contract; after the next sync, covenant status shows the result";
     Some(Verdict::unknown(ContractReason::Pending, summary).advising(remedy))
@@ -48,9 +48,9 @@ fn advice_for_missing(contract: &EffectiveContract<'_>, facts: &ContractFacts) -
     if let Some(name) = &facts.generated_name {
         format!("kustomize has named it {}, so the contract must refer to that name", quote_bounded(name))
     } else if facts.deleted_by.is_some() {
-        "use the Secret's new name in the contract and its workloads too, or keep the old one".to_owned()
+        "use the Secret's new name in the contract and its workloads too, or keep the old name".to_owned()
     } else if let Some(maker) = &facts.made_by {
-        format!("{maker} is expected to make it: apply that, and check its status")
+        format!("{maker} is expected to make it: apply that object, and check its status")
     } else if let Some(producer) = contract.external_secret.and_then(|reference| reference.name) {
         format!("ExternalSecret \"{producer}\" is expected to make it: see the condition ExternalSecretReady")
     } else {
@@ -105,10 +105,13 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return verdict;
     }
     let name = contract.secret_name.unwrap_or_default();
-    let made = format!("made by {} of the input", facts.made_by.as_deref().unwrap_or("an ExternalSecret"));
+    let made = format!(
+        "managed by {} in the checked manifests",
+        facts.made_by.as_deref().unwrap_or("an ExternalSecret")
+    );
     let Some((keys, _)) = future_keys(facts) else {
         if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
-            let summary = format!("Secret \"{name}\" is {made}, which does not list its keys");
+            let summary = format!("Secret \"{name}\" is {made}. That object does not list the Secret's keys");
             return Verdict::unknown(ContractReason::NotInInput, summary)
                 .advising("apply that object, then use --server to check the Secret in your cluster");
         }
@@ -120,25 +123,28 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         && contract.keys.iter().any(|key| key.required && key.name == Some("ca.crt"))
     {
         let summary = format!(
-            "Secret \"{name}\" is {made}. It has no \"ca.crt\" in the cluster, and cert-manager writes that key only \
+            "Secret \"{name}\" is {made}. The Secret has no \"ca.crt\" in the cluster, and cert-manager writes that key only \
              if the issuer returns a CA certificate"
         );
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("use an issuer that returns a CA certificate, or do not require the key");
     }
     if has_all && facts.may_keep_old_keys && matches!(secret, Lookup::NotInInput) {
-        let summary = format!("Secret \"{name}\" is {made}, which syncs only once and may not write it");
-        return Verdict::unknown(ContractReason::NotInInput, summary).advising("values are not checked");
+        let summary = format!(
+            "Secret \"{name}\" is {made}. That object syncs only once, so it might never write this Secret"
+        );
+        return Verdict::unknown(ContractReason::NotInInput, summary)
+            .advising("values are not checked; after you apply the manifests, check that the Secret exists");
     }
     if has_all && facts.may_keep_old_keys {
         let summary = format!(
-            "Secret \"{name}\" is {made}, which does not update it. The Secret cannot be read, and may lack a key \
-             that was added after its creation"
+            "Secret \"{name}\" is {made}. That object does not update an existing Secret, so keys that were \
+             added to it later might be missing. The Secret cannot be read to find out"
         );
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("check with an account that may get the Secret");
     }
-    let keys = if has_all { "and include every required key" } else { "nothing more" };
+    let keys = if has_all { "and include every required key" } else { "but not their values" };
     let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(
         ContractReason::NotInInput,

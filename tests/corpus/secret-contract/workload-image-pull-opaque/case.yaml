@@ -23,7 +23,7 @@ facts:
 expect:
   conditions:
     KeysValid: True RulesSatisfied
-    WorkloadsConfigured: {is: False ReferenceMissing, says: ['ignores the type "Opaque"']}
+    WorkloadsConfigured: {is: False ReferenceMissing, says: ['ignores pull Secrets of the type "Opaque"']}
     Ready: False ReferenceMissing
   workloadFindings:
   - {kind: Deployment, name: web, container: "", reason: NotAPullSecret}

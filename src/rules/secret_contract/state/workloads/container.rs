@@ -51,7 +51,9 @@ pub(super) fn evaluate(
     }
     if !uncertain.is_empty() {
         let keys = listed(uncertain.into_iter(), message::NAMES);
-        evaluated.notes.push(format!("a later source that Covenant does not read may replace {keys}"));
+        evaluated.notes.push(format!(
+            "a later source in envFrom or a volume, which Covenant does not read, might override {keys}"
+        ));
     }
     if consumption != Consumption::EnvVars && files.has_sub_path() {
         evaluated.notes.push("files mounted with subPath do not change while the pod runs".to_owned());

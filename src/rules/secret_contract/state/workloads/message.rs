@@ -19,7 +19,7 @@ const SENTENCES: usize = 3;
 /// The message for a required key that does not reach the container.
 pub(super) fn missing(ways: &Ways<'_>) -> String {
     let problem = match (ways.consumption, ways.env_name.map(quote_bounded)) {
-        (Consumption::Volume, _) => "is not in any file that it mounts".to_owned(),
+        (Consumption::Volume, _) => "is not in any file that the container mounts".to_owned(),
         (Consumption::EnvVars, Some(name)) => format!("does not reach environment variable {name}"),
         (Consumption::EnvVars, None) => "reaches no environment variable".to_owned(),
         (_, Some(name)) => {

@@ -20,8 +20,9 @@ pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Findi
     }
     if let Some(type_) = declared.type_.filter(|type_| !SecretFacts::PULL_TYPES.contains(type_)) {
         let type_ = quote_bounded(type_);
-        let error =
-            format!("cannot pull images with Secret \"{secret}\": the kubelet ignores the type {type_}");
+        let error = format!(
+            "cannot pull images with Secret \"{secret}\": the kubelet ignores pull Secrets of the type {type_}"
+        );
         findings.push(((None, NotAPullSecret, error), NotAPullSecret.next_step()));
     }
     findings

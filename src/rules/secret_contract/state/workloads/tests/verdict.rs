@@ -176,7 +176,8 @@ fn messages_say_what_and_where_and_what_to_do() {
             json!({}),
             app(&json!({"envFrom": [all(), others()]})),
             "Deployment \"web\" references every required key of Secret \"web\" in each selected container. Note: \
-             Deployment \"web\", container \"app\": a later source that Covenant does not read may replace \"K\"."
+             Deployment \"web\", container \"app\": a later source in envFrom or a volume, which Covenant does not \
+             read, might override \"K\"."
                 .to_owned(),
         ),
     ] {
@@ -208,7 +209,10 @@ fn near_misses_are_named() {
         ),
         (near(volume(twice), mount("readOnly", "")), "something else in volume \"v\" has its path"),
     ] {
-        assert!(message.contains(&format!("is not in any file that it mounts ({expected}); ")), "{message}");
+        assert!(
+            message.contains(&format!("is not in any file that the container mounts ({expected}); ")),
+            "{message}"
+        );
     }
 }
 
