@@ -92,7 +92,7 @@ fn a_contract_that_is_not_in_the_input_is_no_error_unless_the_input_is_complete(
         covenant(&["check", "-o", "json"], &[&input])
             .contains(r#"SecretContract \"mail\" is not part of the input"#)
     );
-    assert!(covenant(&["scan"], &[&input]).contains("SecretContract \"mail\", which is not known"));
+    assert!(covenant(&["scan"], &[&input]).contains("SecretContract \"mail\", which the scan has not found"));
     assert!(covenant(&["scan", "--complete"], &[&input]).contains("so its Pods are refused"));
 }
 

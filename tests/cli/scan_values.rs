@@ -127,7 +127,11 @@ fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() 
     let spec = &yaml::documents(&run.out).next().unwrap().root.ok().unwrap().value["spec"];
     assert_eq!(spec["requiredKeys"], json!([{"name": "password"}, {"name": "user"}]));
     assert_eq!(spec["policy"], json!({"requireWorkloadReference": true}));
-    assert!(run.err.contains("no policy.requirePlausibleValues, because \"password\""), "{}", run.err);
+    assert!(
+        run.err.contains("no policy.requirePlausibleValues, because the current value of \"password\""),
+        "{}",
+        run.err
+    );
     assert!(check_input(&["-q", "-"], &(text(&objects) + &run.out)).out.contains("1 Ready"));
 
     let run = scan(&["--contracts"], &[objects[0].clone(), web(taking("cache", &["user"]))]);
@@ -175,7 +179,7 @@ fn input_that_states_its_namespace_only_in_part_gets_the_flag_as_advice() {
     let objects = [mail, web(taking("mail", &["token"]))];
     for flags in [&[][..], &["--complete"]] {
         let out = scan(flags, &objects).out;
-        assert!(out.contains("pass -n shop"), "{out}");
+        assert!(out.contains("scan again with -n shop"), "{out}");
     }
     assert_eq!(found(&["--complete", "-n", "shop"], &objects), "");
 }

@@ -24,7 +24,7 @@ pub fn is_in_chart(file: &Path) -> bool {
 pub fn template_note(file: &Path) -> Option<Message> {
     let chart = chart_of(file)?;
     Some(Message {
-        summary: format!("templates of the chart {chart} are not checked by themselves").into(),
+        summary: format!("templates of the chart {chart} cannot be checked until they are rendered").into(),
         remedy: format!("check what Helm builds: helm template {chart} | covenant check -").into(),
     })
 }

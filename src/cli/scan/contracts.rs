@@ -48,7 +48,8 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
             Manifest { api_version: &api_version, kind: kind.as_str(), metadata, spec: &contract.spec };
         if !contract.implausible_keys.is_empty() {
             tell(format!(
-                "contract {} has no policy.requirePlausibleValues, because {} would fail it now; correct the value, then add the policy",
+                "contract {} has no policy.requirePlausibleValues, because the current value of {} would \
+                 fail that check; correct the value, then add the policy",
                 quote_bounded(&contract.name.name),
                 first_of(contract.implausible_keys.iter().map(|key| quote_bounded(key)), 6),
             ));

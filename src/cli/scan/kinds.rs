@@ -47,9 +47,9 @@ impl Unread {
             return None;
         }
         let permission = if scans_all_namespaces {
-            "ask for the permission, or scan one namespace with -n"
+            "ask a cluster administrator for the permission, or scan one namespace with -n"
         } else {
-            "ask for the permission"
+            "ask a cluster administrator for the permission"
         };
         let causes = [
             (&self.forbidden, "you may not list", permission),

@@ -265,7 +265,7 @@ fn reference(
     match report.workload_findings.first() {
         Some(finding) => Err(format!("it would fail the contract now ({})", finding.reason.as_str())),
         None if is_admitted(&name, &spec) => Ok(reference),
-        None => Err("its name or its containers are not valid in a contract".to_owned()),
+        None => Err("a contract would not accept that workload's name or its list of containers".to_owned()),
     }
 }
 

@@ -37,7 +37,7 @@ fn a_deleted_values_file_breaks_the_release_unless_git_ignores_it() {
     repository.git(&["rm", "-q", "web/prod.yaml"]);
     repository.scan(BASE).assert(1, &["error RootBroken apps/web.yaml:9"]);
     repository.file(".gitignore", "prod.yaml\n");
-    repository.scan(BASE).assert(0, &[]).assert_note("these values are not in the repository");
+    repository.scan(BASE).assert(0, &[]).assert_note("these Helm values are not in the repository");
 }
 
 #[test]

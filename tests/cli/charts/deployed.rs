@@ -91,7 +91,7 @@ spec:
     let report = repository.scan(&[]);
     report
         .assert(0, &["warning KeyNotMade cluster/web.yaml:7"])
-        .assert_note("web.yaml:8: these values are not in");
+        .assert_note("web.yaml:8: these Helm values are not in");
 }
 
 /// A HelmRelease of the chart `web`. `chart` is added to `spec.chart.spec`, and `more` to `spec`.

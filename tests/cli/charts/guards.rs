@@ -43,7 +43,7 @@ fn names_and_versions_are_never_flags() {
     repository.trap("run.sh");
     let flag = format!("--post-renderer={}", repository.path("run.sh").display());
     repository.deploy(&format!("{{releaseName: '{flag}'}}"));
-    repository.scan(&[]).assert(0, &[]).assert_note("the name of the release is not valid");
+    repository.scan(&[]).assert(0, &[]).assert_note("the name of the Helm release is not valid");
     repository.deploy(&format!("{{apiVersions: ['{flag}'], namespace: '{flag}'}}"));
     repository.scan(&[]);
     repository.deploy(&format!("{{kubeVersion: '{flag}'}}"));
@@ -96,7 +96,7 @@ fn dependencies_and_values_come_only_from_the_content_of_the_repository() {
         let report = repository.scan(&[]);
         report
             .assert_note("\"part\" is not in the repository")
-            .assert_note("these values are not in the repository");
+            .assert_note("these Helm values are not in the repository");
     }
 }
 
@@ -118,7 +118,7 @@ fn nothing_is_fetched_and_no_plugin_runs() {
     let plugins = repository.path("../outside/plugins");
     let run = repository.run_with(&["scan", ".", "--helm"], &[("HELM_PLUGINS", plugins.to_str().unwrap())]);
     assert!(run.code == 0 && run.out.contains("1 Pod template"), "{}", run.out);
-    assert!(run.out.contains("these values are not in the repository"), "{}", run.out);
+    assert!(run.out.contains("these Helm values are not in the repository"), "{}", run.out);
     server.assert_no_request();
     repository.assert_no_trap_ran();
 }

@@ -25,8 +25,10 @@ pub const INDICATOR: Message = Message::new(
     "in braces or brackets, kubectl cannot parse a value with a ? or a leading colon",
     "put the value in quotes",
 );
-pub const UNQUOTED: Message =
-    Message::new("a brace or bracket in a value is read as YAML", "put the value in single quotes");
+pub const UNQUOTED: Message = Message::new(
+    "a brace or bracket in an unquoted value is read as YAML syntax, not as text",
+    "put the value in single quotes",
+);
 pub const INDENTATION: Message = Message::new("the indentation does not match any line above", "");
 pub const QUOTES: Message = Message::new(
     "a quoted string is not closed, or contains an invalid escape",
@@ -43,7 +45,7 @@ pub const COMMENT: Message =
     Message::new("JSON has no comments", "remove them, or begin them with # as in YAML");
 pub const TRAILING_COMMA: Message = Message::new("JSON allows no comma before } or ]", "remove the comma");
 pub const NOT_JSON: Message = Message::new(
-    "kubectl reads a file that begins with several JSON objects as JSON, and this is not JSON",
+    "the file begins with several JSON objects, so kubectl reads all of it as JSON, but this part is not JSON",
     "write a line of --- before each object",
 );
 pub const YAML_LIKE_JSON: Message = Message::new(
@@ -58,7 +60,7 @@ pub const CHARACTER: Message = Message::new("a character here is not allowed, or
 pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark appears inside the text", "remove it");
 pub const TEMPLATE: Message = Message::new(
     "a template ({{…}}, {%…%} or ${…}) is not filled in",
-    "put the value in quotes to keep it, or render it with helm template or envsubst",
+    "put the value in quotes to keep it as literal text, or render the file with helm template or envsubst",
 );
 pub const MERGE_CONFLICT: Message =
     Message::new("a merge conflict (<<<<<<<) is not resolved", "keep one side of the conflict");

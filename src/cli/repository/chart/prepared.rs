@@ -17,7 +17,7 @@ use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind};
 
 const INVALID_NAME: Message = Message::new(
-    "the name of the release is not valid",
+    "the name of the Helm release is not valid",
     "use at most 53 lower-case letters, digits, '-' and '.'",
 );
 

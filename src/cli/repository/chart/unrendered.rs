@@ -51,7 +51,9 @@ pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &
     let mut unconsumed = values.with_entries([]);
     for Absent { dependency, path } in absent {
         let name = quote_bounded(&dependency.name);
-        let summary = format!("the dependency {name} is not in the repository, so only its values are read");
+        let summary = format!(
+            "the dependency {name} is not in the repository, so only its values are read, and its templates are not checked"
+        );
         build.report(
             ProblemKind::Dependency,
             &dependency.entry,

@@ -12,11 +12,14 @@ use crate::cli::repository::problem::{PATH_MISSING, Problem, ProblemKind};
 use crate::cli::repository::segments::joined_lexically;
 
 const NOT_IN_REPOSITORY: Message =
-    Message::new("these values are not in the repository, so they are left out", "");
-const ENCRYPTED: Message = Message::new("these values are encrypted, so they are left out", "");
+    Message::new("these Helm values are not in the repository, so the chart is checked without them", "");
+const ENCRYPTED: Message =
+    Message::new("these Helm values are encrypted, so the chart is checked without them", "");
 const NO_MAP: Message = Message::new("the values of a chart must be a map", "");
-const NO_NAME: Message =
-    Message::new("the name of this value is not valid", "write it as for helm --set, such as env[0].name");
+const NO_NAME: Message = Message::new(
+    "the name of this Helm value is not valid",
+    "write it as for helm --set, such as env[0].name",
+);
 
 /// The values that a release overrides.
 pub struct Overrides {

@@ -11,7 +11,10 @@ use crate::cli::repository::kustomize::Build;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{NOT_CHECKED_OUT, Problem, ProblemKind};
 
-const OTHER_REPOSITORY: Message = Message::new("this path is not in the repository, or is not known yet", "");
+const OTHER_REPOSITORY: Message = Message::new(
+    "this path is not in the repository, or depends on something that Covenant cannot evaluate",
+    "",
+);
 
 /// The steps of reading a deployer that Flux and Argo CD have in common.
 pub struct Reader<'r, 'a> {

@@ -22,7 +22,10 @@ use crate::cli::repository::resource::Resource;
 use crate::rules::scan::roots::DEFAULT_RELEASE;
 
 const KIND: &str = "HelmChartInflationGenerator";
-const CHART: Message = Message::new("a Helm chart that is not in the repository is not rendered", "");
+const CHART: Message = Message::new(
+    "a Helm chart that is not in the repository is not rendered, so its objects are not checked",
+    "",
+);
 const PLUGIN: Message = Message::new("a generator plugin is not run", "");
 
 impl Builder<'_> {

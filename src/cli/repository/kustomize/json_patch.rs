@@ -7,9 +7,13 @@ use super::build::{Steps, Stop, check_size};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
 
-const NO_PATH: Message = Message::new("the path of this operation does not exist", "");
+const NO_PATH: Message =
+    Message::new("the path of this JSON patch operation does not exist in the target object", "");
 const TEST_FAILED: Message = Message::new("this test operation fails", "");
-const INVALID: Message = Message::new("an operation needs a known op and a path that begins with /", "");
+const INVALID: Message = Message::new(
+    "a JSON patch operation needs a valid op, such as add or replace, and a path that begins with /",
+    "",
+);
 
 const ANNOTATIONS: [&str; 2] = ["metadata", "annotations"];
 

@@ -13,7 +13,8 @@ use crate::cli::repository::problem::{ProblemKind, message};
 use crate::cli::repository::resource::Resource;
 
 const NO_PATCH: Message = Message::new("a patch needs either path or patch", "");
-const INVALID_TARGET: Message = Message::new("the target has an invalid regular expression or selector", "");
+const INVALID_TARGET: Message =
+    Message::new("the target of this patch has an invalid regular expression or selector", "");
 const NO_TARGET: Message =
     Message::new("a JSON patch needs a target", "add one with the kind and name of the object");
 const SEVERAL_PATCHES: Message =

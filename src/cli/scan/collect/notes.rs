@@ -54,7 +54,11 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
     }
     if let Some(names) = named(Outcome::NotReadable) {
         let text = format!("you may not read {names}");
-        notes.push(note(ScanReason::NotReadable, &text, "ask for the permission to get Secrets"));
+        notes.push(note(
+            ScanReason::NotReadable,
+            &text,
+            "ask a cluster administrator for permission to get Secrets",
+        ));
     }
     notes
 }

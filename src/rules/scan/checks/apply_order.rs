@@ -155,7 +155,7 @@ impl<'a> Pair<'a> {
             )
         } else {
             format!(
-                "make {} {later}, or give it a separate Secret that is a hook with a lower {rank}",
+                "make {} {later}, or give it a separate Secret, and make that Secret a hook with a lower {rank}",
                 self.user
             )
         };
@@ -166,10 +166,11 @@ impl<'a> Pair<'a> {
         let maker = &self.maker.object;
         let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
         let summary = format!(
-            "{} needs {}, but {what} is a hook that is deleted on success. Pods cannot start after that",
+            "{} needs {}, but {what} is a hook that is deleted on success. Once the Secret is gone, new Pods cannot start",
             self.user, row.secret
         );
-        let remedy = "remove that hook-delete-policy, or use a separate Secret that is not a hook";
+        let remedy =
+            "remove the hook's hook-delete-policy annotation, or use a separate Secret that is not a hook";
         Finding::warning(ScanReason::MakerDeleted, self.user, summary, remedy)
     }
 }

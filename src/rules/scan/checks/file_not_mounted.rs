@@ -63,7 +63,8 @@ pub(super) fn unmounted_volumes(
         })?;
         let secret = SecretName::new(&workload.namespace, &source.name);
         let summary = format!(
-            "in {workload}, no container mounts the volume {} of {secret}, but {origin} has a path with the volume's name",
+            "in {workload}, no container mounts the volume {} of {secret}, but {origin} seems to need it: \
+             its path contains the volume's name",
             quote_bounded(&volume.name)
         );
         let remedy = "add the volume to the container's volumeMounts";

@@ -31,8 +31,8 @@ pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
     };
     let Some(remedy) = remedy_for_force(object, handling, by) else { return Vec::new() };
     let summary = format!(
-        "{reference} is applied with force, so any invalid edit deletes it, and the invalid manifest cannot recreate \
-         it. {effect}"
+        "{reference} is applied with force, so if an edit is refused as invalid, the GitOps tool deletes \
+         the object and then fails to recreate it. {effect}"
     );
     vec![Finding { secret, ..Finding::warning(ScanReason::AppliedWithForce, reference, summary, &remedy) }]
 }

@@ -85,7 +85,9 @@ fn remedy_for_keys(
         row.makers.iter().filter_map(|maker| facts.definitions.replaced_keys.get(&maker.object.id));
     let overruled = row.ineffective.iter().find(|maker| maker.keys.as_ref().is_some_and(has_one));
     if replaced.any(has_one) {
-        "a template replaces the keys of spec.data: set spec.target.template.mergePolicy to Merge, or list them in the template".to_owned()
+        "a template replaces the keys of spec.data: set spec.target.template.mergePolicy to Merge, or list \
+         those keys in the template"
+            .to_owned()
     } else if let Some((overruled, winner)) = overruled.zip(row.makers.first()) {
         let overruled = &overruled.object;
         let winner = &winner.object;

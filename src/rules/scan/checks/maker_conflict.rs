@@ -63,7 +63,8 @@ pub(super) fn across_roots(scope: &Scope<'_>) -> Vec<Finding> {
         let summary = format!(
             "{own} writes {secret}, and so does {other} of {other_root}, which is deployed to the same cluster"
         );
-        let remedy = "their keys are not merged: give each its own name and Secret, or remove one of them";
+        let remedy = "their keys are not merged: give the two objects different names and different \
+                      Secrets, or remove one of them";
         Finding::warning(ScanReason::MakerConflict, own, summary, remedy)
             .about(secret, None)
             .related_to(Some(other))
@@ -92,7 +93,8 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
             None => return None,
         };
         let summary = format!("{} cannot deliver {secret}, because {cause}", tenant.object);
-        let remedy = "give the Tenant another spec.secretName, or save what you need of the other Secret and remove it";
+        let remedy = "give the Tenant another spec.secretName, or save any values that you need from the \
+                      other Secret and then remove that Secret";
         let finding = Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy);
         Some(finding.about(&secret, None).related_to(other))
     };

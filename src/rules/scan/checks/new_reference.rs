@@ -27,7 +27,7 @@ pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Ve
                     row.secret
                 );
                 let remedy = format!(
-                    "the key {} of that Secret is already in use: did you mean that?",
+                    "the key {} of that Secret was already in use before your change: did you mean that?",
                     quote_bounded(redact::key(meant))
                 );
                 let finding = Finding::warning(ScanReason::KeyNotMade, &user.object, summary, &remedy);

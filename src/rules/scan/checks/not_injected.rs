@@ -65,9 +65,10 @@ fn not_injected(workload: &ObjectRef, error: &Error) -> Finding {
 fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {
     let name = quote_bounded(name);
     let summary = format!(
-        "{workload} names SecretContract {name}, which is not known, so its variables are not checked"
+        "{workload} names SecretContract {name}, which the scan has not found, so the variables that it \
+         injects are not checked"
     );
-    let remedy = "add the contract to the input, or use --server to look it up in your cluster, which needs permission to \
-        list contracts";
+    let remedy = "add the contract to the scanned manifests, or use --server to look it up in your cluster, \
+        which needs permission to list contracts";
     Finding::note(ScanReason::ContractUnknown, workload, summary, remedy)
 }

@@ -28,7 +28,9 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_clust
         if !row.lacks(&key) || is_reported {
             return None;
         }
-        format!("the API server refuses a Secret of that type without the key \"{key}\"")
+        format!(
+            "that Secret is invalid: the API server refuses a Secret of type {type_} without the key \"{key}\""
+        )
     } else {
         format!("the kubelet ignores the type {}", quote_bounded(type_))
     };

@@ -40,7 +40,7 @@ fn finding(
         return None;
     }
     let summary = format!(
-        "{user} needs ConfigMap {}, which is not in the input, and nothing uses {secret}, which has the same name",
+        "{user} needs ConfigMap {}, which is not in the scanned manifests. {secret} has the same name, and nothing uses it",
         quote_bounded(redact::name(&secret.name))
     );
     let remedy = "if you meant the Secret, use secretRef, secretKeyRef, or a volume with secret.secretName";

@@ -22,7 +22,7 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
             containers.into_iter().find(|container| delivery.gives_only_password(keys_of(*container)))?;
         let summary = format!(
             "container {} of {} takes the password from {} without the user name, and each password rotation of \
-             {tenant} changes both",
+             {tenant} changes both the password and the user name",
             quote_bounded(container),
             user.object,
             row.secret

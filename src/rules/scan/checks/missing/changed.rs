@@ -38,11 +38,14 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
             && row.is_served_by(maker.keys.as_ref(), maker.type_.as_deref())
     })?;
     let made = if maker.secret == row.secret.name {
-        format!("it in namespace {}", quote_bounded(&maker.target().namespace))
+        format!("a Secret of this name in namespace {}", quote_bounded(&maker.target().namespace))
     } else {
         quote_bounded(redact::name(&maker.secret))
     };
-    let remedy = format!("the new {} makes {made}, and nothing uses that: did you mean that?", maker.object);
+    let remedy = format!(
+        "the new {} makes {made}, and nothing uses that Secret: did you mean that one?",
+        maker.object
+    );
     Some(Explanation::new(ScanReason::SimilarSecret, remedy).related_to(&maker.object))
 }
 
@@ -50,7 +53,9 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
 pub(super) fn mistyped_name(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
     let change = scope.change.filter(|change| is_new_name(change, scope.root, row.secret))?;
     let meant = quote_bounded(redact::name(change.spellings.meant_name(scope.root, row.secret)?));
-    let remedy = format!("the name is new, and the namespace already has {meant}: did you mean that?");
+    let remedy = format!(
+        "your change introduces this name, and the namespace already has {meant}: did you mean that?"
+    );
     Some(Explanation::new(ScanReason::SimilarSecret, remedy))
 }
 

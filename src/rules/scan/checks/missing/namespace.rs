@@ -24,7 +24,7 @@ pub(super) fn assumed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation
     let namespace = stated.first().filter(|it| stated.len() == 1 && dns_label(it).is_empty())?;
     let unplaced = if user.has_namespace { &maker.object } else { &user.object };
     let remedy = format!(
-        "{unplaced} states no namespace; if it is applied to {namespace}, pass -n {}",
+        "{unplaced} states no namespace; if you apply it to namespace {namespace}, scan again with -n {}",
         shell::quote(namespace)
     );
     let opening = format!("nothing in namespace {} makes", quote_bounded(&row.secret.namespace));

@@ -30,12 +30,14 @@ pub(super) fn why_not_made(facts: &Facts, maker: &Maker) -> String {
             return format!("{object} should make it, but reports a failure: {cause}");
         }
         if facts.cluster.failed_makers.contains(&object.id) {
-            return format!("{object} has failed in the cluster, and the input does not change it: {cause}");
+            return format!(
+                "{object} has failed in the cluster, and the scanned manifests do not change it: {cause}"
+            );
         }
     }
     match maker.role {
         Role::Merges => {
-            format!("{object} only writes into a Secret that exists; let it create the Secret")
+            format!("{object} only writes into a Secret that exists; configure it to create the Secret")
         }
         Role::WhileMounted => {
             format!(

@@ -99,8 +99,8 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
     let made = maker.map_or_else(|| "the cluster has".to_owned(), |maker| format!("{} makes", maker.object));
     if meant.namespace == secret.namespace && without_hash(&meant.name) == Some(&secret.name) {
         format!(
-            "it is generated as {}, and kustomize adds the hash only in fields that it knows: check the position of this \
-             field, or set disableNameSuffixHash",
+            "it is generated as {}, but kustomize did not add the hash suffix to this reference, because it \
+             only updates fields that it knows: check that this field is in the right place, or set disableNameSuffixHash",
             quote_bounded(redact::name(&meant.name))
         )
     } else if meant.namespace == secret.namespace {
@@ -110,7 +110,7 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
         format!("{made} {}, {users}: did you mean that?", quote_bounded(redact::name(name)))
     } else {
         format!(
-            "{made} it in namespace {}, where nothing uses it: did you mean that?",
+            "{made} it in namespace {}, where nothing uses it: did you mean that namespace?",
             quote_bounded(&meant.namespace)
         )
     }
