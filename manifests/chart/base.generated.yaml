@@ -205,8 +205,8 @@ crds/postgresqldatabases.yaml: |
           description: >-
             A database on a PostgreSQLInstance with its one login role, managed by the
             platform. It belongs to no namespace and is bound to at most one PostgreSQLTenant.
-            Covenant creates one for a Tenant that asks for a new database; an administrator
-            creates one to import an existing database.
+            Covenant creates one for a Tenant that asks for a new database; a resource
+            administrator creates one to import an existing database.
           properties:
             spec:
               description: >-
@@ -241,8 +241,8 @@ crds/postgresqldatabases.yaml: |
                       - message: must not begin or end with '/', nor hold an empty segment, '.' or '..'
                         rule: self.split('/').all(segment, !(segment in ['', '.', '..']))
                       - message: >-
-                          must not hold '%', '?', '#', a backslash or a control character: it is written
-                          as it is, without escapes
+                          must not hold '%', '?', '#', a backslash or a control character, because the
+                          value is used without escaping
                         rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                     path:
                       description: >-
@@ -256,12 +256,12 @@ crds/postgresqldatabases.yaml: |
                       - message: must not begin or end with '/', nor hold an empty segment, '.' or '..'
                         rule: self.split('/').all(segment, !(segment in ['', '.', '..']))
                       - message: >-
-                          must not hold '%', '?', '#', a backslash or a control character: it is written
-                          as it is, without escapes
+                          must not hold '%', '?', '#', a backslash or a control character, because the
+                          value is used without escaping
                         rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                       - message: >-
-                          must be the path inside the mount as people write it, without the store's own
-                          'data/' or 'metadata/' in front
+                          must be the path inside the mount, without the 'data/' or 'metadata/' prefix of
+                          the OpenBao or Vault API
                         rule: "!self.matches('^(data|metadata)(/|$)')"
                   required:
                   - mount
@@ -288,8 +288,8 @@ crds/postgresqldatabases.yaml: |
                       '_').replace('.', '_') + '\'' : '')
                     rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                   - message: >-
-                      must not be a database that the server has for itself: 'postgres', 'template0',
-                      'template1'
+                      must not be one of the built-in databases of PostgreSQL: 'postgres',
+                      'template0', 'template1'
                     rule: "!(self in ['postgres', 'template0', 'template1'])"
                 encoding:
                   description: >-
@@ -391,8 +391,8 @@ crds/postgresqldatabases.yaml: |
                       '_').replace('.', '_') + '\'' : '')
                     rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                   - message: >-
-                      must not be a role name that PostgreSQL keeps for itself: 'none', 'public', or
-                      one that begins with 'pg_'
+                      must not be a role name that PostgreSQL reserves: 'none', 'public', or one that
+                      begins with 'pg_'
                     rule: "!(self.startsWith('pg_') || self in ['none', 'public'])"
                 reclaimPolicy:
                   default: Retain
@@ -515,7 +515,7 @@ crds/postgresqldatabases.yaml: |
                   (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
                   has(oldSelf.value().connectionLimit))
               - fieldPath: .tenantRef
-                message: may be set where there is none and removed as a whole, but never changed
+                message: may be added or removed as a whole, but never changed
                 reason: FieldValueForbidden
                 rule: >-
                   !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
@@ -624,8 +624,9 @@ crds/postgresqldatabases.yaml: |
                 handBackPending:
                   description: >-
                     True while Covenant is giving the database of a deleted Tenant to a new Tenant
-                    of the same name. An administrator requests this with the `hand-back` annotation.
-                    Covenant clears this field after verifying the database for the new Tenant.
+                    of the same name. A resource administrator requests this with the `hand-back`
+                    annotation. Covenant clears this field after verifying the database for the new
+                    Tenant.
                   type: boolean
                 hasGrants:
                   description: >-
@@ -662,7 +663,7 @@ crds/postgresqldatabases.yaml: |
                 lastRelease:
                   description: >-
                     Records the deletion of the database's previous Tenant. Covenant moves
-                    `status.release` here when an administrator lets another Tenant have the database.
+                    `status.release` here when a resource administrator lets another Tenant have the database.
                   properties:
                     completed:
                       description: >-
@@ -703,8 +704,9 @@ crds/postgresqldatabases.yaml: |
                   description: >-
                     True if Covenant has disabled a working login, and must enable it again later.
                     This happens when a password is revoked while the credential store is failing, so
-                    that no new password can be saved. A login that an administrator disabled stays
-                    disabled. Covenant clears this field when the new password is verified.
+                    that no new password can be saved. A login that an administrator of the
+                    PostgreSQL server disabled stays disabled. Covenant clears this field when the new
+                    password is verified.
                   type: boolean
                 observedGeneration:
                   description: >-
@@ -738,8 +740,8 @@ crds/postgresqldatabases.yaml: |
                 release:
                   description: >-
                     Records that the database's Tenant was deleted. Covenant sets this field when
-                    it begins to release the database. The field stays until an administrator lets
-                    another Tenant have the database.
+                    it begins to release the database. The field stays until a resource administrator
+                    lets another Tenant have the database.
                   properties:
                     completed:
                       description: >-
@@ -822,8 +824,8 @@ crds/postgresqldatabases.yaml: |
           x-kubernetes-validations:
           - fieldPath: .spec.database
             message: >-
-              cannot be changed once the database was observed on its server or bound; create
-              a new PostgreSQLDatabase for another database
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant; create a new PostgreSQLDatabase for another database
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -831,7 +833,9 @@ crds/postgresqldatabases.yaml: |
               has(oldSelf.spec.database) && (!has(self.spec.database) || self.spec.database ==
               oldSelf.spec.database))
           - fieldPath: .spec.loginRole
-            message: cannot be changed once the database was observed on its server or bound
+            message: >-
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -839,7 +843,9 @@ crds/postgresqldatabases.yaml: |
               == has(oldSelf.spec.loginRole) && (!has(self.spec.loginRole) ||
               self.spec.loginRole == oldSelf.spec.loginRole))
           - fieldPath: .spec.source
-            message: cannot be changed once the database was observed on its server or bound
+            message: >-
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -848,8 +854,8 @@ crds/postgresqldatabases.yaml: |
               oldSelf.spec.source))
           - fieldPath: .spec.credentialRef
             message: >-
-              cannot be changed once the database was observed on its server or bound; rotate
-              the credential in its place
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant; rotate the credential at its current location
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -857,7 +863,9 @@ crds/postgresqldatabases.yaml: |
               (has(self.spec.credentialRef) == has(oldSelf.spec.credentialRef) && (!has(self.spec.credentialRef) ||
               self.spec.credentialRef == oldSelf.spec.credentialRef))
           - fieldPath: .spec.locale
-            message: cannot be changed once the database was observed on its server or bound
+            message: >-
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -865,7 +873,9 @@ crds/postgresqldatabases.yaml: |
               has(oldSelf.spec.locale) && (!has(self.spec.locale) || self.spec.locale ==
               oldSelf.spec.locale))
           - fieldPath: .spec.encoding
-            message: cannot be changed once the database was observed on its server or bound
+            message: >-
+              cannot be changed once Covenant has seen the database on its server or bound it
+              to a Tenant
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -874,10 +884,10 @@ crds/postgresqldatabases.yaml: |
               oldSelf.spec.encoding))
           - fieldPath: .spec.reclaimPolicy
             message: >-
-              cannot be changed while the database is being released; once it is Released,
-              use covenant reopen first. To stop a drop, set the annotation abandon, which keeps
-              everything if set before DropStarted; see
-              docs/postgresql-change.md#undo-a-deletion
+              cannot be changed while the database is being released; to change it, wait
+              until the phase is Released and use covenant reopen first. To stop a drop, set the
+              annotation abandon, which keeps everything if set before the condition DropStarted
+              is True; see docs/postgresql-change.md#undo-a-deletion
             reason: FieldValueForbidden
             rule: >-
               (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)
@@ -934,9 +944,9 @@ crds/postgresqlinstances.yaml: |
       schema:
         openAPIV3Schema:
           description: >-
-            A PostgreSQL server that an administrator registers, so that teams can be given
-            databases on it. It cannot be deleted while a PostgreSQLDatabase or an unbound
-            PostgreSQLTenant refers to it.
+            A PostgreSQL server that a resource administrator registers, so that teams can
+            be given databases on it. It cannot be deleted while a PostgreSQLDatabase or an
+            unbound PostgreSQLTenant refers to it.
           properties:
             spec:
               description: >-
@@ -945,9 +955,9 @@ crds/postgresqlinstances.yaml: |
               properties:
                 adminCredentialRef:
                   description: >-
-                    The Secret with the administrator's credential, in the namespace of the
-                    Covenant controller. Required. The controller notices a change within a minute. While
-                    the Secret is missing, Ready is False.
+                    The Secret with the admin role's credentials, in the namespace of the Covenant
+                    controller. Required. The controller notices a change within a minute. While the
+                    Secret is missing, Ready is False.
                   properties:
                     caKey:
                       description: >-
@@ -1013,7 +1023,7 @@ crds/postgresqlinstances.yaml: |
                   type: string
                   x-kubernetes-validations:
                   - message: >-
-                      must name one role in at most 63 bytes, none of them zero; public would let
+                      must name one role (at most 63 bytes, no NUL); not public, which would let
                       every team into every database
                     rule: >-
                       size(bytes(self)) <= 63 && !self.contains('\u0000') && self.lowerAscii() !=
@@ -1061,7 +1071,7 @@ crds/postgresqlinstances.yaml: |
                       minLength: 1
                       type: string
                       x-kubernetes-validations:
-                      - message: must have at most 63 bytes, none of them zero
+                      - message: must have at most 63 bytes, and no NUL byte
                         rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                     host:
                       description: >-
@@ -1117,8 +1127,8 @@ crds/postgresqlinstances.yaml: |
                   x-kubernetes-validations:
                   - fieldPath: .host
                     message: >-
-                      must be a DNS name whose last label is not all digits; an address belongs in
-                      hostaddr, or needs addressPolicy Resolve
+                      must be a DNS name whose last label is not all digits; put an IP address in
+                      hostaddr, or set addressPolicy to Resolve
                     rule: >-
                       !has(self.host) || (isIP(self.host) ? self.?addressPolicy.orValue('') ==
                       'Resolve' : !self.host.matches('(^|[.])[0-9]+$'))
@@ -1483,8 +1493,8 @@ crds/postgresqltenants.yaml: |
                           '_').replace('.', '_') + '\'' : '')
                         rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                       - message: >-
-                          must not be a database that the server has for itself: 'postgres', 'template0',
-                          'template1'
+                          must not be one of the built-in databases of PostgreSQL: 'postgres',
+                          'template0', 'template1'
                         rule: "!(self in ['postgres', 'template0', 'template1'])"
                     encoding:
                       description: >-
@@ -1581,8 +1591,8 @@ crds/postgresqltenants.yaml: |
                           '_').replace('.', '_') + '\'' : '')
                         rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                       - message: >-
-                          must not be a role name that PostgreSQL keeps for itself: 'none', 'public', or
-                          one that begins with 'pg_'
+                          must not be a role name that PostgreSQL reserves: 'none', 'public', or one that
+                          begins with 'pg_'
                         rule: "!(self.startsWith('pg_') || self in ['none', 'public'])"
                   required:
                   - instanceRef
@@ -1604,17 +1614,17 @@ crds/postgresqltenants.yaml: |
                       type: string
                     maxOverlap:
                       description: >-
-                        Maximum time that the old login keeps working after the new one is written to
-                        the Secret. Covenant then disables the old login and ends its sessions, even if it
-                        is in use. A Go duration, at least minOverlap. Omitted: no limit.
+                        Maximum time that the old credentials keep working after the new ones are
+                        written to the Secret. Covenant then disables login for the old role and ends its
+                        sessions, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
                       maxLength: 64
                       minLength: 1
                       type: string
                     minOverlap:
                       description: >-
-                        Minimum time that the old login keeps working after the new one is written to
-                        the Secret. This protects clients that Covenant cannot detect. A Go duration from
-                        0s to 87600h. Omitted: 1h.
+                        Minimum time that the old credentials keep working after the new ones are
+                        written to the Secret. This protects clients that Covenant cannot detect. A Go
+                        duration from 0s to 87600h. Omitted: 1h.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -1919,12 +1929,12 @@ crds/postgresqltenants.yaml: |
           x-kubernetes-validations:
           - fieldPath: .spec.provision.database
             messageExpression: >-
-              'the default, the name of the Tenant, cannot be used; set a name that matches
+              'the name of the Tenant cannot serve as the default; set a name that matches
               ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
               (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
               self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') in
-              ['postgres', 'template0', 'template1']) ? '' : 'db_') + (size(self.metadata.name) >
-              58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
+              ['postgres', 'template0', 'template1']) ? '' : 'db_') + (size(self.metadata.name) > 58
+              ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
               '_').replace('.', '_') + '\''
             optionalOldSelf: true
             reason: FieldValueRequired
@@ -1936,13 +1946,13 @@ crds/postgresqltenants.yaml: |
               !oldSelf.value().?spec.?provision.?database.hasValue())
           - fieldPath: .spec.provision.loginRole
             messageExpression: >-
-              'the default, the name of the Tenant, cannot be used; set a name that matches
+              'the name of the Tenant cannot serve as the default; set a name that matches
               ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
               (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
               self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.',
-              '_').startsWith('pg_') || (size(self.metadata.name) > 58 ? self.metadata.name.substring(0,
-              58) : self.metadata.name).replace('-', '_').replace('.', '_') in ['none',
-              'public']) ? '' : 'role_') + (size(self.metadata.name) > 58 ?
+              '_').startsWith('pg_') || (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58)
+              : self.metadata.name).replace('-', '_').replace('.', '_') in ['none', 'public'])
+              ? '' : 'role_') + (size(self.metadata.name) > 58 ?
               self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') + '\''
             optionalOldSelf: true
             reason: FieldValueRequired
@@ -1955,8 +1965,8 @@ crds/postgresqltenants.yaml: |
           - fieldPath: .spec.provision.instanceRef.name
             message: >-
               must have at most 241 characters together with the name of the Tenant, because
-              the delivered object is named '<instance>-<tenant>-postgresql'; use a shorter
-              name for one of them
+              Covenant combines both into the object name '<instance>-<tenant>-postgresql'; use
+              a shorter name for one of them
             optionalOldSelf: true
             rule: >-
               size(self.?spec.?provision.?instanceRef.?name.orValue('')) +
@@ -1987,8 +1997,8 @@ crds/postgresqltenants.yaml: |
           - fieldPath: .spec.secretName
             message: >-
               cannot be changed once binding has begun: workloads would lose the Secret; a
-              new Tenant does not get the data, and deleting this one may drop it. To keep it,
-              see docs/postgresql-change.md#rename-its-secret
+              new Tenant does not get the data, and deleting this one may drop it. To keep the
+              data, see docs/postgresql-change.md#rename-its-secret
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -2257,10 +2267,10 @@ crds/secretcontracts.yaml: |
                     ignoreKeys:
                       description: >-
                         Keys whose change alone makes no Pod outdated, such as a hash that gets a new
-                        salt at each refresh: at most 256, without duplicates. They are still validated,
-                        can still block a restart, and count together with a new `revoked-at` annotation.
-                        Applies to PodsCurrent even without `restartOnChange`. Omitted or empty: no key
-                        is ignored.
+                        salt at each refresh: at most 256, without duplicates. These keys are still
+                        validated, and can still block a restart. Their change does count if the Secret's
+                        `revoked-at` annotation changes with it. Applies to PodsCurrent even without
+                        `restartOnChange`. Omitted or empty: no key is ignored.
                       items:
                         maxLength: 253
                         minLength: 1
@@ -2477,8 +2487,9 @@ crds/secretcontracts.yaml: |
                     addedKeys:
                       description: >-
                         The keys that were added to the Secret later: those of `envFromKeys`, and those
-                        that were reported missing. A volume that requires such a key dates from the
-                        key's time. Pods that started earlier never had it through `envFrom`.
+                        that were reported missing. A volume that requires such a key cannot have been
+                        mounted before the key was added. Pods that started earlier never received the key
+                        through `envFrom`.
                       items:
                         description: A change of one key of the Secret.
                         properties:
@@ -2508,8 +2519,8 @@ crds/secretcontracts.yaml: |
                       type: string
                     emptyKeys:
                       description: >-
-                        The covered keys whose empty value blocks no restart, because it is not new to
-                        the Pods. Absent if there are more than 256.
+                        The tracked keys that are empty but do not block a restart, because the empty
+                        value is not new to the Pods. Absent if there are more than 256.
                       items:
                         maxLength: 253
                         type: string
@@ -2532,8 +2543,8 @@ crds/secretcontracts.yaml: |
                       type: string
                     faults:
                       description: >-
-                        When each key of `faultyKeys` last changed. Only Pods from before that time are
-                        protected by a block.
+                        When each key of `faultyKeys` last changed. The key blocks a restart only while
+                        there are Pods that started before that time.
                       items:
                         description: A change of one key of the Secret.
                         properties:
@@ -2583,7 +2594,7 @@ crds/secretcontracts.yaml: |
                       maxLength: 128
                       type: string
                     ignoredKeys:
-                      description: The covered keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
+                      description: The tracked keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
                       items:
                         maxLength: 253
                         type: string
@@ -2781,20 +2792,20 @@ crds/secretcontracts.yaml: |
                         properties:
                           endTime:
                             description: >-
-                              When the block ends: `--restart-delay` after the repair. Absent until the fault
-                              is repaired.
+                              When the block ends: `--restart-delay` after the repair. Absent until the error
+                              is corrected.
                             format: date-time
                             type: string
                           message:
                             description: >-
-                              What would happen to new Pods, and how to correct it. Absent once the fault is
-                              repaired.
+                              What would happen to new Pods, and how to correct it. Absent once the error is
+                              corrected.
                             maxLength: 1024
                             type: string
                           preventsStart:
                             description: >-
-                              Whether new Pods could not start. Such a block holds back even the replacement
-                              of a revoked password.
+                              Whether new Pods could not start. If true, the restart is blocked even if it
+                              would replace a revoked password.
                             type: boolean
                         type: object
                       kind:
@@ -2870,14 +2881,14 @@ crds/secretcontracts.yaml: |
                         type: object
                       unblockedTime:
                         description: >-
-                          When the last block of the waiting restart ended. The wait for someone else's
-                          rollout counts from this time.
+                          When the pending restart stopped being blocked. If it waits for a rollout that
+                          Covenant did not start, that wait is measured from this time.
                         format: date-time
                         type: string
                       waitingSince:
                         description: >-
-                          The time of the first change whose restart has not begun. The waits of that
-                          restart count from this time.
+                          The time of the earliest change to the Secret for which no restart has begun
+                          yet. The restart's delays are measured from this time.
                         format: date-time
                         type: string
                     type: object
@@ -3054,8 +3065,8 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: critical
             annotations:
-              summary: No covenant-webhook is scraped.
-              description: New contracts and claims and changes of their spec are refused while no webhook answers, and so are Pods that ask for injection; other requests are not affected.
+              summary: Prometheus gets no metrics from any covenant-webhook Pod.
+              description: While no webhook answers, the API server refuses new contracts, Tenants, Databases and Instances, changes to their spec, and Pods that ask for injection. Other requests are not affected.
               runbook: docs/alerts.md#covenantwebhookabsent
 
           # Prometheus may notice a stopped webhook later than the controller does, so this does not wait for that alert to fire.
@@ -3093,7 +3104,7 @@ monitoring/prometheus-rule.yaml: |
               severity: critical
             annotations:
               summary: API servers do not trust the certificate of a covenant-webhook.
-              description: The caBundle of the registered configuration does not fit the certificate that this Pod serves.
+              description: The caBundle of the webhook configuration does not match the certificate that this Pod serves.
               runbook: docs/alerts.md#covenantcertificateuntrusted
 
           - alert: CovenantCertificateTrustUnknown
@@ -3102,7 +3113,7 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: A covenant-webhook cannot read its registered configuration.
+              summary: A covenant-webhook cannot read its ValidatingWebhookConfiguration.
               description: Whether API servers trust its certificate is not known.
               runbook: docs/alerts.md#covenantcertificatetrustunknown
 
@@ -3112,8 +3123,8 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: There is no webhook configuration, so that API servers do not ask Covenant.
-              description: Invalid contracts and claims are stored and reported by the controller alone.
+              summary: There is no webhook configuration, so API servers do not call covenant-webhook.
+              description: Invalid contracts, Tenants, Databases and Instances can be stored; the controller reports them only afterwards, in their status.
               runbook: docs/alerts.md#covenantwebhookunregistered
 
           # The shipped variants renew with a third of 90 days left. 0 stands for no certificate yet.
@@ -3124,7 +3135,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: The certificate of a covenant-webhook expires within two weeks.
-              description: It should have been renewed with a month left; when it expires, contracts and claims are refused.
+              description: It should have been renewed with a month left; when it expires, contracts, Tenants, Databases and Instances are refused.
               runbook: docs/alerts.md#covenantcertificateexpiring-covenantcertificateexpiressoon
 
           - alert: CovenantCertificateExpiresSoon
@@ -3134,7 +3145,7 @@ monitoring/prometheus-rule.yaml: |
               severity: critical
             annotations:
               summary: The certificate of a covenant-webhook expires within two days, or has expired.
-              description: When it expires, contracts and claims are refused.
+              description: When it expires, contracts, Tenants, Databases and Instances are refused.
               runbook: docs/alerts.md#covenantcertificateexpiring-covenantcertificateexpiressoon
 
           - alert: CovenantCertificateReloadFailing
@@ -3143,7 +3154,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: A covenant-webhook was given a certificate that it cannot use.
-              description: It keeps the one that it has; the log says what is wrong with the new one.
+              description: The webhook keeps its current certificate; its log says what is wrong with the new one.
               runbook: docs/alerts.md#covenantcertificatereloadfailing
 
           - alert: CovenantTLSHandshakesFailing
@@ -3165,7 +3176,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: covenant-webhook is overloaded and rejects requests.
-              description: API servers try again within the same request; some requests fail at their time limit.
+              description: API servers retry the call to the webhook, but some requests time out.
               runbook: docs/alerts.md#covenantwebhookshedding
 
           - alert: CovenantWebhookSlow
@@ -3208,7 +3219,7 @@ monitoring/prometheus-rule.yaml: |
               severity: critical
             annotations:
               summary: No covenant-controller is the leader.
-              description: No status is updated, nothing is bound or released, and no certificate is renewed.
+              description: No status is updated, no database is bound to a Tenant or released, and no certificate is renewed.
               runbook: docs/alerts.md#covenantcontrollerleaderless
 
           # Only the leader has the gauges below. Their alerts keep firing until a new leader has them, or until
@@ -3241,7 +3252,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: The webhook configuration was changed, and the controller has restored it.
-              description: The Event DriftCorrected of ValidatingWebhookConfiguration covenant says what it was.
+              description: The Event DriftCorrected of ValidatingWebhookConfiguration covenant lists the changed fields.
               runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
           - alert: CovenantWebhookConfigurationContested
@@ -3251,7 +3262,7 @@ monitoring/prometheus-rule.yaml: |
               severity: warning
             annotations:
               summary: Another client keeps overwriting the webhook configuration.
-              description: Most likely a GitOps tool that applies an overlay without the component manifests/gitops.
+              description: The most likely cause is a GitOps tool that applies an overlay without the component manifests/gitops.
               runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
           - alert: CovenantReconcileFailing
@@ -3277,7 +3288,7 @@ monitoring/prometheus-rule.yaml: |
               summary: The server of a PostgreSQLInstance is unreachable.
               description: >-
                 {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-                No database is created, changed or dropped on it, and applications may not reach theirs.
+                Covenant cannot create, change or drop databases on this server, and applications may be unable to connect.
               runbook: docs/alerts.md#covenantinstancedown
 
           # Covenant cannot tell a wrong password from a server that refuses everybody.
@@ -3290,10 +3301,10 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: critical
             annotations:
-              summary: A PostgreSQL server refuses the login of Covenant's administrator.
+              summary: A PostgreSQL server refuses the admin role, which Covenant logs in as.
               description: >-
                 {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-                Applications may be refused too, and their logins are not tested meanwhile.
+                Applications may be refused too, and Covenant does not test their credentials in the meantime.
               runbook: docs/alerts.md#covenantadminloginrefused
 
           # An Instance that is being deleted has another reason. Its Tenants then give one alert together.
@@ -3323,7 +3334,7 @@ monitoring/prometheus-rule.yaml: |
               summary: The CA of a PostgreSQL server expires within two weeks.
               description: >-
                 PostgreSQLInstance {{ $labels.name }}:
-                When it expires, no application can connect; the Ready condition of the Instance has the date.
+                When the CA expires, no application can connect; the Ready condition of the Instance has the date.
               runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
           - alert: CovenantInstanceCAExpiresSoon
@@ -3336,7 +3347,7 @@ monitoring/prometheus-rule.yaml: |
               summary: The CA of a PostgreSQL server expires within two days, or has expired.
               description: >-
                 PostgreSQLInstance {{ $labels.name }}:
-                When it expires, no application can connect.
+                When the CA expires, no application can connect.
               runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
           # A recreated Instance is Ready, and only its Databases report it.
@@ -3353,7 +3364,7 @@ monitoring/prometheus-rule.yaml: |
               summary: A PostgreSQL server answers, but Covenant cannot manage it.
               description: >-
                 {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-                No database is created, changed or dropped on it, and no password is rotated or revoked.
+                Covenant cannot create, change or drop databases on this server, or rotate or revoke passwords.
               runbook: docs/alerts.md#covenantinstanceunusable
 
           # An Instance that is not Ready has an alert of its own.
@@ -3369,7 +3380,7 @@ monitoring/prometheus-rule.yaml: |
               summary: A PostgreSQL server answers, but some of its databases do not.
               description: >-
                 PostgreSQLInstance {{ $labels.name }}:
-                Applications may not reach those databases, although their Tenants are still Ready.
+                Applications may be unable to reach those databases, although their Tenants are still Ready.
               runbook: docs/alerts.md#covenantdatabasesunreachable
 
           - alert: CovenantDatabaseLost
@@ -3418,7 +3429,7 @@ monitoring/prometheus-rule.yaml: |
               summary: A database cannot be created, or its password cannot be stored or delivered.
               description: >-
                 {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
-                The controller keeps trying; the Ready condition of the object says what is in the way.
+                The controller keeps trying; the Ready condition of the object names the cause.
               runbook: docs/alerts.md#covenantprovisioningfailing
 
           - alert: CovenantDeletionBlocked
@@ -3499,10 +3510,10 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: A grant does not begin, or does not end.
+              summary: Access to a shared database cannot be granted, or cannot be revoked.
               description: >-
                 {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
-                A guest lacks its access, or may still have it; status.grants of the owner says what to do.
+                A guest Tenant lacks access that it should have, or may keep access that it should lose; status.grants of the granting Tenant says what to do.
               runbook: docs/alerts.md#covenantgrantfailing
 
           - alert: CovenantContractNotReady
@@ -3544,7 +3555,7 @@ monitoring/prometheus-rule.yaml: |
             labels:
               severity: warning
             annotations:
-              summary: Pods may run with an old Secret, because their restart is stuck, blocked or left to a person.
+              summary: Pods may run with an old Secret, because their restart is stuck, blocked or not automatic.
               description: >-
                 {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
                 Its condition PodsCurrent names the workload, and says what to do.
@@ -3666,14 +3677,14 @@ openbao/policy.yaml: |
           variables.isUnchanged || !variables.namesStore
           || authorizer.group('external-secrets.io').resource('clustersecretstores').name('covenant').check('deliver').allowed()
         message: >-
-          using the ClusterSecretStore covenant needs the verb deliver on it; to get the login of a database, create a
+          using the ClusterSecretStore covenant needs the verb deliver on it; to get the credentials of a database, create a
           PostgreSQLTenant
         reason: Forbidden
       - expression: >-
           !request.userInfo.username.matches('^system:serviceaccount:[^:]+:covenant-controller$')
           || (variables.namesStore && size(variables.items) == 1 && !has(variables.items[0].sourceRef)
           && object.spec.?target.?template.?type.orValue('') == 'servicebinding.io/postgresql')
-        message: the controller may write no ExternalSecret but those that deliver the login of a database
+        message: the controller may write no ExternalSecret but those that deliver the credentials of a database
         reason: Forbidden
   ---
   apiVersion: admissionregistration.k8s.io/v1
@@ -4068,7 +4079,7 @@ policies/contract-author.yaml: |
           || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.secretRef.name).check('update').allowed()
         messageExpression: >-
           'user "' + request.userInfo.username + '" must be allowed to update secrets "' + object.spec.secretRef.name
-          + '", because a contract with the label secrets.codepop.tech/guard-syncs can hold back its syncs'
+          + '", because a contract with the label secrets.codepop.tech/guard-syncs can block syncs to that Secret'
         message: the author of a contract with the label secrets.codepop.tech/guard-syncs must be allowed to update the Secret
         reason: Forbidden
 policies/database-bind-binding.yaml: |
@@ -4118,8 +4129,8 @@ policies/database-bind.yaml: |
           'user "' + request.userInfo.username + '" must be allowed to bind postgresqldatabases.database.ayatori.ddupan.top "'
           + object.metadata.name + '": '
           + (variables.setsTenantRef
-          ? 'spec.tenantRef is set by the controller, a database is asked for by a PostgreSQLTenant'
-          : 'names that start with "tenant-" are given by the controller, choose another one')
+          ? 'spec.tenantRef is set by the controller; to request a database, create a PostgreSQLTenant'
+          : 'names that start with "tenant-" are reserved for the controller; choose another name')
         message: binding a database, or taking a name that starts with "tenant-", needs the verb bind on it
         reason: Forbidden
 policies/database-policy-binding.yaml: |
@@ -4160,12 +4171,12 @@ policies/database-policy.yaml: |
       - expression: "!oldObject.metadata.?deletionTimestamp.hasValue()"
         message: >-
           spec.reclaimPolicy is frozen, the database is being deleted; to stop a drop, set the annotation abandon, which keeps
-          everything if set before DropStarted; see docs/postgresql-change.md#undo-a-deletion
+          everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
         reason: Forbidden
       - expression: "!oldObject.?status.?release.hasValue()"
         message: >-
           spec.reclaimPolicy is frozen, the policy was captured when the database was released (status.release.policy);
-          once it is Released, use covenant reopen first
+          to change it, wait until the phase is Released and use covenant reopen first
         reason: Forbidden
 policies/database-reopen-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
@@ -4223,14 +4234,14 @@ policies/database-reopen.yaml: |
           'user "' + request.userInfo.username + '" must be allowed to reopen postgresqldatabases.database.ayatori.ddupan.top "'
           + object.metadata.name + '": '
           + (variables.removesTenantRef
-          ? 'removing spec.tenantRef gives the database back for use by another tenant'
-          : 'the annotation ' + variables.setsAnnotations.join(', ') + ' decides what becomes of a database on its server')
+          ? 'removing spec.tenantRef makes the database available to another tenant'
+          : 'the annotation ' + variables.setsAnnotations.join(', ') + ' decides who gets the data on the server, or whether it is kept')
         message: removing spec.tenantRef from a database, or taking over or abandoning one, needs the verb reopen on it
         reason: Forbidden
       - expression: "!variables.removesTenantRef || !oldObject.metadata.?deletionTimestamp.hasValue()"
         message: >-
           spec.tenantRef cannot be removed from a database that is being deleted; to stop a drop, set the annotation abandon,
-          which keeps everything if set before DropStarted; see docs/postgresql-change.md#undo-a-deletion
+          which keeps everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
         reason: Forbidden
       - expression: "!variables.removesTenantRef || oldObject.?status.?phase.orValue('') != 'Releasing'"
         message: spec.tenantRef cannot be removed while the database is being released, wait until its phase is Released
@@ -4372,8 +4383,8 @@ policies/tenant-delivery.yaml: |
           ['get', 'patch'].all(verb,
           authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.secret).check(verb).allowed())
         message: >-
-          spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (with
-          databaseRef and without secretName: on all Secrets of the namespace)
+          spec.delivery with labels or annotations needs the permissions get and patch on the delivered Secret (or on all
+          Secrets of the namespace, if the Tenant has databaseRef and no secretName)
         reason: Forbidden
 policies/tenant-grants-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1

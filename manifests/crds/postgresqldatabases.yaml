@@ -54,8 +54,8 @@ spec:
         description: >-
           A database on a PostgreSQLInstance with its one login role, managed by the
           platform. It belongs to no namespace and is bound to at most one PostgreSQLTenant.
-          Covenant creates one for a Tenant that asks for a new database; an administrator
-          creates one to import an existing database.
+          Covenant creates one for a Tenant that asks for a new database; a resource
+          administrator creates one to import an existing database.
         properties:
           spec:
             description: >-
@@ -90,8 +90,8 @@ spec:
                     - message: must not begin or end with '/', nor hold an empty segment, '.' or '..'
                       rule: self.split('/').all(segment, !(segment in ['', '.', '..']))
                     - message: >-
-                        must not hold '%', '?', '#', a backslash or a control character: it is written
-                        as it is, without escapes
+                        must not hold '%', '?', '#', a backslash or a control character, because the
+                        value is used without escaping
                       rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                   path:
                     description: >-
@@ -105,12 +105,12 @@ spec:
                     - message: must not begin or end with '/', nor hold an empty segment, '.' or '..'
                       rule: self.split('/').all(segment, !(segment in ['', '.', '..']))
                     - message: >-
-                        must not hold '%', '?', '#', a backslash or a control character: it is written
-                        as it is, without escapes
+                        must not hold '%', '?', '#', a backslash or a control character, because the
+                        value is used without escaping
                       rule: "!self.matches('[%?#\\\\\\\\\\\\x00-\\\\x1f\\\\x7f]')"
                     - message: >-
-                        must be the path inside the mount as people write it, without the store's own
-                        'data/' or 'metadata/' in front
+                        must be the path inside the mount, without the 'data/' or 'metadata/' prefix of
+                        the OpenBao or Vault API
                       rule: "!self.matches('^(data|metadata)(/|$)')"
                 required:
                 - mount
@@ -137,8 +137,8 @@ spec:
                     '_').replace('.', '_') + '\'' : '')
                   rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                 - message: >-
-                    must not be a database that the server has for itself: 'postgres', 'template0',
-                    'template1'
+                    must not be one of the built-in databases of PostgreSQL: 'postgres',
+                    'template0', 'template1'
                   rule: "!(self in ['postgres', 'template0', 'template1'])"
               encoding:
                 description: >-
@@ -240,8 +240,8 @@ spec:
                     '_').replace('.', '_') + '\'' : '')
                   rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                 - message: >-
-                    must not be a role name that PostgreSQL keeps for itself: 'none', 'public', or
-                    one that begins with 'pg_'
+                    must not be a role name that PostgreSQL reserves: 'none', 'public', or one that
+                    begins with 'pg_'
                   rule: "!(self.startsWith('pg_') || self in ['none', 'public'])"
               reclaimPolicy:
                 default: Retain
@@ -364,7 +364,7 @@ spec:
                 (oldSelf.hasValue() && oldSelf.value().?source.orValue('') == 'Import' &&
                 has(oldSelf.value().connectionLimit))
             - fieldPath: .tenantRef
-              message: may be set where there is none and removed as a whole, but never changed
+              message: may be added or removed as a whole, but never changed
               reason: FieldValueForbidden
               rule: >-
                 !has(oldSelf.tenantRef) || !has(self.tenantRef) || self.tenantRef ==
@@ -473,8 +473,9 @@ spec:
               handBackPending:
                 description: >-
                   True while Covenant is giving the database of a deleted Tenant to a new Tenant
-                  of the same name. An administrator requests this with the `hand-back` annotation.
-                  Covenant clears this field after verifying the database for the new Tenant.
+                  of the same name. A resource administrator requests this with the `hand-back`
+                  annotation. Covenant clears this field after verifying the database for the new
+                  Tenant.
                 type: boolean
               hasGrants:
                 description: >-
@@ -511,7 +512,7 @@ spec:
               lastRelease:
                 description: >-
                   Records the deletion of the database's previous Tenant. Covenant moves
-                  `status.release` here when an administrator lets another Tenant have the database.
+                  `status.release` here when a resource administrator lets another Tenant have the database.
                 properties:
                   completed:
                     description: >-
@@ -552,8 +553,9 @@ spec:
                 description: >-
                   True if Covenant has disabled a working login, and must enable it again later.
                   This happens when a password is revoked while the credential store is failing, so
-                  that no new password can be saved. A login that an administrator disabled stays
-                  disabled. Covenant clears this field when the new password is verified.
+                  that no new password can be saved. A login that an administrator of the
+                  PostgreSQL server disabled stays disabled. Covenant clears this field when the new
+                  password is verified.
                 type: boolean
               observedGeneration:
                 description: >-
@@ -587,8 +589,8 @@ spec:
               release:
                 description: >-
                   Records that the database's Tenant was deleted. Covenant sets this field when
-                  it begins to release the database. The field stays until an administrator lets
-                  another Tenant have the database.
+                  it begins to release the database. The field stays until a resource administrator
+                  lets another Tenant have the database.
                 properties:
                   completed:
                     description: >-
@@ -671,8 +673,8 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.database
           message: >-
-            cannot be changed once the database was observed on its server or bound; create
-            a new PostgreSQLDatabase for another database
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant; create a new PostgreSQLDatabase for another database
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -680,7 +682,9 @@ spec:
             has(oldSelf.spec.database) && (!has(self.spec.database) || self.spec.database ==
             oldSelf.spec.database))
         - fieldPath: .spec.loginRole
-          message: cannot be changed once the database was observed on its server or bound
+          message: >-
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -688,7 +692,9 @@ spec:
             == has(oldSelf.spec.loginRole) && (!has(self.spec.loginRole) ||
             self.spec.loginRole == oldSelf.spec.loginRole))
         - fieldPath: .spec.source
-          message: cannot be changed once the database was observed on its server or bound
+          message: >-
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -697,8 +703,8 @@ spec:
             oldSelf.spec.source))
         - fieldPath: .spec.credentialRef
           message: >-
-            cannot be changed once the database was observed on its server or bound; rotate
-            the credential in its place
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant; rotate the credential at its current location
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -706,7 +712,9 @@ spec:
             (has(self.spec.credentialRef) == has(oldSelf.spec.credentialRef) && (!has(self.spec.credentialRef) ||
             self.spec.credentialRef == oldSelf.spec.credentialRef))
         - fieldPath: .spec.locale
-          message: cannot be changed once the database was observed on its server or bound
+          message: >-
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -714,7 +722,9 @@ spec:
             has(oldSelf.spec.locale) && (!has(self.spec.locale) || self.spec.locale ==
             oldSelf.spec.locale))
         - fieldPath: .spec.encoding
-          message: cannot be changed once the database was observed on its server or bound
+          message: >-
+            cannot be changed once Covenant has seen the database on its server or bound it
+            to a Tenant
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?instanceUID.orValue('') == '' &&
@@ -723,10 +733,10 @@ spec:
             oldSelf.spec.encoding))
         - fieldPath: .spec.reclaimPolicy
           message: >-
-            cannot be changed while the database is being released; once it is Released,
-            use covenant reopen first. To stop a drop, set the annotation abandon, which keeps
-            everything if set before DropStarted; see
-            docs/postgresql-change.md#undo-a-deletion
+            cannot be changed while the database is being released; to change it, wait
+            until the phase is Released and use covenant reopen first. To stop a drop, set the
+            annotation abandon, which keeps everything if set before the condition DropStarted
+            is True; see docs/postgresql-change.md#undo-a-deletion
           reason: FieldValueForbidden
           rule: >-
             (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)

@@ -39,9 +39,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          A PostgreSQL server that an administrator registers, so that teams can be given
-          databases on it. It cannot be deleted while a PostgreSQLDatabase or an unbound
-          PostgreSQLTenant refers to it.
+          A PostgreSQL server that a resource administrator registers, so that teams can
+          be given databases on it. It cannot be deleted while a PostgreSQLDatabase or an
+          unbound PostgreSQLTenant refers to it.
         properties:
           spec:
             description: >-
@@ -50,9 +50,9 @@ spec:
             properties:
               adminCredentialRef:
                 description: >-
-                  The Secret with the administrator's credential, in the namespace of the
-                  Covenant controller. Required. The controller notices a change within a minute. While
-                  the Secret is missing, Ready is False.
+                  The Secret with the admin role's credentials, in the namespace of the Covenant
+                  controller. Required. The controller notices a change within a minute. While the
+                  Secret is missing, Ready is False.
                 properties:
                   caKey:
                     description: >-
@@ -118,7 +118,7 @@ spec:
                 type: string
                 x-kubernetes-validations:
                 - message: >-
-                    must name one role in at most 63 bytes, none of them zero; public would let
+                    must name one role (at most 63 bytes, no NUL); not public, which would let
                     every team into every database
                   rule: >-
                     size(bytes(self)) <= 63 && !self.contains('\u0000') && self.lowerAscii() !=
@@ -166,7 +166,7 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: must have at most 63 bytes, none of them zero
+                    - message: must have at most 63 bytes, and no NUL byte
                       rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
                   host:
                     description: >-
@@ -222,8 +222,8 @@ spec:
                 x-kubernetes-validations:
                 - fieldPath: .host
                   message: >-
-                    must be a DNS name whose last label is not all digits; an address belongs in
-                    hostaddr, or needs addressPolicy Resolve
+                    must be a DNS name whose last label is not all digits; put an IP address in
+                    hostaddr, or set addressPolicy to Resolve
                   rule: >-
                     !has(self.host) || (isIP(self.host) ? self.?addressPolicy.orValue('') ==
                     'Resolve' : !self.host.matches('(^|[.])[0-9]+$'))

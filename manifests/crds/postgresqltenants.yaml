@@ -228,8 +228,8 @@ spec:
                         '_').replace('.', '_') + '\'' : '')
                       rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                     - message: >-
-                        must not be a database that the server has for itself: 'postgres', 'template0',
-                        'template1'
+                        must not be one of the built-in databases of PostgreSQL: 'postgres',
+                        'template0', 'template1'
                       rule: "!(self in ['postgres', 'template0', 'template1'])"
                   encoding:
                     description: >-
@@ -326,8 +326,8 @@ spec:
                         '_').replace('.', '_') + '\'' : '')
                       rule: self.matches('^[a-z][a-z0-9_]{0,62}$')
                     - message: >-
-                        must not be a role name that PostgreSQL keeps for itself: 'none', 'public', or
-                        one that begins with 'pg_'
+                        must not be a role name that PostgreSQL reserves: 'none', 'public', or one that
+                        begins with 'pg_'
                       rule: "!(self.startsWith('pg_') || self in ['none', 'public'])"
                 required:
                 - instanceRef
@@ -349,17 +349,17 @@ spec:
                     type: string
                   maxOverlap:
                     description: >-
-                      Maximum time that the old login keeps working after the new one is written to
-                      the Secret. Covenant then disables the old login and ends its sessions, even if it
-                      is in use. A Go duration, at least minOverlap. Omitted: no limit.
+                      Maximum time that the old credentials keep working after the new ones are
+                      written to the Secret. Covenant then disables login for the old role and ends its
+                      sessions, even if it is in use. A Go duration, at least minOverlap. Omitted: no limit.
                     maxLength: 64
                     minLength: 1
                     type: string
                   minOverlap:
                     description: >-
-                      Minimum time that the old login keeps working after the new one is written to
-                      the Secret. This protects clients that Covenant cannot detect. A Go duration from
-                      0s to 87600h. Omitted: 1h.
+                      Minimum time that the old credentials keep working after the new ones are
+                      written to the Secret. This protects clients that Covenant cannot detect. A Go
+                      duration from 0s to 87600h. Omitted: 1h.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -664,12 +664,12 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.provision.database
           messageExpression: >-
-            'the default, the name of the Tenant, cannot be used; set a name that matches
+            'the name of the Tenant cannot serve as the default; set a name that matches
             ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
             (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
             self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') in
-            ['postgres', 'template0', 'template1']) ? '' : 'db_') + (size(self.metadata.name) >
-            58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
+            ['postgres', 'template0', 'template1']) ? '' : 'db_') + (size(self.metadata.name) > 58
+            ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
             '_').replace('.', '_') + '\''
           optionalOldSelf: true
           reason: FieldValueRequired
@@ -681,13 +681,13 @@ spec:
             !oldSelf.value().?spec.?provision.?database.hasValue())
         - fieldPath: .spec.provision.loginRole
           messageExpression: >-
-            'the default, the name of the Tenant, cannot be used; set a name that matches
+            'the name of the Tenant cannot serve as the default; set a name that matches
             ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
             (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
             self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.',
-            '_').startsWith('pg_') || (size(self.metadata.name) > 58 ? self.metadata.name.substring(0,
-            58) : self.metadata.name).replace('-', '_').replace('.', '_') in ['none',
-            'public']) ? '' : 'role_') + (size(self.metadata.name) > 58 ?
+            '_').startsWith('pg_') || (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58)
+            : self.metadata.name).replace('-', '_').replace('.', '_') in ['none', 'public'])
+            ? '' : 'role_') + (size(self.metadata.name) > 58 ?
             self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') + '\''
           optionalOldSelf: true
           reason: FieldValueRequired
@@ -700,8 +700,8 @@ spec:
         - fieldPath: .spec.provision.instanceRef.name
           message: >-
             must have at most 241 characters together with the name of the Tenant, because
-            the delivered object is named '<instance>-<tenant>-postgresql'; use a shorter
-            name for one of them
+            Covenant combines both into the object name '<instance>-<tenant>-postgresql'; use
+            a shorter name for one of them
           optionalOldSelf: true
           rule: >-
             size(self.?spec.?provision.?instanceRef.?name.orValue('')) +
@@ -732,8 +732,8 @@ spec:
         - fieldPath: .spec.secretName
           message: >-
             cannot be changed once binding has begun: workloads would lose the Secret; a
-            new Tenant does not get the data, and deleting this one may drop it. To keep it,
-            see docs/postgresql-change.md#rename-its-secret
+            new Tenant does not get the data, and deleting this one may drop it. To keep the
+            data, see docs/postgresql-change.md#rename-its-secret
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||

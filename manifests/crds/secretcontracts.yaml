@@ -241,10 +241,10 @@ spec:
                   ignoreKeys:
                     description: >-
                       Keys whose change alone makes no Pod outdated, such as a hash that gets a new
-                      salt at each refresh: at most 256, without duplicates. They are still validated,
-                      can still block a restart, and count together with a new `revoked-at` annotation.
-                      Applies to PodsCurrent even without `restartOnChange`. Omitted or empty: no key
-                      is ignored.
+                      salt at each refresh: at most 256, without duplicates. These keys are still
+                      validated, and can still block a restart. Their change does count if the Secret's
+                      `revoked-at` annotation changes with it. Applies to PodsCurrent even without
+                      `restartOnChange`. Omitted or empty: no key is ignored.
                     items:
                       maxLength: 253
                       minLength: 1
@@ -461,8 +461,9 @@ spec:
                   addedKeys:
                     description: >-
                       The keys that were added to the Secret later: those of `envFromKeys`, and those
-                      that were reported missing. A volume that requires such a key dates from the
-                      key's time. Pods that started earlier never had it through `envFrom`.
+                      that were reported missing. A volume that requires such a key cannot have been
+                      mounted before the key was added. Pods that started earlier never received the key
+                      through `envFrom`.
                     items:
                       description: A change of one key of the Secret.
                       properties:
@@ -492,8 +493,8 @@ spec:
                     type: string
                   emptyKeys:
                     description: >-
-                      The covered keys whose empty value blocks no restart, because it is not new to
-                      the Pods. Absent if there are more than 256.
+                      The tracked keys that are empty but do not block a restart, because the empty
+                      value is not new to the Pods. Absent if there are more than 256.
                     items:
                       maxLength: 253
                       type: string
@@ -516,8 +517,8 @@ spec:
                     type: string
                   faults:
                     description: >-
-                      When each key of `faultyKeys` last changed. Only Pods from before that time are
-                      protected by a block.
+                      When each key of `faultyKeys` last changed. The key blocks a restart only while
+                      there are Pods that started before that time.
                     items:
                       description: A change of one key of the Secret.
                       properties:
@@ -567,7 +568,7 @@ spec:
                     maxLength: 128
                     type: string
                   ignoredKeys:
-                    description: The covered keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
+                    description: The tracked keys that `rotation.ignoreKeys` leaves out of `fingerprint`.
                     items:
                       maxLength: 253
                       type: string
@@ -765,20 +766,20 @@ spec:
                       properties:
                         endTime:
                           description: >-
-                            When the block ends: `--restart-delay` after the repair. Absent until the fault
-                            is repaired.
+                            When the block ends: `--restart-delay` after the repair. Absent until the error
+                            is corrected.
                           format: date-time
                           type: string
                         message:
                           description: >-
-                            What would happen to new Pods, and how to correct it. Absent once the fault is
-                            repaired.
+                            What would happen to new Pods, and how to correct it. Absent once the error is
+                            corrected.
                           maxLength: 1024
                           type: string
                         preventsStart:
                           description: >-
-                            Whether new Pods could not start. Such a block holds back even the replacement
-                            of a revoked password.
+                            Whether new Pods could not start. If true, the restart is blocked even if it
+                            would replace a revoked password.
                           type: boolean
                       type: object
                     kind:
@@ -854,14 +855,14 @@ spec:
                       type: object
                     unblockedTime:
                       description: >-
-                        When the last block of the waiting restart ended. The wait for someone else's
-                        rollout counts from this time.
+                        When the pending restart stopped being blocked. If it waits for a rollout that
+                        Covenant did not start, that wait is measured from this time.
                       format: date-time
                       type: string
                     waitingSince:
                       description: >-
-                        The time of the first change whose restart has not begun. The waits of that
-                        restart count from this time.
+                        The time of the earliest change to the Secret for which no restart has begun
+                        yet. The restart's delays are measured from this time.
                       format: date-time
                       type: string
                   type: object

@@ -16,8 +16,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: No covenant-webhook is scraped.
-            description: New contracts and claims and changes of their spec are refused while no webhook answers, and so are Pods that ask for injection; other requests are not affected.
+            summary: Prometheus gets no metrics from any covenant-webhook Pod.
+            description: While no webhook answers, the API server refuses new contracts, Tenants, Databases and Instances, changes to their spec, and Pods that ask for injection. Other requests are not affected.
             runbook: docs/alerts.md#covenantwebhookabsent
 
         # Prometheus may notice a stopped webhook later than the controller does, so this does not wait for that alert to fire.
@@ -55,7 +55,7 @@ spec:
             severity: critical
           annotations:
             summary: API servers do not trust the certificate of a covenant-webhook.
-            description: The caBundle of the registered configuration does not fit the certificate that this Pod serves.
+            description: The caBundle of the webhook configuration does not match the certificate that this Pod serves.
             runbook: docs/alerts.md#covenantcertificateuntrusted
 
         - alert: CovenantCertificateTrustUnknown
@@ -64,7 +64,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: A covenant-webhook cannot read its registered configuration.
+            summary: A covenant-webhook cannot read its ValidatingWebhookConfiguration.
             description: Whether API servers trust its certificate is not known.
             runbook: docs/alerts.md#covenantcertificatetrustunknown
 
@@ -74,8 +74,8 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: There is no webhook configuration, so that API servers do not ask Covenant.
-            description: Invalid contracts and claims are stored and reported by the controller alone.
+            summary: There is no webhook configuration, so API servers do not call covenant-webhook.
+            description: Invalid contracts, Tenants, Databases and Instances can be stored; the controller reports them only afterwards, in their status.
             runbook: docs/alerts.md#covenantwebhookunregistered
 
         # The shipped variants renew with a third of 90 days left. 0 stands for no certificate yet.
@@ -86,7 +86,7 @@ spec:
             severity: warning
           annotations:
             summary: The certificate of a covenant-webhook expires within two weeks.
-            description: It should have been renewed with a month left; when it expires, contracts and claims are refused.
+            description: It should have been renewed with a month left; when it expires, contracts, Tenants, Databases and Instances are refused.
             runbook: docs/alerts.md#covenantcertificateexpiring-covenantcertificateexpiressoon
 
         - alert: CovenantCertificateExpiresSoon
@@ -96,7 +96,7 @@ spec:
             severity: critical
           annotations:
             summary: The certificate of a covenant-webhook expires within two days, or has expired.
-            description: When it expires, contracts and claims are refused.
+            description: When it expires, contracts, Tenants, Databases and Instances are refused.
             runbook: docs/alerts.md#covenantcertificateexpiring-covenantcertificateexpiressoon
 
         - alert: CovenantCertificateReloadFailing
@@ -105,7 +105,7 @@ spec:
             severity: warning
           annotations:
             summary: A covenant-webhook was given a certificate that it cannot use.
-            description: It keeps the one that it has; the log says what is wrong with the new one.
+            description: The webhook keeps its current certificate; its log says what is wrong with the new one.
             runbook: docs/alerts.md#covenantcertificatereloadfailing
 
         - alert: CovenantTLSHandshakesFailing
@@ -127,7 +127,7 @@ spec:
             severity: warning
           annotations:
             summary: covenant-webhook is overloaded and rejects requests.
-            description: API servers try again within the same request; some requests fail at their time limit.
+            description: API servers retry the call to the webhook, but some requests time out.
             runbook: docs/alerts.md#covenantwebhookshedding
 
         - alert: CovenantWebhookSlow
@@ -170,7 +170,7 @@ spec:
             severity: critical
           annotations:
             summary: No covenant-controller is the leader.
-            description: No status is updated, nothing is bound or released, and no certificate is renewed.
+            description: No status is updated, no database is bound to a Tenant or released, and no certificate is renewed.
             runbook: docs/alerts.md#covenantcontrollerleaderless
 
         # Only the leader has the gauges below. Their alerts keep firing until a new leader has them, or until
@@ -203,7 +203,7 @@ spec:
             severity: warning
           annotations:
             summary: The webhook configuration was changed, and the controller has restored it.
-            description: The Event DriftCorrected of ValidatingWebhookConfiguration covenant says what it was.
+            description: The Event DriftCorrected of ValidatingWebhookConfiguration covenant lists the changed fields.
             runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
         - alert: CovenantWebhookConfigurationContested
@@ -213,7 +213,7 @@ spec:
             severity: warning
           annotations:
             summary: Another client keeps overwriting the webhook configuration.
-            description: Most likely a GitOps tool that applies an overlay without the component manifests/gitops.
+            description: The most likely cause is a GitOps tool that applies an overlay without the component manifests/gitops.
             runbook: docs/alerts.md#covenantwebhookconfigurationchanged-covenantwebhookconfigurationcontested
 
         - alert: CovenantReconcileFailing
@@ -239,7 +239,7 @@ spec:
             summary: The server of a PostgreSQLInstance is unreachable.
             description: >-
               {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-              No database is created, changed or dropped on it, and applications may not reach theirs.
+              Covenant cannot create, change or drop databases on this server, and applications may be unable to connect.
             runbook: docs/alerts.md#covenantinstancedown
 
         # Covenant cannot tell a wrong password from a server that refuses everybody.
@@ -252,10 +252,10 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: A PostgreSQL server refuses the login of Covenant's administrator.
+            summary: A PostgreSQL server refuses the admin role, which Covenant logs in as.
             description: >-
               {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-              Applications may be refused too, and their logins are not tested meanwhile.
+              Applications may be refused too, and Covenant does not test their credentials in the meantime.
             runbook: docs/alerts.md#covenantadminloginrefused
 
         # An Instance that is being deleted has another reason. Its Tenants then give one alert together.
@@ -285,7 +285,7 @@ spec:
             summary: The CA of a PostgreSQL server expires within two weeks.
             description: >-
               PostgreSQLInstance {{ $labels.name }}:
-              When it expires, no application can connect; the Ready condition of the Instance has the date.
+              When the CA expires, no application can connect; the Ready condition of the Instance has the date.
             runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
         - alert: CovenantInstanceCAExpiresSoon
@@ -298,7 +298,7 @@ spec:
             summary: The CA of a PostgreSQL server expires within two days, or has expired.
             description: >-
               PostgreSQLInstance {{ $labels.name }}:
-              When it expires, no application can connect.
+              When the CA expires, no application can connect.
             runbook: docs/alerts.md#covenantinstancecaexpiring-covenantinstancecaexpiressoon
 
         # A recreated Instance is Ready, and only its Databases report it.
@@ -315,7 +315,7 @@ spec:
             summary: A PostgreSQL server answers, but Covenant cannot manage it.
             description: >-
               {{ $labels.kind }} {{ $labels.name }} reports {{ $labels.reason }}.
-              No database is created, changed or dropped on it, and no password is rotated or revoked.
+              Covenant cannot create, change or drop databases on this server, or rotate or revoke passwords.
             runbook: docs/alerts.md#covenantinstanceunusable
 
         # An Instance that is not Ready has an alert of its own.
@@ -331,7 +331,7 @@ spec:
             summary: A PostgreSQL server answers, but some of its databases do not.
             description: >-
               PostgreSQLInstance {{ $labels.name }}:
-              Applications may not reach those databases, although their Tenants are still Ready.
+              Applications may be unable to reach those databases, although their Tenants are still Ready.
             runbook: docs/alerts.md#covenantdatabasesunreachable
 
         - alert: CovenantDatabaseLost
@@ -380,7 +380,7 @@ spec:
             summary: A database cannot be created, or its password cannot be stored or delivered.
             description: >-
               {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
-              The controller keeps trying; the Ready condition of the object says what is in the way.
+              The controller keeps trying; the Ready condition of the object names the cause.
             runbook: docs/alerts.md#covenantprovisioningfailing
 
         - alert: CovenantDeletionBlocked
@@ -461,10 +461,10 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: A grant does not begin, or does not end.
+            summary: Access to a shared database cannot be granted, or cannot be revoked.
             description: >-
               {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
-              A guest lacks its access, or may still have it; status.grants of the owner says what to do.
+              A guest Tenant lacks access that it should have, or may keep access that it should lose; status.grants of the granting Tenant says what to do.
             runbook: docs/alerts.md#covenantgrantfailing
 
         - alert: CovenantContractNotReady
@@ -506,7 +506,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: Pods may run with an old Secret, because their restart is stuck, blocked or left to a person.
+            summary: Pods may run with an old Secret, because their restart is stuck, blocked or not automatic.
             description: >-
               {{ $labels.kind }} {{ with or $labels.exported_namespace $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} reports {{ $labels.reason }}.
               Its condition PodsCurrent names the workload, and says what to do.
