@@ -62,7 +62,7 @@ impl Run<'_> {
     }
 
     /// Replaces this call's credential, catalog and Kubernetes objects with their current versions. If the Database's spec
-    /// was edited, limits the rest of the call to ending access.
+    /// was edited, limits the rest of the call to `Scope::Access`, which neither creates nor drops a database.
     ///
     /// The objects are read last. Otherwise the credential could record a newer `rotate` or `revoke` request than the objects
     /// show, and their older request would look unanswered.
