@@ -57,7 +57,8 @@ closed_words! {
         RestartFinished,
         /// An immutable Secret was deleted and created again. A node that has cached the old one may still give its content
         /// to Pods.
-        ImmutableSecretReplaced => "give the new Secret a new name, first in the workloads and then in spec.secretRef",
+        ImmutableSecretReplaced => "copy the Secret to a new name, and use that name first in the workloads and then \
+            in spec.secretRef",
     }
 }
 
@@ -65,7 +66,8 @@ closed_words! {
     /// The reasons of the Events about the webhook's configuration.
     pub enum WebhookEvent {
         /// Someone changed the ValidatingWebhookConfiguration, and the controller has put its settings back.
-        DriftCorrected => "if this repeats, find the tool that changes the configuration, and make it ignore those fields",
+        DriftCorrected => "if this repeats, find the tool that changes the configuration, and make that tool ignore \
+            the fields that Covenant restores",
     }
 }
 

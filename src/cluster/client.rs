@@ -120,7 +120,8 @@ fn unusable(server: &str, error: &kube::Error) -> StartError {
     if error.to_string().contains("UnsupportedCertVersion") {
         return StartError::configuration(
             "the kubeconfig's client certificate has X.509 version 1, and Covenant needs version 3",
-            "have it issued again with an extension, such as extendedKeyUsage=clientAuth",
+            "ask a cluster administrator to reissue the certificate with an X.509 extension, such as \
+                extendedKeyUsage=clientAuth, which makes it version 3",
         );
     }
     let what = format!("cannot make a client for {server}: {error}");
@@ -145,7 +146,7 @@ async fn of_kubeconfig(
 fn of_pod() -> Result<Config, StartError> {
     Config::incluster().map_err(|error| {
         let what = format!("the pod's own service account cannot be used: {error}");
-        StartError::configuration(what, "mount a service account token, or say which kubeconfig to use")
+        StartError::configuration(what, "mount a service account token, or specify a kubeconfig")
     })
 }
 

@@ -172,7 +172,10 @@ impl Source {
                 header.set_sensitive(true);
                 Ok(header)
             }
-            _ => Err(format!("{} gives no token; a token is one line of text", self.title())),
+            _ => Err(format!(
+                "{} gives no token that can be used; the token must be one non-empty line of text",
+                self.title()
+            )),
         }
     }
 }
@@ -192,7 +195,9 @@ async fn run(plugin: &ExecConfig) -> Result<Credential, String> {
         io::stdin().is_terminal() && plugin.interactive_mode != Some(ExecInteractiveMode::Never);
     if !is_interactive && plugin.interactive_mode == Some(ExecInteractiveMode::Always) {
         return Err(
-            "needs a terminal as standard input; use one, or set interactiveMode to IfAvailable".to_owned()
+            "needs a terminal as standard input; run this command in a terminal without piped input, or set \
+                interactiveMode to IfAvailable in the kubeconfig"
+                .to_owned(),
         );
     }
     let input = json!({"apiVersion": plugin.api_version, "kind": "ExecCredential",

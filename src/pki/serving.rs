@@ -91,7 +91,7 @@ impl ServingPair {
         let server_name = ServerName::try_from(name).map_err(|_| wrong_name())?;
         rustls::client::verify_server_name(&parsed, &server_name).map_err(|_| wrong_name())?;
         if !self.may_serve {
-            return Err(refused("is not for a server (extended key usage serverAuth)"));
+            return Err(refused("lacks the extended key usage serverAuth"));
         }
         if now < self.not_before || now > self.not_after {
             return Err(refused(&format!("is valid from {not_before} to {not_after}, which is not now")));

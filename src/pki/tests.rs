@@ -195,8 +195,5 @@ fn client_certificate_is_rejected_for_serving() {
     };
     assert_eq!(check(LeafRequest::serving("web", noon(), later())), Ok(()));
     let of_a_client = check(LeafRequest::client("web", noon(), later())).unwrap_err();
-    assert_eq!(
-        of_a_client.to_string(),
-        "the certificate in tls.crt is not for a server (extended key usage serverAuth)"
-    );
+    assert_eq!(of_a_client.to_string(), "the certificate in tls.crt lacks the extended key usage serverAuth");
 }

@@ -43,7 +43,8 @@ pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
     decision.unwrap_or_else(|| Decision {
         misses_contract: true,
         ..refuse(
-            "covenant-webhook has not listed the SecretContracts yet; if this persists, see its log"
+            "covenant-webhook has not listed the SecretContracts yet, so it cannot inject variables into this Pod; try \
+                again shortly, and if this persists, see the webhook's log"
                 .to_owned(),
         )
     })

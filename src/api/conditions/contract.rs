@@ -61,13 +61,13 @@ ready_reasons! {
             => "correct the fields that the message names; to find all errors before you apply a manifest, use covenant \
                 check",
         /// Unknown: the spec uses a value that this version of Covenant does not support, for example a newer format.
-        NotSupported: Degraded => "use values that this version supports, or update Covenant",
+        NotSupported: Degraded => "use only values that this version of Covenant supports, or update Covenant",
         /// Unknown: Covenant has no permission to read an object that the contract names. The object itself may be
         /// fine.
         AccessDenied: Degraded
             => "ask a cluster administrator to bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
-        APIError: Progressing => "the request is retried; if this persists, see the controller's log",
+        APIError: Progressing => "Covenant retries automatically; if this persists, see the controller's log",
         /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or lacks
         /// fields that are only set in a cluster.
         NotInInput: Progressing
@@ -76,7 +76,7 @@ ready_reasons! {
         SecretFound: Healthy,
         /// SecretExists True: the Secret was read but is being deleted. Covenant keeps evaluating it until the deletion is
         /// complete.
-        SecretTerminating: Healthy => "create it again when it is gone",
+        SecretTerminating: Healthy => "wait for the deletion to finish, then recreate the Secret",
         /// SecretExists False: there is no Secret of that name. The conditions that need its content are Unknown with
         /// the same reason.
         SecretNotFound: Progressing
@@ -99,7 +99,8 @@ ready_reasons! {
         /// KeysValid False: the Secret does not have the type in `spec.secretRef.type`. Kubernetes does not let the type
         /// of an existing Secret change.
         TypeMismatch: Degraded
-            => "correct spec.secretRef.type; or create a second Secret with that type, and use that one",
+            => "correct spec.secretRef.type; or create a second Secret with the required type, and switch to the new \
+                Secret",
         /// ExternalSecretReady True: the ExternalSecret reports Ready for its current generation and produces this
         /// Secret.
         ExternalSecretReady: Healthy,
@@ -109,7 +110,7 @@ ready_reasons! {
         ExternalSecretNotFound: Progressing => "create it or correct spec.externalSecretRef.name",
         /// ExternalSecretReady False: the ExternalSecret is being deleted.
         ExternalSecretTerminating: Progressing
-            => "create it again when it is gone, or correct spec.externalSecretRef.name",
+            => "recreate the ExternalSecret after the deletion finishes, or correct spec.externalSecretRef.name",
         /// ExternalSecretReady Unknown: Covenant cannot rely on the ExternalSecret's status. The status describes an older
         /// generation, shows that a refresh is overdue, or cannot be parsed.
         ExternalSecretStale: Progressing => "check that the External Secrets Operator is running and supported",
@@ -131,7 +132,8 @@ ready_reasons! {
         /// WorkloadsConfigured False: a declared workload does not exist.
         WorkloadNotFound: Progressing => "create it or correct spec.workloadRefs",
         /// WorkloadsConfigured False: a declared workload is being deleted.
-        WorkloadTerminating: Progressing => "create it again when it is gone, or correct spec.workloadRefs",
+        WorkloadTerminating: Progressing => "recreate the workload after the deletion finishes, or correct \
+            spec.workloadRefs",
         /// WorkloadsConfigured False: at least one selected container does not receive what the contract requires, or a
         /// container cannot start. `status.workloadFindings` says which.
         ReferenceMissing: Degraded

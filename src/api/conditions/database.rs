@@ -66,14 +66,16 @@ closed_words! {
         DeliveryPending => "wait a moment; if this persists, check the Tenant's Ready condition",
         /// False: some Pods that use the Secret were created before it had the new credentials. The old credentials keep
         /// working.
-        PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap",
+        PodsOutdated => "restart the Pods that the message names, or set spec.rotation.maxOverlap to limit how long \
+            the old credentials work, even if they are still in use",
         /// False: the new credentials are in the Secret, and the old ones keep working at least until `minOverlap` has
         /// passed. Or login is already disabled for the old role, and Covenant is waiting for login attempts that began
         /// earlier to finish.
         OverlapRunning => "wait; the message says what the rotation is waiting for",
         /// False: clients are still connected as the old role, so Covenant has not disabled its login yet.
         SessionsOpen
-            => "give the new credentials to the clients whose addresses the message lists, or set spec.rotation.maxOverlap",
+            => "give the new credentials to the clients whose addresses the message lists, or set \
+                spec.rotation.maxOverlap to limit how long the old credentials work, even if they are still in use",
     }
 }
 
@@ -159,7 +161,8 @@ ready_reasons! {
             => "correct the problems that the message lists; the controller checks again automatically",
         /// False: the Database's Tenant is being deleted. Covenant has begun to release the database from the Tenant, but
         /// has not finished.
-        Releasing: Progressing => "wait until its Tenant is gone; with reclaimPolicy Delete, the data is then dropped",
+        Releasing: Progressing => "wait until the deletion of the Tenant finishes; with reclaimPolicy Delete, the data \
+            is then dropped",
         /// False: the Tenant was deleted and the database was retained. No Tenant can get the database until a resource
         /// administrator allows it. That person can hand it back to a new Tenant of the same name, or re-open it for any
         /// Tenant. The message says whether the former password was revoked.
@@ -171,7 +174,8 @@ ready_reasons! {
         /// Database's link to its Tenant was changed without admission checks. A resource administrator must resolve this;
         /// the message has the details.
         Conflict: Degraded
-            => "decide who the database belongs to; the message says what is known and what to check",
+            => "ask a resource administrator to find out which team the database belongs to; the status message says \
+                what is known and what to check",
         /// False: Covenant has stopped dropping the database, because it might drop the wrong one. The database or role on
         /// the server does not match the identity that Covenant recorded earlier, or a Database on another Instance may refer to
         /// the same database or role.
@@ -181,13 +185,13 @@ ready_reasons! {
         /// False: Covenant has begun to drop the database and its role, but the server refuses the next step, for example
         /// because the role has privileges in another database. The message lists the completed and the remaining steps.
         DropBlocked: Degraded
-            => "if the drop is wanted, ask an administrator of the PostgreSQL server to run the SQL statement in the \
-                message; the drop then finishes, and the data is gone for good",
+            => "if you want the database dropped, ask an administrator of the PostgreSQL server to run the SQL \
+                statement in the message; the drop then finishes, and the data is gone for good",
         /// False: the database cannot be dropped yet, because other roles are connected to it and Covenant is not allowed to
         /// end their sessions.
         DropBlockedBySessions: Degraded
-            => "if the drop is wanted, disconnect the sessions that the message names, or ask an administrator of the \
-                PostgreSQL server to run the SQL statement in the message; the drop then \
+            => "if you want the database dropped, disconnect the sessions that the message names, or ask an \
+                administrator of the PostgreSQL server to run the SQL statement in the message; the drop then \
                 finishes, and the data is gone for good",
         /// False: the Database is being deleted but is still in use; the message says what uses it.
         DeletionBlocked: Degraded
@@ -197,8 +201,8 @@ ready_reasons! {
         /// False: the Instance was recreated, or now points to a different server. Covenant does not use the Instance until
         /// a resource administrator confirms the change.
         InstanceIdentityChanged: Degraded
-            => "check which server answers. Only if it is the right one, confirm it as the status message of the Database \
-                or its Instance describes",
+            => "check which server answers at the Instance's endpoint. Only if it is the right one, confirm the \
+                change; the status message of the Database or its Instance says how",
         /// False: the stored spec is invalid, and admission would refuse it today. The object is not reconciled until the
         /// spec is fixed.
         InvalidSpec: Degraded
@@ -206,7 +210,8 @@ ready_reasons! {
                 check",
         /// False: the database and its roles are being dropped, or the drop is waiting for a connection to the server.
         Dropping: Progressing
-            => "if the drop is wanted, wait a moment; if this persists, check the status of the Database's Instance",
+            => "if you want the database dropped, wait for Covenant to finish; if this persists, check the status of \
+                the Database's Instance",
     }
 }
 
@@ -224,7 +229,7 @@ ready_reasons! {
         Binding: Progressing => "wait a moment; binding continues automatically",
         /// False: the Instance that the tenant asks for does not exist.
         InstanceNotFound: Progressing
-            => "correct the name of the Instance in spec, or ask the platform team to create it",
+            => "correct the name of the Instance in the Tenant's spec, or ask the platform team to create that Instance",
         /// False: the Tenant is bound, but its database cannot be created or verified until its Instance is Ready. The message
         /// has the Instance's reason.
         InstanceNotReady: Progressing => "give the message to the platform team, who must repair the Instance or its server",
@@ -239,12 +244,12 @@ ready_reasons! {
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
         NotAvailable: Progressing
-            => "ask the platform team to hand this Database back to your Tenant or to make it Available, or choose another \
-                Database",
+            => "ask the platform team to make this Database Available, or to hand it back if it belonged to an earlier \
+                Tenant of the same name; or choose another Database",
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
             => "back up the data that you need, or ask the platform team for help; then delete this Tenant. With \
-                reclaimPolicy Delete, that drops the data",
+                reclaimPolicy Delete, deleting the Tenant drops the data",
         /// False: the Tenant's database no longer exists, or has a different owner now. Covenant does not adopt a new
         /// database of the same name.
         DatabaseLost: Degraded
@@ -272,8 +277,9 @@ ready_reasons! {
         /// False: the name of the Tenant's Secret is taken by a Secret that was not created for this Tenant. Covenant does
         /// not modify that Secret.
         SecretNameTaken: Degraded
-            => "while the Tenant is Pending, set another spec.secretName; or copy the existing Secret to a new name, \
-                switch its workloads to the copy, and delete the original, whose content is then lost",
+            => "if the Tenant's phase is still Pending, set another spec.secretName. Or free the name: copy the \
+                existing Secret to a new name, switch its workloads to the copy, and delete the original, whose \
+                content is then lost",
         /// False: the Secret does not have the current credential or all keys yet. Covenant is waiting for the External
         /// Secrets Operator, an admission webhook or the Instance.
         DeliveryPending: Progressing => "wait a moment; if this persists, give the message to the platform team",
@@ -287,7 +293,8 @@ ready_reasons! {
         /// False: Covenant cannot bind the Tenant to a Database, because a quota, an admission policy or the webhook denied
         /// one of Covenant's writes. The Tenant's spec can be edited again.
         AdmissionDenied: Degraded
-            => "correct the cause of the denial, which the message names; the Tenant's spec can be edited again",
+            => "correct the cause of the denial, which the message names; if the cause is in the Tenant's spec, you \
+                can still edit the spec",
         /// False: binding is delayed because an admission webhook did not respond. The controller retries.
         AdmissionUnavailable: Progressing
             => "the controller retries automatically; if this persists, ask the platform team to check the webhook",

@@ -39,7 +39,8 @@ closed_words! {
         RestartPending => "wait: Covenant will restart the workload",
         /// Unknown: an immutable Secret was replaced under the same name. Nodes cache immutable Secrets, so even new Pods
         /// may get the old content.
-        ImmutableSecretReplaced => "give the new Secret a new name, first in the workloads and then in spec.secretRef",
+        ImmutableSecretReplaced => "copy the Secret to a new name, and use that name first in the workloads and then \
+            in spec.secretRef",
         /// Unknown: the controller cannot list the Pods.
         PodsUnreadable
             => "Covenant will retry; if the error is a 403, ask a cluster administrator to check that the ClusterRole \

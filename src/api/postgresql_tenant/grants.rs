@@ -109,7 +109,7 @@ closed_words! {
             => "check the namespace and name in the grant, and ask the guest Tenant's team to set its \
                 spec.delivery.database to this database",
         /// Waiting: the guest (the Tenant that the grant names) has no verified role of its own yet.
-        GuestNotReady => "ask the guest Tenant's team to check that Tenant's Ready condition",
+        GuestNotReady => "ask the team that receives the grant to check the Ready condition of their Tenant",
         /// Waiting: the granting Tenant's database or login cannot be used now.
         OwnerNotReady => "check the Ready condition of the granting Tenant and of its Database",
         /// Waiting: the guest (the Tenant that the grant names) is on another Instance.
@@ -127,7 +127,7 @@ closed_words! {
         /// run code as the database's owner.
         PublicCanCreate => "ask a superuser to run the SQL statements in the message",
         /// Waiting: Covenant is granting the privileges on the existing tables.
-        Preparing => "wait a moment; if this persists, end the long transactions in the database",
+        Preparing => "wait a moment; if this persists, end the long-running transactions in the database",
         /// Waiting or Ending: Covenant needs two group roles for the database's readers and writers. A role with one of
         /// their names exists, but is not marked as created by Covenant.
         GroupConflict => "give the message to the platform team",
