@@ -39,8 +39,8 @@ impl Access {
             Lookup::Absent => {
                 let keys = &instance.spec.admin_credential_ref;
                 let mut text = format!(
-                    "{description} does not exist: ask a cluster administrator to create it with the admin role's name in {} \
-                     and its password in {}",
+                    "{description} does not exist: ask a cluster administrator to create it with the admin role's name in \
+                     the key {} and its password in the key {}",
                     keys.username_key, keys.password_key
                 );
                 if keys.ca_key.is_some() || instance.spec.endpoint.ssl_mode != SslMode::Disable.as_str() {
@@ -52,8 +52,8 @@ impl Access {
                 Err(not_found(text))
             }
             Lookup::Forbidden => Err(not_found(format!(
-                "{description} cannot be read: the controller may not get it; ask a cluster administrator to apply \
-                 manifests/rbac"
+                "{description} cannot be read: the controller lacks the RBAC permission; ask a cluster administrator to \
+                 apply manifests/rbac"
             ))),
             Lookup::Failed(failure) => Err(not_found(format!("{description} cannot be read now: {failure}"))),
             Lookup::NotServed | Lookup::NotInInput => {

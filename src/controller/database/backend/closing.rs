@@ -244,7 +244,7 @@ impl Worker<'_> {
         let remedy = if self.database.has_started_drop() {
             "Ask a superuser to end it."
         } else {
-            "It may be waiting for a lock. If the old password has leaked, revoke again once it has finished."
+            "It may be waiting for a lock. If the old password leaked, revoke again once that login finishes."
         };
         let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
         self.report_change_with_advice(

@@ -123,18 +123,19 @@ fn refusal_message(error: &PgError, name: &str, owner: &str) -> Option<String> {
     let database = identifier(name);
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
-            "The role may not connect to the database {database} of spec.delivery.database. Ask the team that owns the \
-             database to add this Tenant to spec.grants of their Tenant. Where that is not possible, as for an import, ask \
-             them to give access by hand, starting with: GRANT CONNECT ON DATABASE {database} TO {};",
+            "The Tenant's role is not allowed to connect to the database {database} of spec.delivery.database. Ask the \
+             team that owns the database to add this Tenant to spec.grants of their Tenant. Where that is not possible, \
+             as for an imported database, ask them to give access by hand, starting with: GRANT CONNECT ON DATABASE \
+             {database} TO {};",
             identifier(owner)
         ),
         PgErrorKind::Missing => format!(
-            "The database {database} of spec.delivery.database does not exist on this server. Use its name in PostgreSQL, \
-             which is under the key \"database\" in the owning team's Secret, or wait until it is created."
+            "The database {database} of spec.delivery.database does not exist on this server. If the database is still to \
+             be created, wait. Otherwise, set that field to the name under the key \"database\" in the owning team's Secret."
         ),
         PgErrorKind::LoginNotAllowed => format!(
             "The database {database} of spec.delivery.database refuses the login ({}). Ask an administrator of the PostgreSQL \
-             server to allow it in pg_hba.conf, with the user +{owner} in a line for that database.",
+             server to add a pg_hba.conf line for that database with the user +{owner} (that role and its members).",
             error.message
         ),
         PgErrorKind::DatabaseClosed | PgErrorKind::NotAvailable => format!(

@@ -23,7 +23,7 @@ pub(super) async fn check_store(client: &Client) -> Result<(), StoreError> {
         Err(error) => format!("cannot be read ({error})"),
     };
     Err(StoreError::Refused(format!(
-        "the rotation waits, and the old password stays valid, because the ClusterSecretStore {STORE} {state}: kubectl \
-         describe clustersecretstore {STORE}"
+        "the rotation waits, and the old password stays valid, because the ClusterSecretStore {STORE} {state}. To see \
+         why: kubectl describe clustersecretstore {STORE}"
     )))
 }

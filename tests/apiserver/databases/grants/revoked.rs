@@ -15,5 +15,5 @@ fn the_advice_on_poolers_names_the_shared_database_too() {
 
     let database = world.database_of("reports");
     until_event(&world, &database, "KILL reports; RESUME reports;");
-    until_event(&world, &database, "disconnects its owner and every guest: KILL orders; RESUME orders;");
+    until_event(&world, &database, "disconnects all its other clients: KILL orders; RESUME orders;");
 }

@@ -43,7 +43,7 @@ fn a_wrong_instance_names_the_cause() {
             "password",
             json!({"/adminCredentialRef/name": "wrong-password"}),
             "CredentialRefused",
-            "line break. The password may also have expired",
+            "line break. If both are right, check whether the password has expired",
         ),
         (
             "authority",

@@ -149,6 +149,6 @@ async fn a_delivery_calls_neither_an_unread_credential_lost_nor_an_unread_secret
         bench.api.fail(SECRET, code);
         assert!(deliver().await.is_err(), "{code}");
         bench.api.fail(CREDENTIAL, code);
-        assert!(format!("{:?}", deliver().await).contains("without the credential store"), "{code}");
+        assert!(format!("{:?}", deliver().await).contains("read its stored copy of the password"), "{code}");
     }
 }

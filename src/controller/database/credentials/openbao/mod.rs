@@ -61,8 +61,8 @@ impl OpenBao {
             _ => Err("was not written by Covenant for this database".to_owned()),
         });
         let credential = credential.transpose().map_err(|wrong| {
-            let remedy = "ask an administrator of OpenBao to roll it back to a version that Covenant wrote, or to delete it, which \
-                 loses that password but no database";
+            let remedy = "ask an administrator of OpenBao to roll this entry back to a version that Covenant wrote, or to \
+                delete it, which loses the stored password but keeps the database";
             StoreError::Refused(format!("{} {wrong}: {remedy}", entry.url))
         })?;
         Ok((entry, credential))
