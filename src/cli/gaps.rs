@@ -113,6 +113,7 @@ impl Gaps {
     pub fn notes(&self, is_lowered: bool, names_all: bool) -> Vec<Finding> {
         let note = |(effect, problems): (&Effect, &BTreeMap<Problem, Vec<String>>)| {
             let roots = counted(problems.values().flatten().collect::<BTreeSet<_>>().len(), "root");
+            let roots = format!("{roots} (manifests that are applied together)");
             let (reason, headline) = match effect {
                 Effect::Unreadable | Effect::NewlyBroken | Effect::NewlyBrokenStray => return None,
                 Effect::UnreadAtBase => (

@@ -65,7 +65,7 @@ pub(super) fn not_found(kind: Kind, namespace: Option<&str>, name: &str) -> Fail
     let title = namespace.map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"));
     let remedy = match namespace {
         Some(namespace) => format!(
-            "kubectl get {} --namespace {} lists the existing ones, and -A those of all namespaces",
+            "kubectl get {} --namespace {} lists the existing ones; use -A for all namespaces",
             kind.resource(),
             shell::quote(namespace)
         ),

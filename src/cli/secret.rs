@@ -184,7 +184,7 @@ fn invalid_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding
     let remedy = if map_name == "data" {
         "encode it as base64, or put the text itself under stringData"
     } else if matches!(object.at(&path), Some(Value::Array(_) | Value::Object(_))) {
-        "write it as a single string, for example after |"
+        "write it as a single string, for example as a YAML block scalar (KEY: |)"
     } else {
         "quote it"
     };

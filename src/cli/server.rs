@@ -285,7 +285,7 @@ fn failed_connection(error: RequestError) -> Failure {
         ReadFailure::Status(401) => &log_in,
         ReadFailure::Status(429) => "try again when it is less busy",
         ReadFailure::Timeout => "check the context and any proxy, or raise --request-timeout",
-        _ => "check the context; kubectl version makes the same request",
+        _ => "check the context in your kubeconfig; to test the connection, run kubectl version",
     };
     let problem = if error.code().is_some() { "refuses the request" } else { "does not answer" };
     Failure::new(format!("the cluster {problem}: {error}"), remedy)

@@ -34,7 +34,8 @@ const OTHER_VERSION: &str =
     "allow its API version with --external-secret-api-version, or change its apiVersion";
 
 /// The caveat of a remedy that changes a Secret's type.
-const TYPE_IS_FIXED: &str = "a stored Secret cannot change its type, so add a second Secret instead";
+const TYPE_IS_FIXED: &str = "a stored Secret cannot change its type, so if it is already in the cluster, add a \
+    second Secret instead";
 
 /// The remedy when kustomize has added a hash to the Secret's name, but not to the contract's reference.
 const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/names.yaml under configurations in the \

@@ -39,8 +39,8 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
     }
     if !forbidden.is_empty() {
         diagnostics.push(format!(
-            "you may not list {} everywhere, so it is not known whether a name is already taken; kubectl apply \
-             --dry-run=server checks that",
+            "you may not list {} everywhere, so it is not known whether a database or role name is already taken; \
+             kubectl apply --dry-run=server checks that",
             forbidden.join(", ")
         ));
     }

@@ -21,7 +21,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let Some(ready) = conditions(stored).into_iter().find(|condition| condition.type_ == READY) else {
         return new_note(
             unknown,
-            "the controller has not evaluated the stored object yet",
+            "the object exists in the cluster, but the controller has not evaluated it yet",
             "run covenant status to see what the controller reports",
         );
     };

@@ -18,7 +18,7 @@ const NEVER_IGNORED: [ScanReason; 7] = [
 
 /// Parses the field `finding`.
 pub(super) fn finding(text: &str) -> Result<ScanReason, String> {
-    let never = || format!("is {text}, which is not about one Secret and cannot be ignored");
+    let never = || format!("is {text}, which cannot be ignored: only findings about a specific Secret can");
     match ScanReason::from_word(text) {
         Some(ScanReason::MakerUnknown) => {
             Err(format!("is {text}; list that Secret in made-elsewhere instead"))

@@ -72,7 +72,7 @@ fn unknown(topic: &str, known: &[Word]) -> Failure {
         .or_else(|| nearest(topic, Kind::ALL.iter().map(|kind| kind.as_str())));
     let remedy = match near {
         Some(near) => format!("do you mean {near}?"),
-        None => "give a term from the output, or KIND.field; covenant explain lists them".to_owned(),
+        None => "give a term from Covenant's output, or KIND.field; covenant explain lists them".to_owned(),
     };
     Failure::new(format!("{topic:?} is not a Covenant term or kind"), remedy)
 }

@@ -96,7 +96,7 @@ pub(super) async fn all_tenants(client: &Client, database: &Target) -> Result<Ve
     let kind = Kind::PostgreSQLTenant;
     objects::list(client, &objects::collection(kind, None), &[]).await.map_err(|failure| {
         Failure::unusable(format!(
-            "{database} was not changed, because it is not known which Tenants wait for it: {}",
+            "{database} was not changed, because this command cannot check which Tenants are waiting to bind it: {}",
             unreadable(kind, "list", None, failure)
         ))
     })

@@ -63,8 +63,8 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
         )
     } else if message.starts_with(LAST_SEEN) {
         Some(
-            "the last check failed, so the message shows an earlier problem, and then why the check failed. Fix \
-             that cause first; the next check will show whether the earlier problem remains",
+            "the last check failed, so the message has two parts: a problem found earlier, and the error that \
+             stopped the check. Fix that error first; the next check will show whether the earlier problem remains",
         )
     } else if message.contains(AWAITS_LOGINS) {
         Some("wait; Covenant continues when those login attempts have finished")

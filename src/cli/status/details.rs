@@ -165,7 +165,7 @@ impl Details {
             policy = format!("{policy} ({remark})");
         } else if self.policy_caveat == Some(Caveat::DeleteSuspended) {
             policy = format!(
-                "{policy} (the spec says Delete, which applies again once the Database is handed back or re-opened)"
+                "{policy} (the spec says Delete, which is suspended until the Database is given to a new Tenant or made Available)"
             );
         }
         lines.push(("Reclaim policy", policy));
@@ -215,7 +215,7 @@ mod tests {
             (
                 "Delete",
                 "Retain",
-                "Retain (the spec says Delete, which applies again once the Database is handed back or re-opened)",
+                "Retain (the spec says Delete, which is suspended until the Database is given to a new Tenant or made Available)",
             ),
         ] {
             let database = json!({

@@ -145,7 +145,7 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
             Request::Rotate.on_database(text_at(tenant, "/status/databaseRef/name")),
         ),
         R::SecretNotFound => (
-            "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why it is missing",
+            "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why the Secret is missing",
             format!(
                 "covenant status --namespace {namespace} pgt/{}",
                 quote(text_at(tenant, "/metadata/name"))

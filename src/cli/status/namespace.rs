@@ -63,7 +63,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
     }
     if has_tenants && !hidden.is_empty() {
         tell(format!(
-            "{} are not shown: they belong to the platform, and you may not list them",
+            "{} are not shown: the platform team manages them, and you may not list them",
             hidden.join(" and ")
         ));
     }

@@ -72,7 +72,7 @@ impl Reading {
         if self.is_import {
             Some("the password of an imported database is never changed; remove the annotation")
         } else if request == Request::Rotate && !self.can_rotate {
-            Some("the Tenant has no spec.rotation; add that, or remove the annotation")
+            Some("the Tenant has no spec.rotation; add that field, or remove the annotation")
         } else {
             None
         }
@@ -157,7 +157,7 @@ impl Tracker {
             }
         }
         Continue(
-            self.0.first().map(|first| format!("the new password for {} is not there yet", first.describe())),
+            self.0.first().map(|first| format!("the new password for {} is not ready yet", first.describe())),
         )
     }
 

@@ -32,7 +32,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
             let Some(refusal) = refusal(events, name) else { continue };
             problem.faults = vec![format!("The sync guard refused ExternalSecret \"{name}\": {refusal}")];
             problem.remedy = Some(Remedy {
-                step: "no key is updated until you correct the source or the contract; then, to sync at once",
+                step: "no key is updated until you correct the source or the contract; then, to sync at once, run",
                 command: Some(format!(
                     "kubectl --namespace {} annotate --overwrite externalsecret {} force-sync=$(date +%s)",
                     quote(namespace),

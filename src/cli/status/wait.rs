@@ -118,7 +118,7 @@ fn awaited(
             }
             _ => {
                 return Ok(Some(format!(
-                    "the controller has not seen the latest Secret of {}",
+                    "the controller has not seen the latest Secret version for {}",
                     report.title()
                 )));
             }

@@ -114,7 +114,8 @@ impl Commit {
         }
         for plural in unread {
             inventory.diagnostics.push(format!(
-                "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you may get them"
+                "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you have \
+                 permission to get them"
             ));
         }
         // This is no error, because the same commit may install or upgrade the operator.

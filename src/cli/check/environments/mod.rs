@@ -28,7 +28,7 @@ use crate::rules::scan::roots;
 
 const LEFT_OUT: Message = Message::new(
     "no kustomization includes this file, so it is not checked",
-    "add it to the resources, or remove it",
+    "add it to the resources of a kustomization, or remove it",
 );
 
 /// All manifests read from the paths given to `check`.

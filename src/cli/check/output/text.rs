@@ -62,7 +62,7 @@ pub fn render(report: &Report, style: Style) -> String {
     if harmless > SHOWN {
         let rest = counted(harmless - SHOWN, "more object");
         text.push('\n');
-        text += &style.line(&format!("…and {rest} with only notes or unknowns (-o json lists them)"));
+        text += &style.line(&format!("…and {rest} with only notes or unknown results (-o json lists them)"));
     }
     if text.is_empty() { text } else { text + "\n" }
 }
@@ -73,10 +73,10 @@ pub fn pointer_to_scan(report: &Report) -> &'static str {
     if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
         ""
     } else if report.suggests_affected {
-        "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n\
+        "The input has no SecretContract; to check references to Secrets without a contract, run covenant scan.\n\
          With --server --affected, the input is checked against the contracts in your cluster.\n"
     } else {
-        "The input has no SecretContract; covenant scan checks its references to Secrets without one.\n"
+        "The input has no SecretContract; to check references to Secrets without a contract, run covenant scan.\n"
     }
 }
 

@@ -86,7 +86,10 @@ impl HandBack {
         let tenant = match &objects.peer {
             Peer::Found(tenant) if uid(tenant) != tenant_uid(database) && !is_deleting(tenant) => tenant,
             Peer::Forbidden => {
-                return Err(format!("you may not get {title} to see whether it waits for this Database"));
+                return Err(format!(
+                    "you may not get {title} to see whether it waits for this Database. Ask a \
+                     cluster administrator for permission to read that Tenant"
+                ));
             }
             _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
         };
@@ -147,7 +150,8 @@ impl Plan for HandBack {
         let database = &objects.object;
         let Some(tenant) = objects.found_peer().filter(|tenant| uid(tenant) == self.tenant_uid) else {
             return Progress::Failed(
-                "its new Tenant was deleted, or the Database was re-opened for other Tenants in the meantime"
+                "its new Tenant was deleted, or someone made the Database available to other Tenants, while this \
+                 command was waiting"
                     .to_owned(),
             );
         };

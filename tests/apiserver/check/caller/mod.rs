@@ -147,7 +147,7 @@ fn check_uses_stored_objects_and_existing_claims() {
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
-    assert!(findings.contains("the controller has not evaluated the stored object yet"), "{findings}");
+    assert!(findings.contains("in the cluster, but the controller has not evaluated it yet"), "{findings}");
     // Both Tenants get the note "Ready cannot be known in advance". The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
