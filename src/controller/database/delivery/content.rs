@@ -57,7 +57,8 @@ impl<'a> Delivery<'a> {
                         Some((_, pieces)) => pieces.clone(),
                         None => {
                             return Err(refused(&format!(
-                                "uses ${{{name}}}, but the PostgreSQLInstance has no such value: remove the placeholder"
+                                "uses ${{{name}}}, but the PostgreSQLInstance provides no value for that placeholder: \
+                                 remove the placeholder"
                             )));
                         }
                     },

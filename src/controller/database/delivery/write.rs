@@ -86,7 +86,10 @@ async fn write(
         (SecretStep::Keep, _) => return Ok((Written::Nothing, None)),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
         (SecretStep::Wait, _) => {
-            let text = format!("{place} is being deleted, but a finalizer on it blocks the deletion");
+            let text = format!(
+                "{place} is being deleted, but a finalizer on it blocks the deletion; Covenant recreates \
+                the Secret once it is gone. If this persists, check its metadata.finalizers"
+            );
             return Err(DeliveryError::Unavailable(text));
         }
         // The caller must test the new credentials before they replace different ones in the Secret.

@@ -23,8 +23,7 @@ pub(crate) fn started_message(is_data_gone: bool) -> String {
         text.to_owned()
     } else {
         format!(
-            "{DROP_PENDING} {text} So it saves the data only if the database \
-        still exists."
+            "{DROP_PENDING} {text} The annotation therefore saves the data only if the database still exists."
         )
     }
 }

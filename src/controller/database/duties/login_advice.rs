@@ -14,7 +14,7 @@ use crate::rules::conditions::time;
 pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
     database
         .is_being_handed_back()
-        .then_some("Check whose data this is: another team may have got it after the backup.")
+        .then_some("First check whether the database went to another team after the backup.")
 }
 
 /// The cause and the remedy for the refused password of `database`. `overlap_end` is when `maxOverlap` closes the old login.

@@ -13,7 +13,7 @@ use crate::controller::database::server::{CatalogDatabase, other_login};
 use crate::format::sql::identifier;
 
 const CREATION_MUST_WAIT: Cause = Cause::Binding(
-    "Covenant must first create or take over the role or the database, and does so only once the Database is bound to a \
+    "the role or the database is not set up yet; Covenant creates it or takes it over once this Database is bound to a \
      Tenant or free to be bound",
 );
 

@@ -21,10 +21,12 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
             "The Tenant named in the grant has no role of its own on the server yet. Its Ready condition says why."
         }
         GrantReason::OwnerNotReady => {
-            "Covenant cannot work on the shared database now. The Ready condition of the granting Tenant or of its Database says why."
+            "Covenant cannot update access to the shared database now. The Ready condition of the granting Tenant or of \
+             its Database says why."
         }
         GrantReason::OtherInstance => {
-            "The Tenant named in the grant is on another Instance, and its role can log in only to its own server."
+            "The Tenant named in the grant is on another Instance, and its role can log in only to its own server. \
+             Remove the grant, or name a Tenant on the same Instance."
         }
         GrantReason::ImportNotSupported => {
             "The database of the granting or the receiving Tenant is imported, so Covenant would be unable to revoke this \
@@ -32,13 +34,15 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
         }
         GrantReason::RevocationRequired => {
             "The receiving Tenant's Database was used before, and its former team may still know the password. To \
-             activate the grant, ask that Tenant's team to revoke its password."
+             activate the grant, ask that Tenant's team to replace the password by running covenant revoke."
         }
         GrantReason::AwaitingHandBack => {
-            "The Tenant named in the grant was restored from a backup. It keeps its access while it waits for its own \
-             Database to be bound to it again (covenant hand-back)."
+            "The Tenant named in the grant was restored from a backup. It keeps its access, but is not bound to its own \
+             Database yet. Ask a resource administrator to bind it again (covenant hand-back)."
         }
-        GrantReason::Preparing => "Covenant is granting the privileges on the existing tables.",
+        GrantReason::Preparing => {
+            "Covenant is granting the privileges on the existing tables. No action is needed."
+        }
         _ => "The server has not confirmed this change yet.",
     }
 }
@@ -76,7 +80,7 @@ pub(super) fn group_conflict(groups: &[&Role], uid: &str) -> Obstacle {
         format!("COMMENT ON ROLE {} IS {};", identifier(&group.name), literal(&marker))
     };
     let message = format!(
-        "A role used for sharing has no comment naming this Database: {}. If it is someone else's, rename it. If Covenant \
+        "A group role for grants lacks this Database's ownership comment: {}. If others own it, rename it. If Covenant \
          created it, ask an administrator of the PostgreSQL server to check its members and run: {}",
         first_of(groups.iter().map(|group| identifier(&group.name)), 2),
         groups.iter().map(statement).collect::<Vec<_>>().join(" ")
@@ -151,8 +155,8 @@ pub(super) fn access_remains(role: &GuestRole, database: &str, is_public: bool) 
         )
     } else if role.can_connect {
         format!(
-            "The role {name} can still connect, by a privilege that was given by hand. Revoke that privilege on the database \
-             {database}."
+            "The role {name} can still connect, by a privilege that was given by hand. To end its access, revoke its \
+             CONNECT privilege on the database {database}."
         )
     } else {
         format!(
@@ -215,8 +219,8 @@ fn unshared_relation(relation: &Relation, access: Access, group: &str) -> String
         statements.push(format!("GRANT USAGE ON SCHEMA {schema} TO {group};"));
     }
     format!(
-        "The grantee lacks privileges on some objects, such as {name}. They were revoked, or another role created it. If \
-         it should be shared, run as its owner: {}",
+        "The grantee lacks privileges on some objects, such as {name}. They were revoked, or another role created the \
+         object. To share it, run as its owner: {}",
         statements.join(" ")
     )
 }

@@ -23,9 +23,9 @@ impl Ownership {
             | Attribution::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
             Attribution::Foreign(None) => {
                 return Some(format!(
-                    "a role {name} exists on the server and was not made for this PostgreSQLDatabase, so it cannot be created. \
-                     Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import or take over the database. \
-                     {NAMES_STAY}"
+                    "cannot create the role: a role {name} exists on the server and was not made for this \
+                     PostgreSQLDatabase. First find out who uses that role. Then either {OTHER_NAMES}, or import or take \
+                     over the database. {NAMES_STAY}"
                 ));
             }
             Attribution::Foreign(Some(other)) => {
@@ -117,8 +117,9 @@ impl Ownership {
     /// The message for a database that has the wanted name and another owner.
     pub(crate) fn foreign_database(&self, found: &CatalogDatabase) -> String {
         format!(
-            "a database {} exists on the server, belongs to the role {}, and was not made for this PostgreSQLDatabase, so it \
-             cannot be created. Covenant does not know who uses it. Check that, then {OTHER_NAMES}, or import it. {NAMES_STAY}",
+            "cannot create the database: a database {} exists on the server, belongs to the role {}, and was not made \
+             for this PostgreSQLDatabase. Find out who uses it. Then either {OTHER_NAMES}, or import that database. \
+             {NAMES_STAY}",
             identifier(&self.database.name),
             identifier(&found.owner)
         )

@@ -41,7 +41,9 @@ impl Retirement<'_> {
         let earliest = after(delivered_at, self.limits.min);
         let limit = self.deadline().map_or_else(
             || "Set spec.rotation.maxOverlap to disable the old role after a fixed time.".to_owned(),
-            |deadline| format!("The old role is disabled at {} in any case.", time(deadline)),
+            |deadline| {
+                format!("The old role will be disabled at {} even if it is still in use.", time(deadline))
+            },
         );
         let polled = next_check(delivered_at, now);
         // If Pods may still use the old login, report that before any other reason. The team can restart those Pods now,
@@ -55,7 +57,8 @@ impl Retirement<'_> {
             (RotationReason::PodsOutdated, message, polled)
         } else if now < earliest {
             let message = format!(
-                "No Pod is older than the new Secret. The old role {previous:?} stays enabled until minOverlap ends at {}.",
+                "No Pod is older than the new Secret. The old role {previous:?} stays enabled until minOverlap ends at \
+                 {}. No action is needed.",
                 time(earliest)
             );
             (RotationReason::OverlapRunning, message, earliest)

@@ -85,7 +85,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     // The admin role, a group of guests and a Tenant's role cannot be the connect role.
     for role in ["administrator", "orders-readers", "orders"] {
         set_role(role).unwrap();
-        world.until_message(INSTANCE, "main", &format!("{role:?} of spec.connectRole gets no CONNECT"));
+        world.until_message(INSTANCE, "main", &format!("spec.connectRole {role:?} is ignored"));
     }
     world.tenant("open", &new_database());
     assert!(!may_connect(world, "orders", "open"));

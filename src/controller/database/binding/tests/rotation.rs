@@ -14,8 +14,8 @@ use crate::controller::database::rotation::Waiting;
 const TYPE: &str = "RotationComplete";
 const COMPLETE: &str = "Complete: Of this tenant's roles, only the one in the Secret can log in.";
 const OVERLAP: &str = "OverlapRunning: The Secret has the new credentials. The old credentials still work.";
-const UNDELIVERED: &str =
-    "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid.";
+const UNDELIVERED: &str = "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid. \
+    Covenant retries automatically; if this persists, check the Ready condition.";
 /// The condition that `reporting_a_wait` stores.
 const STORED: &str = "PodsOutdated: m";
 

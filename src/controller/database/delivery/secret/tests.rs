@@ -178,6 +178,6 @@ fn placeholders_in_custom_keys_are_expanded_once() {
         "jdbc:postgresql://[::1]:5433/shop%2F1?sslmode=verify-full&sslrootcert=/my%20db/ca.crt"
     );
     assert_eq!(render("${owner} ${username}"), "shop shop@eu");
-    assert!(render("${hostaddr}").contains("has no such value"));
+    assert!(render("${hostaddr}").contains("provides no value"));
     assert!(render(&"${ca.crt}".repeat(200)).contains("larger than 1 MiB"));
 }
