@@ -34,7 +34,7 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
         }
         GrantReason::RevocationRequired => {
             "The receiving Tenant's Database was used before, and its former team may still know the password. To \
-             activate the grant, ask that Tenant's team to replace the password by running covenant revoke."
+             activate the grant, ask that Tenant's team to revoke its password."
         }
         GrantReason::AwaitingHandBack => {
             "The Tenant named in the grant was restored from a backup. It keeps its access, but is not bound to its own \
