@@ -52,7 +52,7 @@ impl Access {
                 Err(not_found(text))
             }
             Lookup::Forbidden => Err(not_found(format!(
-                "{description} cannot be read: the controller lacks the RBAC permission; ask a cluster administrator to \
+                "{description} cannot be read: under RBAC, the controller may not get it; ask a cluster administrator to \
                  apply manifests/rbac"
             ))),
             Lookup::Failed(failure) => Err(not_found(format!("{description} cannot be read now: {failure}"))),
