@@ -61,7 +61,7 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     std::thread::sleep(Duration::from_millis(700));
     assert!(!lab.has_sent("RecordRelease"), "nothing is released before: {:?}", lab.write_steps());
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
-    assert!(text.contains("whether the ExternalSecrets of its namespace can be listed"), "{text}");
+    assert!(text.contains("controller is allowed to list and delete ExternalSecrets"), "{text}");
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "of-a-person of-another");

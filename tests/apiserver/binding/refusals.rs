@@ -86,7 +86,7 @@ fn corrected_database_reports_its_leftover_lease() {
     lab.until_reason(DATABASE, "goods", "Conflict");
     lab.patch(DATABASE, "goods", &json!({"spec": {"database": "goods", "loginRole": "goods"}})).unwrap();
     let corrected = lab.until_reason(DATABASE, "goods", "InstanceIdentityChanged");
-    assert!(message_contains(&corrected, "If its names were corrected"), "{}", message(&corrected));
+    assert!(message_contains(&corrected, "If its spec was corrected"), "{}", message(&corrected));
     let lease =
         message(&corrected).split('"').find(|word| word.starts_with("covenant-claim-")).unwrap().to_owned();
     lab.delete_lease(&lease);

@@ -193,7 +193,7 @@ fn assert_moving_to_thief_is_a_conflict(lab: &Lab) {
         assert!(!reported.contains(other), "{reported}");
     }
     let reported = message(&lab.until_reason(DATABASE, "orders", "Conflict"));
-    assert_contains(&reported, &["remove it (needs the verb reopen). Then set it to the right tenant"]);
+    assert_contains(&reported, &["remove it (RBAC verb reopen), then set it to the right tenant"]);
     lab.assert_invariants();
     assert!(lab.get(TENANT, "thief")["status"]["databaseRef"].is_null(), "it is not served");
 }

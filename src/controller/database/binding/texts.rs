@@ -82,8 +82,8 @@ fn tenant(tenant: &TenantRef) -> String {
 
 /// What a team reads instead of the warning about a pending drop, if the Database may be another team's. It is the same in
 /// every state of that Database.
-const IF_DELETED: &str = "If you have deleted a Tenant with the policy Delete and need its data, tell the platform team at \
-    once.";
+const IF_DELETED: &str = "If you have deleted a Tenant with reclaimPolicy Delete and need its data, tell the platform \
+    team at once.";
 
 pub(super) const STATUS_WAS_RESTORED: &str = "Covenant discarded this tenant's status, because it was restored from a \
     former PostgreSQLTenant of this name. Check the status again in a moment.";
@@ -205,8 +205,8 @@ pub(super) fn records_of_tenant(recorded: Option<&str>, assigned: Vec<&str>) -> 
         ),
         unsure: "which field is right",
         check: "Ask the platform team to check which database is yours, and to put the tenant back into its \
-            spec.tenantRef. If there is none, delete this tenant and make a new one, which starts empty. With \
-            reclaimPolicy Delete, deleting it can drop a database that names this tenant",
+            spec.tenantRef. If none is yours, delete this tenant and make a new one, which starts empty. With \
+            reclaimPolicy Delete, deleting the tenant can drop a database that names it",
     }
     .text()
 }
@@ -228,8 +228,8 @@ pub(super) fn lost(name: &str) -> String {
     format!(
         "This tenant was bound to {}, which is gone. Covenant will not recreate it, and the Secret was left as it is. If \
          the PostgreSQLDatabase is restored from a backup, this status will say how to get it back. Otherwise, ask the \
-         platform team, because the data may still be on the server. Deleting this tenant deletes its Secret, and a new \
-         tenant gets the data only with their help.",
+         platform team for help, because the data may still be on the server. Deleting this tenant deletes its Secret, \
+         and a new tenant gets the data only with the platform team's help.",
         database(name)
     )
 }
@@ -265,12 +265,13 @@ pub(super) fn refused(what: &str, message: &str) -> String {
 pub(super) const TIMED_OUT: &str = "A write to the API server timed out, probably because an admission webhook or the API \
     server is slow or down. It is retried automatically.";
 
-pub(super) const UNAVAILABLE: &str = "Admission is unavailable, so Covenant could not determine whether this tenant may be \
-    bound to its PostgreSQLDatabase. Covenant retries automatically.";
+pub(super) const UNAVAILABLE: &str = "The API server or an admission webhook is unavailable, so Covenant could not \
+    determine whether this tenant may be bound to its PostgreSQLDatabase. Covenant retries automatically.";
 
 pub(super) fn binding(name: &str) -> String {
     format!(
-        "The binding to {} has begun. The database and role names can no longer be changed.",
+        "The binding to {} has begun. The database and role names can no longer be changed. Covenant continues \
+         automatically.",
         database(name)
     )
 }
@@ -302,7 +303,8 @@ pub(super) fn instance_not_ready(name: &str, reason: &str, message: &str) -> Str
 
 pub(super) fn shared_database_untried(name: &str) -> String {
     format!(
-        "The Secret is delivered, but is not yet tested against the database \"{name}\" in spec.delivery.database."
+        "The Secret is delivered, but is not yet tested against the database \"{name}\" in spec.delivery.database. \
+         Covenant tests it automatically."
     )
 }
 
@@ -310,7 +312,8 @@ pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint
     the Instance's new ones.";
 
 pub(super) const UNTESTED: &str = "The password has changed, either in the Secret or in Covenant's credential store. \
-    Covenant leaves the Secret as it is until it has logged in with the password from the store.";
+    Covenant leaves the Secret as it is until it has logged in with the password from the store. Covenant tries that \
+    login automatically.";
 
 pub(super) fn extension_to_come(name: &str) -> String {
     format!("The Secret is delivered. The extension \"{name}\" is still to be installed.")
@@ -349,6 +352,6 @@ pub(super) fn grant_has_ended(name: &str) -> String {
 }
 
 pub(super) const REVOCATION_UNCONFIRMED: &str =
-    "A revocation was requested, and the Secret has no new password yet.";
+    "A password revocation was requested, and the Secret has no new password yet. Covenant retries.";
 
 pub(super) const SERVER_REACHED: &str = "The PostgreSQL server is reachable.";

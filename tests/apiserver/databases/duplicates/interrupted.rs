@@ -81,7 +81,7 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
         assert!(world.logs_in(&leaked) && world.logs_in(&guest));
     });
 
-    let waiting = world.until_message(DATABASE, &database, "The deletion waits for the revocation");
+    let waiting = world.until_message(DATABASE, &database, "waits until Covenant revokes the password");
     assert!(waiting.starts_with("The data is kept"), "{waiting}");
     lab.proxy.clear();
 

@@ -118,7 +118,7 @@ fn a_misspelled_locale_and_a_request_on_the_secret_lead_to_their_commands() {
 
     // This Database may have data, so nobody is told to delete it.
     recreate("POSIX");
-    let advice = world.until_message(TENANT, "shop", "ask for the same database");
+    let advice = world.until_message(TENANT, "shop", "specify the same database");
     assert!(!advice.contains("delete"), "{advice}");
 }
 

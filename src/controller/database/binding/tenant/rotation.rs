@@ -23,7 +23,7 @@ use crate::rules::conditions::{Wanted, merged};
 const TYPE: &str = DatabaseCondition::RotationComplete.as_str();
 
 const IMPORT: &str = "Covenant never changes an imported database's password. Ask the platform team to set it on the \
-    server and where the Database's credentialRef points.";
+    server and in the credentials that the Database's credentialRef names.";
 
 const NOT_ROTATED: &str = "the requested rotation is not done.";
 

@@ -98,7 +98,7 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
         text.contains("status.databaseRef of that tenant names PostgreSQLDatabase \"legacy\" instead"),
         "{text}"
     );
-    assert!(text.contains("its deletion releases the database") && text.len() < 1024, "{text}");
+    assert!(text.contains("which makes the database Released") && text.len() < 1024, "{text}");
 }
 
 /// `spec.tenantRef` was edited, bypassing admission, to have the right UID but the wrong name. Looking the Tenant up by name

@@ -18,8 +18,9 @@ pub(crate) const CRDS_UNREADABLE: &str = "The drop is waiting, because Covenant 
     to check that they are not being deleted. Covenant retries. If this persists, ask a cluster administrator to check \
     that the controller may get customresourcedefinitions.";
 
-pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Secret is removed first. If that takes long, \
-    check whether the ExternalSecrets of its namespace can be listed and deleted by the controller.";
+pub(crate) const SECRET_REMAINS: &str = "The tenant is being deleted, and its Secret is removed first. If that takes \
+    long, ask a cluster administrator to check that the controller is allowed to list and delete ExternalSecrets in the \
+    tenant's namespace.";
 
 /// Opens `message` with the warning if a drop is pending.
 pub(crate) fn with_drop_warning(awaits_drop: bool, message: &str) -> String {
@@ -69,8 +70,8 @@ pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) 
         format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
         format!(
-            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To stop it, as in that \
-             guide, {}",
+            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To cancel the drop \
+             instead, {}",
             abandon_advice(database)
         )
     };
@@ -113,7 +114,7 @@ pub(crate) fn spared_event(message: &str, spared: &Spared) -> String {
 /// duplicate disappears meanwhile, the data is dropped after all.
 pub(crate) fn spared_for_now(spared: &Spared, blocker: &str) -> String {
     format!(
-        "The data is kept only while its duplicate on PostgreSQLInstance \"{}\" exists. {blocker}",
+        "The data is kept only while another Database on Instance \"{}\" refers to it. {blocker}",
         spared.instance
     )
 }
@@ -173,9 +174,9 @@ pub(crate) fn releasing(bound: &TenantRef, awaits_drop: bool) -> String {
 /// The message of a Tenant whose own Database is being deleted.
 pub(crate) fn database_deleting(own: &Database) -> String {
     let text = format!(
-        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform team first. \
-         Otherwise, recreate the tenant. The new tenant will not get the old data, which reclaimPolicy Delete drops for \
-         good.",
+        "{} is being deleted, and this tenant will not get another. If you need its data, ask the platform team first, \
+         and do not delete this tenant yet. If you do not need the data, delete the tenant and create it again. The new \
+         tenant will not get the old data, which reclaimPolicy Delete drops for good.",
         database(&own.metadata.name)
     );
     with_drop_warning(own.awaits_drop(), &text)

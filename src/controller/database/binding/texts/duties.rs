@@ -38,16 +38,16 @@ pub(in super::super) fn blocked_duty(
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits for the revocation. Skipping it may leave the password valid or the role disabled. To skip it, \
-         set the annotation abandon.",
+        "The deletion waits until Covenant revokes the password. To skip that, risking a valid old password or a \
+         disabled role, set the annotation abandon.",
         database,
     )
 }
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits until the grants have ended; see the condition GrantsEnding. To stop waiting and leave other \
-         tenants their access, set the annotation abandon.",
+        "The deletion waits until the grants have ended; see the condition GrantsEnding. To skip that and let other \
+         tenants keep access, set the annotation abandon.",
         database,
     )
 }
@@ -59,8 +59,8 @@ pub(crate) fn revocation_given_up(kept: Option<&str>, has_closed_logins: bool) -
     let revocation = if has_closed_logins {
         "The revocation disabled the roles, but set no new password."
     } else {
-        "The revocation did not finish: unless login was disabled, the password stays valid until an administrator of the \
-         PostgreSQL server changes it."
+        "The revocation did not finish: unless login was disabled, the password stays valid until an administrator of \
+         the PostgreSQL server changes it."
     };
     kept.map_or_else(|| revocation.to_owned(), |kept| format!("{kept} {revocation}"))
 }

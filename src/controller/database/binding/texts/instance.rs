@@ -18,8 +18,8 @@ pub(crate) fn instance_in_use(databases: &[String], tenants: &[String]) -> Strin
         }
     }
     format!(
-        "The Instance cannot be deleted while it is used by {}. Delete these first; a released database counts too. Only \
-         reclaimPolicy Retain keeps their data on the server.",
+        "The Instance cannot be deleted while it is used by {}. Delete these first, including any that are Released. \
+         Only reclaimPolicy Retain keeps their data on the server.",
         parts.join(" and ")
     )
 }

@@ -67,8 +67,8 @@ pub(crate) fn kept_from_former_tenant(name: &str) -> String {
 }
 
 pub(crate) fn not_released_yet(name: &str) -> String {
-    let check = "Ask a resource administrator to check that. They can hand it back once it is Released. If that takes \
-        long, the PostgreSQLDatabase's status says why";
+    let check = "Ask a resource administrator to check that. If the database is yours, they can hand it back once it is \
+        Released. If that takes long, the PostgreSQLDatabase's status says why";
     kept(name, "", SAME_TEAM, check)
 }
 
@@ -77,8 +77,8 @@ pub(crate) fn kept_with_other_settings(name: &str) -> String {
         name,
         ", which had a different spec.provision or spec.databaseRef",
         "whether this tenant needs that data",
-        "If it does, ask for the same database, role, locale and encoding as the former tenant. For an empty database, \
-         choose other names",
+        "If it does, specify the same database, role, locale and encoding as the former tenant did. For an empty \
+         database, choose other names",
     )
 }
 
