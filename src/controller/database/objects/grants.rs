@@ -57,14 +57,13 @@ impl Database {
     /// completed on it or on its new `tenant` since. A rotation is not enough, because a session that stays open can set the
     /// old password again.
     pub(crate) fn needs_revocation(&self, tenant: Option<&Tenant>) -> bool {
-        let is_inherited = match self.status.former_password.as_deref() {
-            Some(password_state) => password_state != REVOKED,
+        let is_inherited = if let Some(password_state) = self.status.former_password.as_deref() {
+            password_state != REVOKED
+        } else {
             // Older versions of Covenant did not write `formerPassword`. Infer a change of team from the Tenants' names.
-            None => {
-                let had_earlier_tenant = self.status.last_release.is_some();
-                let had_same_namespace_and_name = self.former_tenant_uid().is_some();
-                had_earlier_tenant && !had_same_namespace_and_name
-            }
+            let had_earlier_tenant = self.status.last_release.is_some();
+            let had_same_namespace_and_name = self.former_tenant_uid().is_some();
+            had_earlier_tenant && !had_same_namespace_and_name
         };
         is_inherited && tenant.is_none_or(|tenant| tenant.status.answered().revoke.is_none())
     }

@@ -69,9 +69,11 @@ impl RotationPlanner<'_> {
     /// and marks the Tenant's `rotate` request as answered.
     pub fn switched(&self, previous: &str) -> Rotation {
         let answered_before = &self.stored.tenant;
-        let requested = self.tenant.and_then(|requests| requests.rotate.clone());
+        let requests_on_tenant = self.tenant;
+        let requested = requests_on_tenant.and_then(|requests| requests.rotate.clone());
         let rotate = requested.or_else(|| answered_before.rotate.clone());
         Rotation {
+            // The method applies only to a password that is not in use yet, and the switch leaves none.
             method: Method::default(),
             overlap: Some(Overlap { previous: previous.to_owned(), delivered_at: None }),
             limits: self.limits(),
