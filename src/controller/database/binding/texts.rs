@@ -312,8 +312,8 @@ pub(super) const EARLIER_ENDPOINT: &str = "the Secret keeps the earlier endpoint
     the Instance's new ones.";
 
 pub(super) const UNTESTED: &str = "The password has changed, either in the Secret or in Covenant's credential store. \
-    Covenant leaves the Secret as it is until it has logged in with the password from the store. Covenant tries that \
-    login automatically.";
+    Covenant leaves the Secret as it is until it has logged in with the password from the store. If this persists, \
+    ask the platform team to read the status of the PostgreSQLDatabase.";
 
 pub(super) fn extension_to_come(name: &str) -> String {
     format!("The Secret is delivered. The extension \"{name}\" is still to be installed.")

@@ -38,7 +38,8 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
         }
         GrantReason::AwaitingHandBack => {
             "The Tenant named in the grant was restored from a backup. It keeps its access, but is not bound to its own \
-             Database yet. Ask a resource administrator to bind it again (covenant hand-back)."
+             Database yet. Ask a resource administrator to check that the data is that team's, and only then to bind \
+             it again (covenant hand-back)."
         }
         GrantReason::Preparing => {
             "Covenant is granting the privileges on the existing tables. No action is needed."

@@ -58,7 +58,7 @@ impl Retirement<'_> {
         } else if now < earliest {
             let message = format!(
                 "No Pod is older than the new Secret. The old role {previous:?} stays enabled until minOverlap ends at \
-                 {}. No action is needed.",
+                 {}. Give any other clients the new credentials before then.",
                 time(earliest)
             );
             (RotationReason::OverlapRunning, message, earliest)

@@ -70,8 +70,8 @@ pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) 
         format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
         format!(
-            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To cancel the drop \
-             instead, {}",
+            "{DROP_PENDING} The drop is blocked; fixing this deletes the data for good. {cause} To cancel, as in that \
+             guide, {}",
             abandon_advice(database)
         )
     };
