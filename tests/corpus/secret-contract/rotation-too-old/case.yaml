@@ -17,5 +17,5 @@ facts:
 expect:
   conditions:
     KeysValid: True RulesSatisfied
-    RotationPolicySatisfied: {is: False MaxAgeExceeded, says: [longer ago than, replace the value first]}
+    RotationPolicySatisfied: {is: False MaxAgeExceeded, says: [longer ago than, "rotate the Secret's value first"]}
     Ready: False MaxAgeExceeded

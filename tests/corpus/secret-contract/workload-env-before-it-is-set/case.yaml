@@ -30,5 +30,5 @@ facts:
 expect:
   conditions:
     KeysValid: True RulesSatisfied
-    WorkloadsConfigured: {is: True WorkloadsReferenceSecret, says: [further down, percent-encoded]}
+    WorkloadsConfigured: {is: True WorkloadsReferenceSecret, says: [before its definition, percent-encoded]}
     Ready: True ContractSatisfied
