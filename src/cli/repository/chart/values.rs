@@ -17,7 +17,7 @@ const ENCRYPTED: Message =
     Message::new("these Helm values are encrypted, so the chart is checked without them", "");
 const NO_MAP: Message = Message::new("the values of a chart must be a map", "");
 const NO_NAME: Message = Message::new(
-    "the name of this Helm value is not valid",
+    "this is not a valid path to a Helm value",
     "write it as for helm --set, such as env[0].name",
 );
 

@@ -47,8 +47,9 @@ impl Waiting {
 
     /// Reports that the old login stays open, because the Secret cannot be read and may have it again.
     pub(crate) fn secret_unreadable(cause: &str, delivered_at: Timestamp, now: Timestamp) -> Self {
-        let message =
-            format!("The old role stays enabled until the Secret can be read, or maxOverlap ends. {cause}");
+        let message = format!(
+            "The rotation keeps the old role enabled until the Secret can be read, or spec.rotation.maxOverlap ends. {cause}"
+        );
         Self { reason: RotationReason::RotationBlocked, message, until: next_check(delivered_at, now) }
     }
 
