@@ -135,7 +135,7 @@ ready_reasons! {
         /// True: the database is bound to the tenant in `spec.tenantRef` and was verified.
         Bound: Healthy,
         /// False: the database, its role and its credential are being created or verified.
-        Provisioning: Progressing => "wait a moment; provisioning continues automatically",
+        Provisioning: Progressing => "wait a moment; if this persists, fix the cause that the message names",
         /// False: the server cannot be used now; the Instance's status says why. The controller retries automatically.
         ServerUnreachable: Progressing
             => "check the status of the Database's Instance, which says what is wrong with the server",
@@ -244,8 +244,8 @@ ready_reasons! {
         /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
         /// not free.
         NotAvailable: Progressing
-            => "ask the platform team to make this Database Available, or to hand it back if it belonged to an earlier \
-                Tenant of the same name; or choose another Database",
+            => "ask the platform team to hand this Database back if it belonged to an earlier Tenant of the same name, \
+                or to make it Available; or choose another Database",
         /// False: the Database that the tenant is bound to is being deleted.
         DatabaseDeleting: Degraded
             => "back up the data that you need, or ask the platform team for help; then delete this Tenant. With \

@@ -60,7 +60,7 @@ pub const CHARACTER: Message = Message::new("a character here is not allowed, or
 pub const BYTE_ORDER_MARK: Message = Message::new("a byte-order mark appears inside the text", "remove it");
 pub const TEMPLATE: Message = Message::new(
     "a template ({{…}}, {%…%} or ${…}) is not filled in",
-    "put the value in quotes to keep it as literal text, or render the file with helm template or envsubst",
+    "put the value in quotes to keep it, or render it with helm template or envsubst",
 );
 pub const MERGE_CONFLICT: Message =
     Message::new("a merge conflict (<<<<<<<) is not resolved", "keep one side of the conflict");

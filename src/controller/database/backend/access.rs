@@ -86,7 +86,10 @@ impl Access {
         let authorities = authorities
             .map(|ca| ca.split_inclusive('\n').map(|line| redact(line, password.expose())).collect());
         if !missing.is_empty() {
-            return Err(not_found(format!("{description} has no text in {}", missing.join(" and "))));
+            return Err(not_found(format!(
+                "{description} has no text value for {}: ask a cluster administrator to set it",
+                missing.join(" and ")
+            )));
         }
         let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
         let address = if is_pinned {

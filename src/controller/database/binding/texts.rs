@@ -82,7 +82,7 @@ fn tenant(tenant: &TenantRef) -> String {
 
 /// What a team reads instead of the warning about a pending drop, if the Database may be another team's. It is the same in
 /// every state of that Database.
-const IF_DELETED: &str = "If you have deleted a Tenant with reclaimPolicy Delete and need its data, tell the platform \
+const IF_DELETED: &str = "If you have deleted a Tenant with the policy Delete and need its data, tell the platform \
     team at once.";
 
 pub(super) const STATUS_WAS_RESTORED: &str = "Covenant discarded this tenant's status, because it was restored from a \
