@@ -232,6 +232,6 @@ pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> O
         "The role {} has lost Covenant's comment, so Covenant does not disable or drop the role or its database. To let \
          the drop proceed, ask an administrator of the PostgreSQL server to run: {}",
         identifier(claimant.owner),
-        ownership.comment_statements(claimant)
+        ownership.marker_statements(claimant)
     ))
 }

@@ -53,7 +53,7 @@ impl Ownership {
                 return Some(format!(
                     "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
                      PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: {}",
-                    self.comment_statements(claimant)
+                    self.marker_statements(claimant)
                 ));
             }
             Attribution::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
@@ -105,7 +105,7 @@ impl Ownership {
     }
 
     /// The `COMMENT ON ROLE` statements that mark each role of uncertain ownership as belonging to this Database.
-    pub(crate) fn comment_statements(&self, claimant: &Claimant<'_>) -> String {
+    pub(crate) fn marker_statements(&self, claimant: &Claimant<'_>) -> String {
         let marker = literal(&marker(claimant.uid));
         let roles = self.roles().filter(|role| {
             matches!(role.attribution, Attribution::Undecided(_) | Attribution::AfterTakeOver)

@@ -303,7 +303,7 @@ fn names_and_comments_stay_text_in_the_advice() {
     let claimant = Claimant { owner: r#"a"\b"#, is_handed_back: true, has_twin: true, ..orders() };
     let unmarked = settle(claimant, &catalog("none"), &[], false);
     assert_eq!(
-        unmarked.comment_statements(&claimant),
+        unmarked.marker_statements(&claimant),
         r#"COMMENT ON ROLE "a""\b" IS 'covenant:own'; COMMENT ON ROLE "_a""\b" IS 'covenant:own';"#
     );
     let odd = settle(orders(), &catalog("$(id) x"), &[predecessor("$(id) x", false, "none")], false);
