@@ -283,7 +283,7 @@ impl Run<'_> {
 
     pub fn hand_back(&mut self, name: Name) {
         self.until(|_, snapshot| {
-            let is_offered = message(&snapshot.of(name).database).contains("wants the database");
+            let is_offered = message(&snapshot.of(name).database).contains("waits for a hand-back");
             require(is_offered, "the Database asks for the hand-back")
         });
         self.annotate_database(name, "hand-back", "now");

@@ -49,7 +49,7 @@ pub(crate) fn released(
     };
     if is_awaited {
         return format!(
-            "{former} is gone, and {state} A new tenant of this name wants the database. If it is the same team's, run: \
+            "{former} is gone, and {state} A new tenant of this name waits for a hand-back. If it is the same team's, run: \
              covenant hand-back pgdb/{name}"
         );
     }
