@@ -183,11 +183,15 @@ fn each_fault_gives_one_alert_that_names_its_database_and_lasts() {
     server.ask("postgresqldatabase", "", &revoked, "revoke");
     until(of_server, &["CovenantInstanceDown PostgreSQLInstance"]);
     until(
-        "reason='RevocationPending'",
-        &[
-            "CovenantRevocationPending PostgreSQLDatabase main revoked team revoked",
-            "CovenantRevocationPending PostgreSQLTenant main leaked team leaked",
-        ],
+        "reason='RevocationPending',tenant!='leaked'",
+        &["CovenantRevocationPending PostgreSQLDatabase main revoked team revoked"],
+    );
+    // The Tenant and its Database both report the team's revocation. The one alert has the kind that was scraped first.
+    prometheus.until_data("count(covenant_problem{reason='RevocationPending',tenant='leaked'}) == 2");
+    prometheus.until_firing(
+        "reason='RevocationPending',tenant='leaked'",
+        &["alertname", "instance_name", "database", "tenant_namespace"],
+        &["CovenantRevocationPending main leaked team"],
     );
 }
 
