@@ -1,0 +1,75 @@
+use std::cell::RefCell;
+
+use super::*;
+
+const KUSTOMIZATION: &str = "resources: [all.yaml]\n";
+const SECRET: &str = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\n";
+const CONTRACT_AND_SERVICE: &str = "apiVersion: secrets.codepop.tech/v1alpha1
+kind: SecretContract
+metadata: {name: web}
+spec: {secretRef: {name: web}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+";
+
+/// Reads a folder with `files`, and a kustomization in `shared` that has a contract and a Service.
+fn read(name: &str, files: &[(&str, &str)]) -> Environments {
+    let folder = std::env::temp_dir().join(format!("covenant-{name}-{}", std::process::id()));
+    let always = [
+        (".git/HEAD", ""),
+        ("shared/kustomization.yaml", KUSTOMIZATION),
+        ("shared/all.yaml", CONTRACT_AND_SERVICE),
+    ];
+    for (file, content) in always.iter().chain(files) {
+        let path = folder.join(file);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, content).unwrap();
+    }
+    let config = Config::default();
+    let mut environments = Environments::new(Installation::default(), "shop");
+    environments.read(&[Named::new(&folder, &[], &config, None).unwrap()], &config).unwrap();
+    std::fs::remove_dir_all(folder).unwrap();
+    environments
+}
+
+/// A report with the entries of `inventory`, without any evaluation.
+fn list(inventory: Inventory) -> Report {
+    Report::new(inventory.entries.into_iter().map(|(entry, _)| entry).collect(), inventory.skipped)
+}
+
+#[test]
+fn a_shared_root_is_named_only_if_the_input_has_more() {
+    let alone = read("one-root", &[]).evaluate(None, |inventory, _| Ok(list(inventory))).unwrap();
+    assert!(alone.results[0].roots.is_empty());
+
+    let environments = read("root-and-file", &[("broken.yaml", "apiVersion: v1\nkind: [Secret\n")]);
+    let report = environments.evaluate(None, |inventory, _| Ok(list(inventory))).unwrap();
+    assert!(report.results[0].is_unreadable());
+    let contract = report.results.iter().find(|entry| entry.kind.as_deref() == Some("SecretContract"));
+    assert!(contract.unwrap().roots[0].ends_with("shared"));
+}
+
+#[test]
+fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
+    let sample = SECRET.replace("web", "sample");
+    let files = [
+        ("dev/kustomization.yaml", KUSTOMIZATION),
+        ("dev/all.yaml", SECRET),
+        ("prod/kustomization.yaml", KUSTOMIZATION),
+        ("prod/all.yaml", SECRET),
+        ("chart/Chart.yaml", "apiVersion: v2\nname: chart\n"),
+        ("chart/templates/sample.yaml", sample.as_str()),
+    ];
+    let seen = RefCell::new(Vec::new());
+    let report = read("alternatives", &files).evaluate(None, |inventory, _| {
+        assert_eq!(inventory.objects.len(), 1);
+        assert!(inventory.facts.get("Secret", "shop", "sample").unwrap().is_sample);
+        let has_secret = inventory.facts.get("Secret", "shop", "web").is_some();
+        seen.borrow_mut().push((has_secret, inventory.skipped > 0));
+        Ok(list(inventory))
+    });
+    assert!(report.is_ok());
+    assert_eq!(seen.into_inner(), [(false, true), (true, false), (true, false)]);
+}
