@@ -52,6 +52,11 @@ pub(crate) fn split(text: &str) -> Option<Split<'_>> {
     Some(Split { before: before.trim_end(), command, after: after.trim_start() })
 }
 
+/// Ends `message` with a full stop, so that another sentence can follow. Adds none after the semicolon of an SQL statement.
+pub(crate) fn with_full_stop(message: &str) -> String {
+    if message.ends_with(['.', ';']) { message.to_owned() } else { format!("{message}.") }
+}
+
 /// Like [`text::cut`], but leaves out the whole sentence of a command that does not fit. Half a command may still run, and do
 /// something else.
 pub(crate) fn cut(mut message: String, limit: usize) -> String {

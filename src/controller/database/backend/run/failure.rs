@@ -7,6 +7,7 @@ use crate::controller::database::duties::{Action, ActionResults, Cause, Duty};
 use crate::controller::database::grants::Obstacle;
 use crate::controller::database::rotation::Waiting;
 use crate::process::clock;
+use crate::rules::commands;
 
 /// Records that `action` has failed with `stop`, so that its duty is not tried again in this call while the other duties go
 /// on. Returns `stop` as an error if it affects all duties, as an unreachable server does.
@@ -50,12 +51,9 @@ fn grant_failure(cause: &str) -> Cause {
 
 /// Converts an action's error into the cause that blocks `duty`. A failed step of a two-login rotation is only reported as a
 /// wait, because the current credentials still work.
-fn blocking_cause(duty: Duty, reason: DatabaseReason, mut message: String) -> Cause {
+fn blocking_cause(duty: Duty, reason: DatabaseReason, message: String) -> Cause {
     if !matches!(duty, Duty::Retire | Duty::Switch) {
         return Cause::Failed(reason, message);
     }
-    if !message.ends_with(['.', ';']) {
-        message.push('.');
-    }
-    Cause::Waiting(Waiting::blocked(&[message], clock::now()))
+    Cause::Waiting(Waiting::blocked(&[commands::with_full_stop(&message)], clock::now()))
 }

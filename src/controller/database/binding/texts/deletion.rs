@@ -45,19 +45,13 @@ fn abandon_advice(database: &Database) -> String {
     format!("set the annotation abandon, which keeps {data} and any valid password.")
 }
 
-/// Ends `message` as a sentence. It may end in an SQL statement, so no full stop is added after a semicolon.
-fn sentence(message: &str) -> String {
-    let stop = if message.ends_with(['.', ';']) { "" } else { "." };
-    format!("{}{stop}", from_server(message))
-}
-
 /// The message for a drop that waits for an unavailable server. An earlier attempt may or may not have disabled the login.
 pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
     let message = format!(
         "{DROP_PENDING} The drop is waiting; the password may still work. Database \"{}\" will be dropped for good once \
          this is solved: {} To cancel, or if the PostgreSQL server will not come back, {}",
         database.database,
-        sentence(cause),
+        from_server(&commands::with_full_stop(cause)),
         abandon_advice(database)
     );
     with_abandon_command(&message, database)
@@ -65,7 +59,7 @@ pub(crate) fn drop_waits(cause: &str, database: &Database) -> String {
 
 /// The message for a failed drop. `is_data_gone` is true if the server has shown that no database is left to drop.
 pub(crate) fn drop_failed(cause: &str, database: &Database, is_data_gone: bool) -> String {
-    let cause = sentence(cause);
+    let cause = from_server(&commands::with_full_stop(cause));
     let message = if is_data_gone {
         format!("The drop is incomplete. {cause} To leave the rest, set the annotation abandon.")
     } else {
