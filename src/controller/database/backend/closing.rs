@@ -199,6 +199,9 @@ impl Worker<'_> {
     }
 
     /// Advances the wait for the login attempts of disabled roles as far as possible without sleeping.
+    ///
+    /// Each round terminates the roles' sessions and signals their login attempts. After the first round in which every
+    /// signal works, the passwords are removed. What remains is to wait for the attempts in progress at that moment.
     async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
         while closing.progress == Progress::Waiting {
             let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
@@ -207,13 +210,14 @@ impl Worker<'_> {
                 // A session may have set a new password for its own role before the round terminated it.
                 self.remove_passwords(connection, &closing.roles).await?;
                 closing.has_removed_passwords = true;
-                // Without a list, the next round takes a new one, with a new deadline.
+                // A login with such a password may have begun, so make the next round list the attempts again.
                 closing.list = None;
             } else if round.is_last {
                 // No listed attempt is left, or the deadline has passed.
                 closing.progress =
                     Progress::Finished { warning: self.warn_of_surviving_logins(&round.unsignalled) };
             } else {
+                // Some attempts are still in progress. The caller polls again later.
                 break;
             }
         }

@@ -91,7 +91,7 @@ impl Worker<'_> {
             Action::StartDrop => self.start_drop(ownership).await?,
             Action::EndSessions => self.end_access_for_drop(connection, state, ownership).await?,
             Action::Drop(step) => {
-                self.drop_provisioned(connection, ownership, Some(&step)).await?;
+                self.drop_provisioned(connection, ownership, &step).await?;
                 state.results.safeguards.record_drop_step(&step);
             }
             Action::DropGroup(access) => self.drop_group(connection, access).await?,
@@ -198,8 +198,7 @@ impl Worker<'_> {
         state: &mut RunState,
         ownership: &Ownership,
     ) -> Result<(), Stop> {
-        // Without a drop step, this call drops nothing. It only terminates the sessions.
-        self.drop_provisioned(connection, ownership, None).await?;
+        self.end_sessions_for_drop(connection, ownership).await?;
         self.await_dropped_logins(connection, ownership).await?;
         state.results.safeguards.record_access_ended();
         Ok(())

@@ -30,7 +30,8 @@ impl Worker<'_> {
         }
         let guests = database.status.guest_roles.iter().chain(&self.instance.spec.connect_role);
         let rotation = &credential.rotation;
-        // Count the last password change as a revocation if it had no overlap, and a `revoke` request is on record.
+        // The stored credential remembers the last `revoke` request on the Tenant, and on the Database. If there was one, and
+        // the last password change invalidated the old password at once (`is_reset`), count that change as a revocation.
         let is_revoked =
             rotation.is_reset && (rotation.tenant.revoke.is_some() || rotation.database.revoke.is_some());
         let exposure = Exposure::of(&ExposureFacts {

@@ -32,7 +32,7 @@ impl Worker<'_> {
     }
 
     /// Reads the guests, which are the Tenants in `spec.grants`, and their Databases from the API server. For each guest,
-    /// reads the Databases that its Tenant names, and those that the earlier list `known` has for it.
+    /// reads the Databases that its Tenant names in spec or status, and those that the earlier list `known` has for it.
     pub(super) async fn read_guests(&self, known: &GuestList) -> Result<GuestList, Stop> {
         let mut found = BTreeMap::new();
         let guests: Vec<_> = self.tenant.iter().flat_map(|owner| owner.grants.keys()).collect();
@@ -42,8 +42,8 @@ impl Worker<'_> {
             names.extend(tenant.as_ref().and_then(Tenant::named_database));
             names.extend(tenant.as_ref().and_then(Tenant::recorded_database).map(str::to_owned));
             let mut databases = Vec::new();
-            for name in names {
-                let read = self.read(Kind::PostgreSQLDatabase, None, &name).await?;
+            for database_name in names {
+                let read = self.read(Kind::PostgreSQLDatabase, None, &database_name).await?;
                 if let Some(Object::Database(database)) =
                     read.and_then(|read| self.parse(Resource::Database, &read))
                 {
@@ -52,11 +52,9 @@ impl Worker<'_> {
             }
             found.insert(name, (tenant, databases));
         }
-        Ok(GuestList::new(self.database, self.tenant, |name| {
-            found
-                .get(name)
-                .map(|(tenant, databases)| (tenant.as_ref(), databases.iter().collect()))
-                .unwrap_or_default()
+        Ok(GuestList::new(self.database, self.tenant, |name| match found.get(name) {
+            Some((tenant, databases)) => (tenant.as_ref(), databases.iter().collect()),
+            None => (None, Vec::new()),
         }))
     }
 

@@ -58,10 +58,8 @@ impl Worker<'_> {
         LoginTest::Accepted
     }
 
-    /// Before a rotation switches to `user`, tests that role in the shared database that the Tenant's Secret may name.
-    ///
-    /// Returns false if the test passes. Returns true if it does not, but the `current` role is refused too: the application
-    /// has no access to lose, so the rotation may go on. Otherwise fails, because the switch could lock the application out.
+    /// Fails if a rotation from the `current` role to `user` could lock the application out of another Tenant's database,
+    /// which its Secret names. Returns whether the test has shown that the application cannot be using the `current` role.
     pub(super) async fn check_next_login(
         &self,
         connection: &mut Connection<'_>,
@@ -70,8 +68,12 @@ impl Worker<'_> {
         password: &Password,
     ) -> Result<bool, Stop> {
         let next = self.test_delivered_database(connection, user, password).await;
-        let Some(cause) = next.failure() else { return Ok(false) };
+        let Some(cause) = next.failure() else {
+            // The new role works, so the current one needs no test, and is assumed to be in use.
+            return Ok(false);
+        };
         match self.test_delivered_database(connection, &current.username, &current.password).await {
+            // The database refuses the current role too, so the application has no access to lose.
             LoginTest::Refused(_) => Ok(true),
             LoginTest::Accepted | LoginTest::Inconclusive(_) => Err(Stop::Failed(
                 DatabaseReason::Provisioning,

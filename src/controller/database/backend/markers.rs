@@ -21,8 +21,8 @@ impl Worker<'_> {
         if self.pool.is_orphaned(uid) {
             return Ok(None);
         }
-        // Take the UIDs from the roles' comments before listing. A Database exists before its role, and UIDs are never
-        // reused, so a UID that is missing from the list is gone for good.
+        // Covenant writes each Database's UID into its role's comment. Take these UIDs before listing. A Database
+        // exists before its role, and UIDs are never reused, so a UID that is missing from the list is gone for good.
         let mut orphaned = self.pool.marked_uids();
         let mut existing = store.database_names().await?;
         orphaned.retain(|marked| !existing.contains_key(marked));
