@@ -13,68 +13,76 @@ const NAMES_STAY: &str = "To reuse or import the old database name or role name,
     this PostgreSQLDatabase";
 
 impl Ownership {
-    /// Why `role` is not changed, and what an administrator can do. `None` if it does not wait for an administrator.
+    /// Builds the message for a `role` on the server that the PostgreSQLDatabase `claimant` wants, but cannot show to be its
+    /// own. Returns `None` if there is no such conflict.
     pub(crate) fn conflict(&self, role: &Role, claimant: &Claimant<'_>) -> Option<String> {
-        let name = identifier(&role.name);
-        let (uid, finding) = match &role.attribution {
-            Attribution::Ours
-            | Attribution::AfterTakeOver
-            | Attribution::Absent
-            | Attribution::Undecided(UndecidedReason::NeedsLookup(_)) => return None,
-            Attribution::Foreign(None) => {
-                return Some(format!(
-                    "cannot create the role: a role {name} exists on the server and was not made for this \
-                     PostgreSQLDatabase. First find out who uses that role. Then either {OTHER_NAMES}, or import or take \
-                     over the database. {NAMES_STAY}"
-                ));
+        match &role.attribution {
+            // `AfterTakeOver` is no conflict, because an administrator has already told Covenant to take the role over.
+            Attribution::Ours | Attribution::AfterTakeOver | Attribution::Absent => None,
+            Attribution::Foreign(None) => Some(foreign_role_message(role)),
+            Attribution::Foreign(Some(other_database)) => {
+                Some(role_in_use_message(role, other_database, claimant))
             }
-            Attribution::Foreign(Some(other)) => {
-                let advice = if claimant.has_existed() {
-                    "Covenant does not know which of the two PostgreSQLDatabases should have the data. Check which one the \
-                     team uses".to_owned()
-                } else {
-                    format!(
-                        "Role names are unique on a server, even across PostgreSQLInstances. To start empty, recreate \
-                         the PostgreSQLTenant with other names in spec.provision.database and loginRole. {NAMES_STAY} \
-                         ({})",
-                        claimant.name
-                    )
-                };
-                return Some(format!(
-                    "the role {name} belongs to another PostgreSQLDatabase, {other}, which still exists, so this one \
-                     cannot use it. {advice}"
-                ));
+            Attribution::Undecided(reason) => self.undecided_message(role, reason, claimant),
+        }
+    }
+
+    /// Explains why Covenant cannot tell whether `role` belongs to the PostgreSQLDatabase `claimant`. The comment on the role
+    /// should hold the claimant's UID, but is missing or holds another `uid`.
+    fn undecided_message(
+        &self,
+        role: &Role,
+        reason: &UndecidedReason,
+        claimant: &Claimant<'_>,
+    ) -> Option<String> {
+        let missing_comment = |finding: &str| self.missing_comment_message(role, finding, claimant);
+        let other_uid = |uid: &str, finding: &str| self.other_uid_message(role, uid, finding, claimant);
+        Some(match reason {
+            // Covenant is still gathering evidence, so there is nothing to report yet.
+            UndecidedReason::NeedsLookup(_) => return None,
+            UndecidedReason::MarkerLost => missing_comment("has lost Covenant's ownership comment"),
+            UndecidedReason::Recreated => {
+                missing_comment("was created again, without Covenant's ownership comment")
             }
-            Attribution::Undecided(reason @ (UndecidedReason::MarkerLost | UndecidedReason::Recreated)) => {
-                let finding = match reason {
-                    UndecidedReason::MarkerLost => "has lost Covenant's ownership comment",
-                    _ => "was created again, without Covenant's ownership comment",
-                };
-                return Some(format!(
-                    "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
-                     PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: {}",
-                    self.marker_statements(claimant)
-                ));
+            // Nobody has asked Covenant to take over the roles of `uid`.
+            UndecidedReason::NotRequested { uid, oids } => {
+                other_uid(uid, &format!("not this one; {}", oids.text()))
             }
-            Attribution::Undecided(UndecidedReason::NotRequested { uid, oids }) => {
-                (uid, format!("not this one; {}", oids.text()))
+            // The credential of `uid` was stored for a PostgreSQLDatabase with a different name.
+            UndecidedReason::StoredForAnother { uid, name } => {
+                other_uid(uid, &format!("which was named {name}"))
             }
-            Attribution::Undecided(UndecidedReason::StoredForAnother { uid, name }) => {
-                (uid, format!("which was named {name}"))
-            }
-            // A Tenant repeats this message, so only the Database's planner adds the other Tenant's name.
-            Attribution::Undecided(UndecidedReason::ChangedHands { uid, .. }) => match claimant.tenant_name()
-            {
-                Some(own) => (uid, format!("last used by another PostgreSQLTenant, not {own}")),
-                None => (uid, "which a PostgreSQLTenant has used".to_owned()),
+            // Do not name the other Tenant, because the claimant's Tenant shows this message to its own team.
+            UndecidedReason::ChangedHands { uid, .. } => match claimant.tenant_name() {
+                Some(own) => other_uid(uid, &format!("last used by another PostgreSQLTenant, not {own}")),
+                None => other_uid(uid, "which a PostgreSQLTenant has used"),
             },
-            Attribution::Undecided(UndecidedReason::Unproven { uid, oids }) => {
+            // The claimant was restored from a backup, and nothing proves that `uid` was its earlier UID.
+            UndecidedReason::Unproven { uid, oids } => {
+                // With matching OIDs, the proof can only have failed at the password.
                 let refusal =
                     if *oids == Comparison::Same { ", but the backup's password fails" } else { "" };
-                (uid, format!("which is not in the backup; {}{refusal}", oids.text()))
+                other_uid(uid, &format!("which is not in the backup; {}{refusal}", oids.text()))
             }
-        };
-        // The command comes before the alternatives, which are cut off if the message has to fit into another.
+        })
+    }
+
+    /// Builds the message for a role that lacks Covenant's ownership comment, with the SQL that restores the comment.
+    fn missing_comment_message(&self, role: &Role, finding: &str, claimant: &Claimant<'_>) -> String {
+        let name = identifier(&role.name);
+        format!(
+            "the role {name} {finding}, so Covenant does not change it. Check who uses it. If it is meant for this \
+             PostgreSQLDatabase, ask an administrator of the PostgreSQL server to run: {}",
+            self.marker_statements(claimant)
+        )
+    }
+
+    /// Builds the message for a role whose comment holds the `uid` of a PostgreSQLDatabase other than `claimant`, with the
+    /// command that takes the role over. `finding` says what is known about that other PostgreSQLDatabase.
+    fn other_uid_message(&self, role: &Role, uid: &str, finding: &str, claimant: &Claimant<'_>) -> String {
+        let name = identifier(&role.name);
+        // The alternatives suit only a claimant that has never had a database. They come after the command, because a long
+        // message may be truncated.
         let otherwise = if claimant.has_existed() {
             String::new()
         } else {
@@ -83,7 +91,7 @@ impl Ownership {
                  is not yours, {OTHER_NAMES}. {NAMES_STAY}"
             )
         };
-        Some(format!(
+        format!(
             "the comment on the role {name} names the PostgreSQLDatabase with UID {uid}, {finding}. Another team or \
              cluster may use the role: check whose data the database has.{} If the data belongs here, ask a resource \
              administrator to take over the roles (RBAC verb reopen): kubectl annotate --overwrite pgdb {} \
@@ -91,7 +99,7 @@ impl Ownership {
             self.password_warning(claimant),
             claimant.name,
             shell::quote(uid),
-        ))
+        )
     }
 
     /// Says what taking over the roles does to the former team's password. It stays valid, unless the Database is free for
@@ -124,6 +132,37 @@ impl Ownership {
             identifier(&found.owner)
         )
     }
+}
+
+/// Builds the message for a role that has the wanted name, but was not created for this PostgreSQLDatabase.
+fn foreign_role_message(role: &Role) -> String {
+    let name = identifier(&role.name);
+    format!(
+        "cannot create the role: a role {name} exists on the server and was not made for this \
+         PostgreSQLDatabase. First find out who uses that role. Then either {OTHER_NAMES}, or import or take \
+         over the database. {NAMES_STAY}"
+    )
+}
+
+/// Builds the message for a role that the PostgreSQLDatabase `claimant` wants, but that belongs to the one named `other`.
+fn role_in_use_message(role: &Role, other: &str, claimant: &Claimant<'_>) -> String {
+    let name = identifier(&role.name);
+    // If the claimant has had a database before, the data may be its own, so do not advise starting empty.
+    let advice = if claimant.has_existed() {
+        "Covenant does not know which of the two PostgreSQLDatabases should have the data. Check which one the \
+         team uses".to_owned()
+    } else {
+        format!(
+            "Role names are unique on a server, even across PostgreSQLInstances. To start empty, recreate \
+             the PostgreSQLTenant with other names in spec.provision.database and loginRole. {NAMES_STAY} \
+             ({})",
+            claimant.name
+        )
+    };
+    format!(
+        "the role {name} belongs to another PostgreSQLDatabase, {other}, which still exists, so this one \
+         cannot use it. {advice}"
+    )
 }
 
 /// Builds the error message for a database whose owner has changed since Covenant verified it.

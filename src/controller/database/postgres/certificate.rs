@@ -84,39 +84,42 @@ impl ServerVerifier {
             |ca: &&CertificateDer<'_>| x509::parse(ca).is_some_and(|ca| x509::is_current(&ca, seconds));
         let cas: Vec<_> = self.cas.iter().filter(is_current).collect();
         let names = Names::of(&certificate);
-        let is_full = self.endpoint.ssl_mode != SslMode::VerifyCa;
+        let checks_host = self.endpoint.ssl_mode != SslMode::VerifyCa;
 
-        let is_listed = cas.iter().any(|ca| ca.as_ref() == leaf.as_ref());
-        if !is_listed {
+        let is_in_ca_file = cas.iter().any(|ca| ca.as_ref() == leaf.as_ref());
+        if !is_in_ca_file {
+            // webpki cannot parse an X.509 version 1 certificate.
             let is_version_1 = certificate.version() == X509Version::V1;
             if !is_version_1 {
                 self.verify_with_webpki(leaf, chain, &cas, now)
                     .map_err(|error| self.explain(&error, &certificate, chain, seconds))?;
             }
-            // Verify the chain with our own code where webpki falls short. webpki cannot parse an X.509 version 1
-            // certificate. It also ignores a CA's name constraints when the host matches only the certificate's common name.
-            if (is_version_1 || (is_full && names.uses_common_name(&self.endpoint.host)))
+            // webpki does not apply a CA's name constraints to the common name.
+            let relies_on_common_name = checks_host && names.uses_common_name(&self.endpoint.host);
+            // In both cases our own code verifies the chain, and accepts only CAs that have no name constraints.
+            if (is_version_1 || relies_on_common_name)
                 && !x509::has_unconstrained_path(&certificate, chain, &cas, seconds, self.algorithms.all)
             {
                 return Err(self.untrusted(&certificate, chain, seconds));
             }
         }
-        if is_full { self.verify_names(&names) } else { Ok(()) }
+        if checks_host { self.verify_names(&names) } else { Ok(()) }
     }
 
-    /// Verifies the chain against `cas`, or against the public CAs if the endpoint configures none.
+    /// Verifies the chain against `current_cas`, those of the configured CAs (`self.cas`) that are valid now. The public CAs
+    /// are trusted only if no CA is configured at all.
     fn verify_with_webpki(
         &self,
         leaf: &CertificateDer<'_>,
         chain: &[CertificateDer<'_>],
-        cas: &[&CertificateDer<'static>],
+        current_cas: &[&CertificateDer<'static>],
         now: UnixTime,
     ) -> Result<(), Error> {
         let mut roots = RootCertStore::empty();
         if self.cas.is_empty() {
             roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
         }
-        roots.add_parsable_certificates(cas.iter().map(|&ca| ca.clone()));
+        roots.add_parsable_certificates(current_cas.iter().map(|&ca| ca.clone()));
         let leaf = ParsedCertificate::try_from(leaf)?;
         verify_server_cert_signed_by_trust_anchor(&leaf, &roots, chain, now, self.algorithms.all)
     }
@@ -149,7 +152,8 @@ impl ServerVerifier {
     ) -> PgError {
         use CertificateError as Cause;
         let Error::InvalidCertificate(cause) = error else { return self.untrusted(leaf, chain, now) };
-        if x509::names_issuer(leaf, leaf) || matches!(cause, Cause::UnknownIssuer | Cause::BadSignature) {
+        let is_self_signed = x509::names_issuer(leaf, leaf);
+        if is_self_signed || matches!(cause, Cause::UnknownIssuer | Cause::BadSignature) {
             return self.untrusted(leaf, chain, now);
         }
         refused(match cause {
@@ -266,6 +270,7 @@ pub fn handshake_error(error: &io::Error) -> PgError {
     let Some(tls) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
         return PgError::broken(PgErrorKind::Unreachable, error);
     };
+    // If our own verifier has refused the certificate, its explanation is wrapped inside the rustls error.
     if let Error::InvalidCertificate(CertificateError::Other(OtherError(cause))) = tls
         && let Some(explained) = cause.downcast_ref::<PgError>()
     {

@@ -35,6 +35,7 @@ impl Session {
                 Err(error) if error.kind == PgErrorKind::NotPermitted => error,
                 ended => return Ok(ended?.try_get(0)?),
             };
+            // If the membership cannot be granted, report the original permission error.
             let Ok(transaction) = begin_as_member(&mut client, roles).await else { return Err(refusal) };
             let ended = transaction.query_typed_one(query, parameters).await?;
             transaction.rollback().await?;

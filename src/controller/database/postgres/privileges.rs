@@ -112,7 +112,8 @@ impl Session {
         {
             return Ok(Batch::Stalled(error));
         }
-        // Only an empty list proves that all is done: a migration may have swapped two names during the batch.
+        // Even if every GRANT has succeeded, one may have hit the wrong table because a migration swapped two names. So the
+        // work is complete only when a call finds nothing to grant.
         Ok(if statements.is_empty() { Batch::Complete } else { Batch::Partial })
     }
 

@@ -164,6 +164,7 @@ impl Session {
         action: &str,
         work: impl Future<Output = Result<T, PgError>>,
     ) -> Result<T, PgError> {
+        // Dropping this guard without `finish` cancels the statement and closes the session.
         let in_flight = self.in_flight();
         let result = match timeout(limit, work).await {
             Ok(result) => {
@@ -194,6 +195,7 @@ impl Session {
 
     /// Asks the server, in the background, to cancel the running statement. The request may get lost, or arrive late.
     pub(super) fn send_cancel(&self) {
+        // A destructor calls this too, and may run outside a Tokio runtime.
         let Ok(runtime) = Handle::try_current() else { return };
         let endpoint = self.endpoint.clone();
         let cancel = self.cancel.clone();

@@ -22,7 +22,8 @@ impl Session {
     /// that.
     pub(super) async fn locale_options(&self, locale: &Locale) -> Result<String, PgError> {
         if locale.name.is_none() {
-            return Ok(statements::locale_options(locale, false));
+            let names_provider = false;
+            return Ok(statements::locale_options(locale, names_provider));
         }
         let client = self.client.lock().await;
         let work = async {
@@ -115,7 +116,9 @@ impl Session {
         let client = self.client.lock().await;
         let work = async {
             let row = client.query_typed_one(statements::GRANTEE, &[]).await?;
-            Ok(statements::grant_role(role, row.try_get(0)?, row.try_get(1)?))
+            let connected_role: &str = row.try_get(0)?;
+            let is_before_16: bool = row.try_get(1)?;
+            Ok(statements::grant_role(role, connected_role, is_before_16))
         };
         self.within(SHORT, "cannot read the server's version", work).await
     }

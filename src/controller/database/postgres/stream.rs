@@ -64,6 +64,7 @@ impl Stream {
                 return Self::negotiate(endpoint, tcp).await;
             }
         }
+        // The last address gets all of the caller's remaining time, and its error is the one that is reported.
         Self::connect_to(endpoint, *last).await
     }
 
@@ -169,6 +170,7 @@ fn client_config(provider: CryptoProvider, verifier: Arc<ServerVerifier>) -> Res
 fn channel_binding_hash(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let algorithm = match parsed.signature_algorithm.algorithm.to_id_string().as_str() {
+        // The OIDs under 1.2.840.113549 are RSA signatures, and those under 1.2.840.10045 are ECDSA signatures.
         // RFC 5929 requires SHA-256 for certificates that are signed with MD5 or SHA-1.
         "1.2.840.113549.1.1.4"
         | "1.2.840.113549.1.1.5"

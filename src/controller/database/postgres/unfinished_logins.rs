@@ -117,8 +117,10 @@ impl Session {
 async fn signal_as(client: &mut Client, role: &str, login: &UnfinishedLogin) -> Result<Signal, PgError> {
     let transaction = begin_as_member(client, &[role]).await?;
     transaction.batch_execute(&closing::act_as(role)).await?;
-    // A role that may not run the statement gets the same SQLSTATE as for a refused signal. So first try it on no process.
-    signal(&transaction, &UnfinishedLogin::default()).await?;
+    // "Permission denied" can mean that the process is another role's, or that `role` may not run the statement at all. Rule
+    // out the second cause with a trial run that matches no process.
+    let no_process = UnfinishedLogin::default();
+    signal(&transaction, &no_process).await?;
     let result = signal(&transaction, login).await;
     transaction.rollback().await?;
     match result {

@@ -53,6 +53,7 @@ pub fn has_unconstrained_path(
     let cas: Vec<_> = cas.iter().filter_map(|der| parse(der)).collect();
     let intermediates = chain.iter().zip(0..MAX_INTERMEDIATES).filter_map(|(der, _)| parse(der));
     let intermediates: Vec<_> = intermediates.filter(|ca| ca.is_ca() && is_current(ca, now)).collect();
+    // Walk up from the leaf, one issuer at a time, until one of the trusted `cas` has signed the current certificate.
     let mut current = leaf;
     for depth in 0..=MAX_INTERMEDIATES {
         let has_issued = |ca: &&X509Certificate<'_>| {
@@ -74,6 +75,7 @@ pub fn has_unconstrained_path(
 /// Whether `ca` may sign server certificates. Returns false for a CA that is restricted to certain names. `depth` is the
 /// number of intermediate CAs between `ca` and the server's certificate.
 fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
+    // A version 1 certificate has no extensions, so it cannot declare itself a CA.
     (ca.is_ca() || ca.version() == X509Version::V1)
         && ca.extensions().iter().all(|extension| match extension.parsed_extension() {
             ParsedExtension::BasicConstraints(basic) => {
@@ -150,12 +152,13 @@ impl fmt::Display for Names {
 
 /// Whether `host` matches the certificate name `pattern`. A leading `*` matches exactly one DNS label.
 fn matches(pattern: &str, host: &str) -> bool {
-    match (pattern.strip_prefix("*."), host.split_once('.')) {
-        (Some(parent), Some((_, rest))) => {
-            host.parse::<IpAddr>().is_err() && parent.eq_ignore_ascii_case(rest)
-        }
-        _ => pattern.eq_ignore_ascii_case(host),
+    if let Some(parent) = pattern.strip_prefix("*.")
+        && let Some((_, host_parent)) = host.split_once('.')
+    {
+        // A wildcard never matches an IP address.
+        return host.parse::<IpAddr>().is_err() && parent.eq_ignore_ascii_case(host_parent);
     }
+    pattern.eq_ignore_ascii_case(host)
 }
 
 #[cfg(test)]
