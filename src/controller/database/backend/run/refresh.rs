@@ -25,8 +25,7 @@ impl Run<'_> {
     }
 
     /// Invalidates the results of earlier actions that the newly read catalog in `state` contradicts, so that those actions are
-    /// repeated. `before` says which roles were Covenant's in the previous catalog. A *closing* is the wait for the login
-    /// attempts that were in progress when roles were disabled.
+    /// repeated. `before` says which roles were Covenant's in the previous catalog.
     fn invalidate_stale_results(&self, before: &Ownership, state: &mut RunState) {
         let worker = self.worker();
         let ownership = worker.ownership(state);
@@ -34,6 +33,17 @@ impl Run<'_> {
         if ownership.has_gained_role_since(before) {
             state.results.safeguards.invalidate_access_ended();
         }
+        self.invalidate_closing(&ownership, state);
+        // Someone may have set NOLOGIN since the test login, to lock the team out. A rotation must not undo that.
+        let is_twin = state.credential().is_some_and(|stored| stored.username != worker.database.login_role);
+        let current = if is_twin { &state.catalog.twin } else { &state.catalog.role };
+        state.results.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
+    }
+
+    /// After disabling roles, Covenant waits for the login attempts that were already in progress. That wait is a *closing*.
+    /// Discards its progress if a role has since been enabled or dropped, and records in `state` which roles still wait.
+    fn invalidate_closing(&self, ownership: &Ownership, state: &mut RunState) {
+        let worker = self.worker();
         // If a disabled role has LOGIN again, new login attempts may have begun.
         for role in ownership.roles().filter(|role| role.can_login()) {
             if self.backend.closings.forget_role(worker.uid(), &role.name) {
@@ -46,10 +56,6 @@ impl Run<'_> {
             self.backend.closings.forget(worker.uid());
         }
         state.results.closing_roles = self.backend.closings.waiting_roles(worker.uid());
-        // Someone may have set NOLOGIN since the test login, to lock the team out. A rotation must not undo that.
-        let is_twin = state.credential().is_some_and(|stored| stored.username != worker.database.login_role);
-        let current = if is_twin { &state.catalog.twin } else { &state.catalog.role };
-        state.results.has_logged_in &= current.as_ref().is_some_and(|role| role.can_login);
     }
 
     /// Reads the Database's credential from the credential store. Covenant stores none of its own for an imported database.
