@@ -154,33 +154,46 @@ impl Graph {
         let names = [(ClaimKind::Database, database), (ClaimKind::Role, login_role)];
         Some(names.map(|(kind, name)| {
             let lease = lease_name(kind, instance_uid, name);
-            let needs_it = |other: &Database| other.instance == instance && kind.name_of(other) == name;
-            let rival = |other: &Database| ClaimState::Taken(Holder::Rival(other.metadata.name.clone()));
-            // A missing or stale Lease does not always mean that the name is free. Another Database keeps the name if it has
-            // had a Tenant or was verified on its server. A new Database must not take that name.
-            let unless_reserved = |state| {
-                // Our own Database has such a right to the name too, so the Lease alone decides.
-                if own.is_some_and(Database::keeps_its_names) {
-                    return state;
-                }
-                let mut others = self.databases_by(Link::claim(instance, kind, name));
-                others.find(|other| other.keeps_its_names()).map_or(state, rival)
-            };
-            let state = match self.lease(&lease) {
-                Some(lease) if own.is_some_and(|own| own.metadata.uid == lease.holder) => ClaimState::Held,
-                Some(lease) => match self.holder(lease) {
-                    // The Lease does not name its Database, so the holder cannot be looked up and may still exist.
-                    None if lease.database.is_none() => ClaimState::Taken(Holder::Nameless),
-                    // The Lease's Database no longer exists.
-                    None => unless_reserved(ClaimState::Stale(lease.metadata.clone())),
-                    Some(holder) if needs_it(holder) => rival(holder),
-                    // The holder does not use this name. Covenant never creates such a Lease.
-                    Some(holder) => ClaimState::Taken(Holder::Stranger(holder.metadata.name.clone())),
-                },
-                None => unless_reserved(ClaimState::Free),
-            };
+            let state = self.claim_state(self.lease(&lease), instance, kind, name, own);
             Claim { kind, name, instance, lease, state }
         }))
+    }
+
+    /// Whether the database or role `name` on `instance` is available to the Database `own`, which may not exist yet.
+    /// `lease` is the Lease that reserves the name, if there is one.
+    fn claim_state(
+        &self,
+        lease: Option<&Lease>,
+        instance: &str,
+        kind: ClaimKind,
+        name: &str,
+        own: Option<&Database>,
+    ) -> ClaimState {
+        if let Some(lease) = lease {
+            if own.is_some_and(|own| own.metadata.uid == lease.holder) {
+                return ClaimState::Held;
+            }
+            if let Some(holder) = self.holder(lease) {
+                if holder.instance == instance && kind.name_of(holder) == name {
+                    return ClaimState::Taken(Holder::Rival(holder.metadata.name.clone()));
+                }
+                // The holder does not use this name. Covenant never creates such a Lease.
+                return ClaimState::Taken(Holder::Stranger(holder.metadata.name.clone()));
+            }
+            // The Lease does not name its Database, so the holder cannot be looked up and may still exist.
+            if lease.database.is_none() {
+                return ClaimState::Taken(Holder::Nameless);
+            }
+        }
+        // The Lease is missing, or its holder was deleted. Even so, a Database that has a Tenant or was verified keeps its
+        // names, because they may be in use on the server. If `own` is such a Database too, the first to get the Lease wins.
+        if !own.is_some_and(Database::keeps_its_names) {
+            let mut others = self.databases_by(Link::claim(instance, kind, name));
+            if let Some(rival) = others.find(|other| other.keeps_its_names()) {
+                return ClaimState::Taken(Holder::Rival(rival.metadata.name.clone()));
+            }
+        }
+        lease.map_or(ClaimState::Free, |lease| ClaimState::Stale(lease.metadata.clone()))
     }
 }
 

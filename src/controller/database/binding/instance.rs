@@ -30,8 +30,8 @@ pub(crate) fn plan(
 ) -> Step {
     let has_finalizer = instance.metadata.has_finalizer(names::INSTANCE_FINALIZER);
     if instance.metadata.is_deleting {
-        // If Covenant's CRDs are being deleted, nothing blocks the deletion, so read them first. They were read when the
-        // deletion began, so skip that request on a periodic inspection of an Instance that only waits for its Databases.
+        // If Covenant's CRDs are being deleted, nothing blocks the deletion, so read them first. But an Instance may wait
+        // long for its Databases to go. If it already reports that, do not read the CRDs again at every periodic inspection.
         let only_waits = is_routine
             && instance.reports_deletion()
             && graph.databases_on(&instance.metadata.name).next().is_some();
@@ -85,10 +85,11 @@ fn plan_deletion(
         // `None` means that an inspection is due.
         None if may_inspect => return Step::Act(Act::Inspect),
         None => (instance.status.clone(), Ready::no(InstanceReason::DeletionBlocked, in_use)),
-        // The Databases rely on this reason, so that they trust nothing on the other server.
+        // Keep this reason instead of DeletionBlocked. It tells the Databases' reconciles not to use the wrong server.
         Some((_, fields, ready)) if ready.reason == InstanceReason::InstanceIdentityChanged => {
             (fields, ready)
         }
+        // If the server cannot be used, add the cause to the message.
         Some((_, fields, ready)) => {
             let is_unusable =
                 !matches!(ready.reason, InstanceReason::Ready | InstanceReason::ServerNotObserved);

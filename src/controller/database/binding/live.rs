@@ -175,12 +175,12 @@ impl LiveReads {
         reads.extend(tenants.into_iter().map(|tenant| Read::Object((Resource::Tenant, tenant))));
     }
 
-    /// Adds the other Databases of the same Tenant, before a deletion or a hand-back.
+    /// Adds the other Databases of the same Tenant to `reads`, the objects to fetch from the API server before a write. They
+    /// matter before a deletion, and before a hand-back, which gives a retained Database to a recreated Tenant.
     fn add_sibling_reads(graph: &Graph, database: &Database, reads: &mut Vec<Read>) {
         let Database { metadata, .. } = database;
-        // If several Databases name the same Tenant, a deletion drops none of them. So list them before a deletion is
-        // recorded. Otherwise the cache is enough: a change to one of these Databases enqueues the others, and a Tenant that
-        // has vanished always leaves its data.
+        // If several Databases name the same Tenant, none of them may be dropped. The cache could miss one, so list them
+        // when the Tenant is being deleted, or when it is gone and this Database is being deleted.
         if let Some(bound) = &database.tenant_ref
             && graph.bound_tenant(database).map_or(metadata.is_deleting, |tenant| tenant.metadata.is_deleting)
         {

@@ -15,7 +15,7 @@ use crate::controller::database::rotation::Waiting;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "nearly every database is verified")]
 pub enum Observation {
-    /// The database has not been looked up on any server.
+    /// The planner was given no information about any server. A database that only awaits its first check is `NotYet`.
     #[default]
     NotObserved,
     /// This process has not checked the database yet, so the stored status is kept.

@@ -99,15 +99,23 @@ pub(super) fn hand_over_revocation(tenant: &Tenant, graph: &Graph) -> Option<Ste
 /// Computes `status.pendingRequests` for a Database whose Tenant is being deleted.
 ///
 /// A pending `revoke` request of the Tenant is moved to the Database, so that the password is still revoked after the Tenant
-/// is gone. A request needs a value that differs from the last completed one. That is the Tenant's UID, with its
-/// resourceVersion appended if the UID was used before.
+/// is gone.
 pub(super) fn pending_after_release(database: &Database, tenant: Option<&Tenant>) -> Requests {
     // Covenant never changes the password of an imported database.
-    let tenant = tenant.filter(|tenant| tenant.awaits_revocation() && !database.is_import());
-    let revoke = tenant.map(|Tenant { metadata: Metadata { uid, resource_version, .. }, .. }| {
-        let is_repeated = database.status.revocation.as_ref().is_some_and(|last| last.starts_with(uid));
-        if is_repeated { format!("{uid}-{resource_version}") } else { uid.clone() }
-    });
+    let revoke = match tenant {
+        Some(tenant) if tenant.awaits_revocation() && !database.is_import() => {
+            Some(new_revoke_value(database, tenant))
+        }
+        _ => None,
+    };
     // A request that is already pending on the Database takes precedence.
     database.pending_requests().or(&Requests { rotate: None, revoke })
+}
+
+/// The value for a `revoke` request that `tenant` passes to `database`. A request counts as new only if its value differs
+/// from the last completed one. So this is the Tenant's UID, with its resourceVersion appended if the UID was used before.
+fn new_revoke_value(database: &Database, tenant: &Tenant) -> String {
+    let Metadata { uid, resource_version, .. } = &tenant.metadata;
+    let is_repeated = database.status.revocation.as_ref().is_some_and(|last| last.starts_with(uid));
+    if is_repeated { format!("{uid}-{resource_version}") } else { uid.clone() }
 }

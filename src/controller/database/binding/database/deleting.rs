@@ -54,7 +54,9 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         TenantState::Live(live) if !has_acknowledged_deletion(live) => Step::Idle,
         // First record the Tenant's deletion, with the reclaim policy that applies to the data.
         TenantState::Gone if may_have_data && !is_released => {
-            record_release(planner.graph, database, tenant, planner.policy_of_release(), None, planner.now)
+            let policy = planner.policy_of_release();
+            let was_binding_complete = None; // Only the Tenant's status could tell.
+            record_release(planner.graph, database, tenant, policy, was_binding_complete, planner.now)
         }
         TenantState::Live(_) | TenantState::Deleting(_) | TenantState::Gone => finalize(planner),
     }
@@ -178,23 +180,20 @@ fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
 /// Plans the drop, or reports why it cannot proceed. Removes the finalizer once the drop has finished.
 fn plan_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
-    let report = |reason, message: String| report_drop(planner, Ready::no(reason, message), false);
-    let waits = |reason, cause: &str| report(reason, texts::drop_waits(cause, database));
     // Deleting a CRD deletes all its objects, and must not drop their data. So wait until that is ruled out.
     if planner.context.crds != Crds::Installed {
-        let message = texts::with_drop_warning(true, texts::CRDS_UNREADABLE);
-        return report(DatabaseReason::DeletionBlocked, message).or_wait();
+        return report_unreadable_crds(planner);
     }
     if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
-    let observation = &planner.context.observation;
-    let has_contacted_no_server = *observation == Observation::NotObserved;
-    if has_contacted_no_server {
-        return report(DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
+    // Without any information about the server, a drop might hit the wrong database. ConflictOnDelete reports that risk.
+    if planner.context.observation == Observation::NotObserved {
+        return report_pending_drop(planner, DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
     }
+    // The Instance is missing, was recreated, or leads to another server.
     if let Err(blocker) = planner.instance() {
-        return waits(blocker.reason, &blocker.message);
+        return report_pending_drop(planner, blocker.reason, texts::drop_waits(&blocker.message, database));
     }
     // The data is kept (spared), because another Database names the same database or role.
     if let Server::Checked(duties) = planner.server
@@ -202,25 +201,58 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     {
         return removal::plan_spared(planner, spared);
     }
-    // Report the last attempt's failure until the next attempt is due.
-    let is_due = matches!(planner.server, Server::Due);
-    if !is_due && let Observation::Failed { reason, message } = observation {
-        let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
-        let message = texts::drop_failed(message, database, is_data_gone);
-        return report_drop(planner, Ready::no(*reason, message), is_data_gone);
+    let is_attempt_due = matches!(planner.server, Server::Due);
+    if !is_attempt_due && let Some(report) = report_last_failure(planner) {
+        return report;
     }
-    if !is_due && let Observation::Unreachable { message } = observation {
-        return waits(DatabaseReason::ServerUnreachable, message);
+    announce_then_drop(planner)
+}
+
+/// Reports that the drop is blocked because Covenant cannot read its CRDs, and arranges a retry.
+fn report_unreadable_crds(planner: &Planner<'_>) -> Step {
+    let awaits_drop = true;
+    let message = texts::with_drop_warning(awaits_drop, texts::CRDS_UNREADABLE);
+    // No watch event signals that the CRDs are readable again, so `or_wait` requeues the Database after a backoff.
+    report_pending_drop(planner, DatabaseReason::DeletionBlocked, message).or_wait()
+}
+
+/// Reports that the last attempt to drop the database failed, or that its server is unreachable. Returns `None` if neither
+/// is the case.
+fn report_last_failure(planner: &Planner<'_>) -> Option<Step> {
+    match &planner.context.observation {
+        Observation::Failed { reason, message } => {
+            // A drop has several steps, so it can fail after the database itself is gone.
+            let is_data_gone = matches!(planner.server, Server::Checked(duties) if duties.is_data_gone);
+            let message = texts::drop_failed(message, planner.database, is_data_gone);
+            Some(report_drop(planner, Ready::no(*reason, message), is_data_gone))
+        }
+        Observation::Unreachable { message } => {
+            let message = texts::drop_waits(message, planner.database);
+            Some(report_pending_drop(planner, DatabaseReason::ServerUnreachable, message))
+        }
+        _ => None,
     }
+}
+
+/// Calls the backend to drop the database, once the status announces the drop and the server has been inspected. Until
+/// then, reports that the drop is queued.
+fn announce_then_drop(planner: &Planner<'_>) -> Step {
+    let database = planner.database;
     // Announce the drop in the status before calling the backend, which may wait long for a connection. The reasons
     // Releasing and DeletionBlocked are from before the drop, so they do not count.
     let is_announced = database.is_currently(DatabasePhase::Deleting)
         && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
     // `NotYet` means that the server has not been inspected since the controller started.
-    if is_announced && *observation != Observation::NotYet {
+    if is_announced && planner.context.observation != Observation::NotYet {
         return Step::Act(Act::Drop);
     }
-    waits(DatabaseReason::Dropping, texts::DROP_QUEUED)
+    report_pending_drop(planner, DatabaseReason::Dropping, texts::drop_waits(texts::DROP_QUEUED, database))
+}
+
+/// Reports why the drop has not finished, for a database whose data may still exist.
+fn report_pending_drop(planner: &Planner<'_>, reason: DatabaseReason, message: String) -> Step {
+    let is_data_gone = false;
+    report_drop(planner, Ready::no(reason, message), is_data_gone)
 }
 
 /// Reports why the drop has not finished. The condition `DropStarted` must not promise data that Ready reports as gone.

@@ -112,7 +112,8 @@ fn blocked_password_changes<'a>(
     } else if is_blocked(Duty::SetPassword) {
         notes.push((PasswordChangeReason::NewPasswordPending, cause(Duty::SetPassword)));
     }
-    // The Tenant's RotationComplete reports an ordinary wait.
+    // `Retire` disables the old role after a rotation. Waiting for that is normal, and the Tenant's condition
+    // RotationComplete reports it. So add a note only if the rotation is blocked.
     if let State::Blocked(Cause::Waiting(waiting)) = duties.state(Duty::Retire)
         && waiting.reason == RotationReason::RotationBlocked
     {

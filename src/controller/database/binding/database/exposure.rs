@@ -29,6 +29,7 @@ pub(super) fn verified_notes(planner: &Planner<'_>) -> Vec<String> {
 /// after the Tenant was deleted. Otherwise the warnings in the stored message are kept, so that an outage or a restart of
 /// the controller does not erase them.
 pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
+    // `exposure` is the result of the last check, and `is_unknown` means that it could not read the server's roles.
     if let Some(exposure) = planner.exposure
         && !exposure.had_tenant
         && !exposure.is_unknown

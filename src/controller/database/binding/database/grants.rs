@@ -46,6 +46,7 @@ fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
     };
     let message = format!("Other tenants may retain access. {}", cause.message());
     let wanted = Wanted { type_: ENDING, status: ConditionStatus::True, reason: reason.as_str(), message };
+    // `merged` fills in the transition time, and returns the wanted condition first.
     merged(&database.status.conditions, [wanted], database.metadata.generation, planner.now)
         .into_iter()
         .next()
