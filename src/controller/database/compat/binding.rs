@@ -26,7 +26,8 @@ pub fn plan_instance(
     crds: Crds,
     now: Timestamp,
 ) -> Step {
-    binding::instance::plan(instance, graph, observation, crds, false, now)
+    let is_routine = false;
+    binding::instance::plan(instance, graph, observation, crds, is_routine, now)
 }
 
 /// Plans the next step for a Database, assuming that its last check of the server left no unfinished work (duties).

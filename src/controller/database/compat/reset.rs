@@ -57,32 +57,39 @@ impl ResetPlanner<'_> {
         Reset::NotRequested
     }
 
-    /// Returns the rotation state to store with the new password when a password reset begins.
+    /// Returns the rotation state to store with the new password when a password reset begins. It marks all current
+    /// `rotate` and `revoke` requests as answered.
     #[deprecated(note = "the controller lists a Database's duties instead")]
     pub fn begin(&self) -> Rotation {
+        let rotation = &self.rotation;
+        let method = self.method_of_new_reset();
+        // `locked_out` names the deleted Tenant whose passwords no longer work. A Database with a second login role (twin)
+        // needs another reset after `spec.tenantRef` is removed, and naming the Tenant now would suppress that reset.
+        let needs_later_reset = self.has_twin && rotation.is_taken;
+        let locked_out = if needs_later_reset { None } else { self.former_tenant };
+        let answered = rotation.answered();
+        Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
+    }
+
+    /// Decides whether a new password reset also terminates sessions, and whether it gives the owner role LOGIN.
+    fn method_of_new_reset(&self) -> Method {
         let rotation = &self.rotation;
         // This reset may replace an unfinished one, and must then do what that one had left to do.
         let pending_restores_login =
             matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let pending_ends_sessions =
             matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
-        let finishes_revocation = self.was_open;
-        let method = Method::Reset {
+        // `was_open` means that a revocation disabled the logins, but could not store a new password. This reset finishes it.
+        Method::Reset {
             // Also terminate sessions if the Database has no Tenant. The former Tenant's team could otherwise use an open
             // session to set the old password again.
             ends_sessions: rotation.wants_revocation()
-                || finishes_revocation
+                || self.was_open
                 || pending_ends_sessions
                 || rotation.tenant.is_none(),
             // The owner gets LOGIN if the team can log in now, or could before Covenant disabled its roles.
             opens_owner: self.is_open || self.was_open || pending_restores_login,
-        };
-        // With a twin, `must_lock_out_former_tenant` asks for another reset once `spec.tenantRef` is removed, unless
-        // `locked_out` already names that Tenant. So do not record the Tenant before the removal.
-        let has_tenant_ref = rotation.is_taken;
-        let locked_out = if self.has_twin && has_tenant_ref { None } else { self.former_tenant };
-        let answered = rotation.answered();
-        Rotation { method, locked_out: locked_out.map(str::to_owned).or(answered.locked_out), ..answered }
+        }
     }
 
     /// Whether the logins are still disabled after a revocation that ran while the credential store was down. A password

@@ -83,11 +83,11 @@ impl ExternalSecret<'_> {
         }
         // Stop if a Secret of this name exists and belongs to neither this Tenant nor this ExternalSecret. The operator
         // would overwrite it.
+        let owns_secret = |external_secret: &Value| {
+            secret.as_ref().is_some_and(|secret| is_owned(secret, metadata(external_secret, "uid")))
+        };
         if let SecretStep::Leave(why) = self.delivery.step(secret.as_ref(), &data)
-            && !secret
-                .as_ref()
-                .zip(found.as_ref())
-                .is_some_and(|(secret, found)| is_owned(secret, metadata(found, "uid")))
+            && !found.as_ref().is_some_and(owns_secret)
         {
             return Err(DeliveryError::NameTaken(why));
         }
@@ -105,8 +105,14 @@ impl ExternalSecret<'_> {
         if secret.is_some_and(|secret| self.delivery.matches_content(&secret, &data)) {
             return Ok(());
         }
+        Err(self.not_synced_error(current))
+    }
+
+    /// The error for a Secret that lacks the wanted content: the operator has either failed or has yet to sync. `current` is
+    /// the ExternalSecret, or `None` if it was only just written, so that its status says nothing about the new spec.
+    fn not_synced_error(&self, current: Option<&Value>) -> DeliveryError {
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
-        Err(if ready.as_deref() == Some("False") {
+        if ready.as_deref() == Some("False") {
             DeliveryError::Refused(format!(
                 "The External Secrets Operator cannot sync {self}. If OpenBao was down, see docs/openbao.md#after-an-outage. \
                  The ExternalSecret's events give the cause: {}",
@@ -117,7 +123,7 @@ impl ExternalSecret<'_> {
                 "Waiting for the External Secrets Operator to sync {self}. If this persists, ask the platform team whether the \
                  operator runs. If OpenBao was down, see docs/openbao.md#after-an-outage."
             ))
-        })
+        }
     }
 
     /// Deletes the ExternalSecret, which is no longer needed once the credential has moved from OpenBao to the cluster. Make
@@ -276,6 +282,7 @@ fn updated(found: &Value, wanted: &Value) -> Value {
             .flatten()
             .collect()
     };
+    // The empty pointer is the whole object, so this takes the entire `spec` from `wanted`.
     let mut object = fields("");
     let mut metadata = fields("/metadata");
     metadata.insert("labels".to_owned(), fields("/metadata/labels").into());

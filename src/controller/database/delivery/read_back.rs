@@ -38,7 +38,8 @@ impl Delivery<'_> {
         let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
         let is_labelled =
             metadata.labels.get(names::TENANT_UID_LABEL).is_some_and(|uid| uid == self.tenant_uid);
-        // A Secret that the External Secrets Operator writes has no such record.
+        // This annotation lists the label and annotation keys that were copied from `spec.delivery`. A Secret that the
+        // External Secrets Operator writes does not have it.
         let record = metadata.annotation(names::DELIVERED_METADATA_ANNOTATION);
         (is_labelled || is_owned(secret, self.tenant_uid))
             && (record.is_none() || record == self.delivered_metadata())

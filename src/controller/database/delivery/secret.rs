@@ -95,20 +95,12 @@ impl Delivery<'_> {
     /// references.
     pub(super) fn metadata(&self, found: Option<&StoredSecret>) -> Value {
         let found = found.and_then(StoredSecret::metadata::<Metadata<'_>>).unwrap_or_default();
-        // Collect the labels and annotations that Covenant wrote earlier, so that the patch removes those no longer wanted.
-        let mut before = DeliveredMetadata::default();
-        if let Some(record) = found.annotation(names::DELIVERED_METADATA_ANNOTATION) {
-            before = serde_json::from_str(&record).unwrap_or_default();
-            before.annotations.push(names::DELIVERED_METADATA_ANNOTATION.to_owned());
-        }
-        if found.annotation(names::REVOKED_AT_ANNOTATION).is_some() {
-            before.annotations.push(names::REVOKED_AT_ANNOTATION.to_owned());
-        }
+        let before = removable_keys(&found);
         let mut annotations = self.annotations();
         annotations.extend(
             self.delivered_metadata().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)),
         );
-        // In a merge patch, null removes an entry.
+        // In a merge patch, null removes an entry. A key that is still wanted overwrites its null.
         let patch = |before: Vec<String>, wanted: BTreeMap<String, String>| -> Map<String, Value> {
             let removed = before.into_iter().map(|key| (key, Value::Null));
             removed.chain(wanted.into_iter().map(|(key, value)| (key, value.into()))).collect()
@@ -184,18 +176,32 @@ impl Delivery<'_> {
         let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
         let label = |name| metadata.labels.get(name).map(String::as_str);
         let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
-        let is_for_tenant = is_labelled && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid);
-        // This also accepts the Secret of a former Tenant that this Tenant adopts.
-        let is_ours = is_labelled && self.is_recipient(label(names::TENANT_UID_LABEL));
-        if found.type_ != TYPE || !(is_owned(found, self.tenant_uid) || is_ours) {
-            return SecretStep::Leave(
-                self.name_taken_message(is_labelled && label(names::TENANT_UID_LABEL).is_some()),
-            );
+        let delivered_to = if is_labelled { label(names::TENANT_UID_LABEL) } else { None };
+        // Either an owner reference or the labels make the Secret this Tenant's.
+        let is_ours = is_owned(found, self.tenant_uid) || self.is_recipient(delivered_to);
+        if found.type_ != TYPE || !is_ours {
+            return SecretStep::Leave(self.name_taken_message(delivered_to.is_some()));
         }
         if metadata.deletion_timestamp.is_some() {
             return SecretStep::Wait;
         }
-        let is_same = is_for_tenant
+        // Recreate an immutable Secret even if it is up to date. The Secret is missing for a moment, so do it now instead of
+        // during a password change.
+        if found.immutable {
+            return SecretStep::Recreate;
+        }
+        if self.matches_own_metadata(&metadata) && self.matches_content(found, data) {
+            SecretStep::Keep
+        } else {
+            SecretStep::Change
+        }
+    }
+
+    /// Whether the labels, annotations and owner reference that Covenant itself puts on the Secret are up to date.
+    fn matches_own_metadata(&self, metadata: &Metadata<'_>) -> bool {
+        let label = |name| metadata.labels.get(name).map(String::as_str);
+        label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY)
+            && label(names::TENANT_UID_LABEL) == Some(self.tenant_uid)
             && label(names::DATABASE_UID_LABEL) == Some(self.database_uid)
             && metadata.annotation(names::ROTATED_AT_ANNOTATION)
                 == Some(self.credential.changed_at.to_string())
@@ -204,14 +210,6 @@ impl Delivery<'_> {
             })
             && metadata.owner_references.contains(&self.owner())
             && metadata.annotation(names::DELIVERED_METADATA_ANNOTATION) == self.delivered_metadata()
-            && self.matches_content(found, data);
-        match (is_same, found.immutable) {
-            (true, false) => SecretStep::Keep,
-            (false, false) => SecretStep::Change,
-            // Recreate an immutable Secret even if it is up to date. The Secret is missing for a moment, so do it now
-            // instead of during a password change.
-            (_, true) => SecretStep::Recreate,
-        }
     }
 
     /// The message for a Secret that has the wanted name but is not this Tenant's. `is_for_another` says that Covenant
@@ -231,6 +229,20 @@ impl Delivery<'_> {
              it, run: kubectl delete secret {secret} --namespace {namespace}"
         )
     }
+}
+
+/// The label and annotation keys that Covenant wrote to a Secret earlier, and must remove if they are no longer wanted: those
+/// copied from `spec.delivery`, the annotation that lists them, and the time of a revocation.
+fn removable_keys(found: &Metadata<'_>) -> DeliveredMetadata {
+    let mut keys = DeliveredMetadata::default();
+    if let Some(record) = found.annotation(names::DELIVERED_METADATA_ANNOTATION) {
+        keys = serde_json::from_str(&record).unwrap_or_default();
+        keys.annotations.push(names::DELIVERED_METADATA_ANNOTATION.to_owned());
+    }
+    if found.annotation(names::REVOKED_AT_ANNOTATION).is_some() {
+        keys.annotations.push(names::REVOKED_AT_ANNOTATION.to_owned());
+    }
+    keys
 }
 
 /// Whether `secret` has an owner reference with this UID.

@@ -79,6 +79,7 @@ async fn write(
     let place = format!("Secret {}/{}", delivery.namespace, delivery.secret);
     let data = delivery.data()?;
     let found = read_secret(client, delivery).await?;
+    // After a restore from backup, the Secret may name a Tenant UID that no longer exists. This Tenant then adopts it.
     let former_uid =
         delivery.former_tenant_of_orphan(client, found.as_ref().and_then(Origin::of_secret)).await?;
     let delivery = &delivery.with_former_tenant(former_uid.as_deref());
@@ -112,17 +113,17 @@ async fn write(
         }
     };
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
-    if delivery.step(Some(&stored), &data) == SecretStep::Keep {
-        let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
-        let written = if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) };
-        let version =
-            SecretVersion { uid: stored.uid.clone(), resource_version: stored.resource_version.clone() };
-        return Ok((written, Some(version)));
+    if delivery.step(Some(&stored), &data) != SecretStep::Keep {
+        return Err(DeliveryError::Refused(format!(
+            "{place} was stored with different content than Covenant sent: ask a cluster administrator to exempt it from the \
+             admission webhook or policy that changes Secrets"
+        )));
     }
-    Err(DeliveryError::Refused(format!(
-        "{place} was stored with different content than Covenant sent: ask a cluster administrator to exempt it from the \
-         admission webhook or policy that changes Secrets"
-    )))
+    let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
+    let written = if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) };
+    let version =
+        SecretVersion { uid: stored.uid.clone(), resource_version: stored.resource_version.clone() };
+    Ok((written, Some(version)))
 }
 
 /// Reads the Tenant's Secret from the API server. Returns `None` if it does not exist.

@@ -37,9 +37,9 @@ pub(crate) fn is_data_gone(ownership: &Ownership) -> bool {
 }
 
 impl Database {
-    /// Whether the drop may have changed something on the server. This record never causes a drop by itself.
+    /// Whether this Database is being deleted, and its status shows that the drop has started on the server.
     pub(crate) fn has_started_drop(&self) -> bool {
-        // Earlier releases did not record the start, but reported these reasons only after it.
+        // Earlier releases wrote no DropStarted condition. They reported these reasons only for a drop that had started.
         let blocked =
             [DatabaseReason::DropBlocked, DatabaseReason::DropBlockedBySessions].map(DatabaseReason::as_str);
         let mut conditions = self.status.conditions.iter();
@@ -52,21 +52,17 @@ impl Database {
     }
 }
 
-/// Decides the next step of dropping a database. For a deleted Database, the first change on the server comes only after a
-/// search for another Database with the same data, and after the start is recorded in the status.
-///
-/// A drop can also undo a CREATE DATABASE during which the Database was deleted. That needs no reclaim policy, search or
-/// record.
+/// Decides the next step of dropping a database, either because its Database is being deleted, or to undo a CREATE DATABASE
+/// that finished after the Database was gone.
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
-    let undoes_creation = cause != DropCause::Deletion;
-    // An abandoned drop passes this check only so that its progress is reported below.
-    let is_requested = undoes_creation || database.is_to_be_dropped() || database.is_abandoned;
-    let is_new_database_replaced = undoes_creation
-        && [&server.ownership.database, &server.ownership.renamed_database]
-            .iter()
-            .any(|entry| entry.attribution == Attribution::Undecided(UndecidedReason::Recreated));
-    if !is_requested || is_new_database_replaced {
+    let may_plan = match cause {
+        // With the annotation `abandon`, the drop is planned only to report its progress. `guard_deletion` blocks the step.
+        DropCause::Deletion => database.is_to_be_dropped() || database.is_abandoned,
+        // The new database is empty, so the reclaim policy does not matter, unless someone has replaced it since.
+        DropCause::Creation { .. } => !is_database_recreated(server.ownership),
+    };
+    if !may_plan {
         return blocked_by_conflict(
             "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
                 .to_owned(),
@@ -80,10 +76,23 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     if next == State::Done {
         return State::Done;
     }
-    // The Database that this new, empty database was made for is gone, so there is nothing to write the start to.
-    if undoes_creation {
-        return next;
+    match cause {
+        DropCause::Deletion => guard_deletion(database, server, next),
+        // There is no data to protect, and no Database in whose status to record the drop.
+        DropCause::Creation { .. } => next,
     }
+}
+
+/// Whether the database on the server has the expected name, but not the recorded OID.
+fn is_database_recreated(ownership: &Ownership) -> bool {
+    [&ownership.database, &ownership.renamed_database]
+        .iter()
+        .any(|entry| entry.attribution == Attribution::Undecided(UndecidedReason::Recreated))
+}
+
+/// Holds back `next`, the next step in dropping a deleted Database's data, until a search has found no other Database that
+/// uses the data, and the start of the drop is recorded in the status.
+fn guard_deletion(database: &Database, server: &ServerView<'_>, next: State) -> State {
     // The annotation `abandon` stops the drop. Only report how far it got.
     if database.is_abandoned {
         return State::Blocked(Cause::Abandoned(progress(database, server)));
@@ -110,36 +119,40 @@ const fn blocked_by_conflict(message: String) -> State {
 /// The next step of dropping a database that Covenant created. Its roles are disabled first, so that access ends even if a
 /// later step is blocked.
 fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
-    let database = cluster.database;
     if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
         return blocked_by_conflict(message);
     }
     let step = next_drop(server.ownership);
     if step == DropAction::Done {
-        // The database and its login roles are gone. Only the guests' group roles and the stored credential may be left.
-        if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
-            return State::Runnable(Action::DropGroup(*access));
-        }
-        let delete_credential = Action::Drop(DropAction::Done);
-        // The caller discards the actions of an abandoned drop, so that drop is done if no credential is stored.
-        let is_credential_gone = server.results.safeguards.is_credential_removed()
-            || (database.is_abandoned && matches!(server.stored, Ok(None)));
-        return if is_credential_gone { State::Done } else { State::Runnable(delete_credential) };
+        return plan_cleanup(cluster.database, server);
     }
     if step == DropAction::CloseLogins {
         return State::Runnable(Action::Drop(step));
     }
-    // Logins may be under way, and an earlier attempt may have failed to end the sessions.
+    // The roles have NOLOGIN now, but that stops neither open sessions nor clients that are already logging in.
     if !server.results.safeguards.has_ended_access() {
         return State::Runnable(Action::EndSessions);
     }
-    // The drop renames the owner role. If that role still had access to another Tenant's database, it would no longer be
-    // recognized as a guest there.
+    // The owner role's access to other Tenants' databases must be revoked before the drop renames the role. Under its new
+    // name, Covenant would not recognize it there.
     if let Some(cause) = server.results.failure(Duty::EndGrants) {
         let message = format!("The grants must end first. {}", cause.message());
         return State::Blocked(Cause::Failed(DatabaseReason::DropBlocked, message));
     }
     State::Runnable(Action::Drop(step))
+}
+
+/// The last steps of a drop, once the database and its login roles are gone: drop the group roles through which other
+/// Tenants had access, and then delete the stored credential.
+fn plan_cleanup(database: &Database, server: &ServerView<'_>) -> State {
+    if let Some(access) = Access::ALL.iter().find(|access| server.ownership.group(**access).is_ours()) {
+        return State::Runnable(Action::DropGroup(*access));
+    }
+    let delete_credential = Action::Drop(DropAction::Done);
+    // With the annotation `abandon`, `delete_credential` never runs, so it is enough that no credential is stored.
+    let is_credential_gone = server.results.safeguards.is_credential_removed()
+        || (database.is_abandoned && matches!(server.stored, Ok(None)));
+    if is_credential_gone { State::Done } else { State::Runnable(delete_credential) }
 }
 
 /// The next step of dropping an imported database. Its role is never dropped.
@@ -220,9 +233,10 @@ pub(crate) fn next_drop(ownership: &Ownership) -> DropAction {
     }
 }
 
-/// Returns the message that blocks a drop if the owner role has lost its marker.
+/// Returns the message that blocks a drop if the database's owner role has lost its marker: the `COMMENT ON ROLE` which
+/// proves that Covenant created the role for this Database (`claimant`). The message has the SQL that restores the comment.
 ///
-/// Covenant never drops a role without it. Skipping the role would be wrong too: the drop would report success, although
+/// Without that proof, the role must not be dropped. It cannot be skipped either: the drop would report success, although
 /// the data still exists and the password still works.
 pub(crate) fn drop_conflict(claimant: &Claimant<'_>, ownership: &Ownership) -> Option<String> {
     if ownership.owner.attribution != Attribution::Undecided(UndecidedReason::MarkerLost) {

@@ -81,6 +81,7 @@ impl Remains {
     /// Determines what remains to be dropped of a database that Covenant created.
     pub(crate) fn of(ownership: &Ownership) -> Self {
         let name = &ownership.database.name;
+        // A drop renames the database before it drops it, so look under both names.
         let mut databases = [&ownership.renamed_database, &ownership.database].into_iter();
         let database = databases.find_map(|entry| Some((entry.name.clone(), entry.ours()?)));
         let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
@@ -88,15 +89,18 @@ impl Remains {
         if !ownership.has_open_login() && ownership.disputed_logins().next().is_none() {
             done.push("logins are disabled".to_owned());
         }
-        match (&database, &ownership.database.found) {
-            (Some(_), _) if is_database_closed => done.push("connections are disabled".to_owned()),
-            (Some(_), _) => {}
-            (None, None) => done.push(format!("the database {} is gone", identifier(name))),
-            (None, Some(other)) => done.push(format!(
-                "the database {} belongs to the role {} and stays",
-                identifier(name),
-                identifier(&other.owner)
-            )),
+        if is_database_closed {
+            done.push("connections are disabled".to_owned());
+        }
+        if database.is_none() {
+            done.push(match &ownership.database.found {
+                None => format!("the database {} is gone", identifier(name)),
+                Some(namesake) => format!(
+                    "the database {} belongs to the role {} and stays",
+                    identifier(name),
+                    identifier(&namesake.owner)
+                ),
+            });
         }
         Self {
             database: database.map(|(name, _)| name),
@@ -142,7 +146,7 @@ impl Remains {
             if message.len() + advice.len() <= limit {
                 message = format!("{message} {advice}");
             } else if index == 0 {
-                // With very long names, the progress gives way to the statement.
+                // The first advice has the SQL to run next, so show it even if that leaves no room for the progress.
                 message = advice;
             } else {
                 let more = counted(blockers.all.len() - index, "more step");
@@ -157,7 +161,7 @@ impl Remains {
         let user = identifier(user);
         let own = self.database.as_deref().unwrap_or_default();
         match blocker {
-            // The admin role would join the role's groups too, and such a group would lock it out.
+            // The GRANT also makes `user` a member of the role's groups, and a member of rds_iam cannot log in by password.
             DropBlocker::NotAMember(role) => format!(
                 "Role {user} may not manage {role}. Remove the latter from any group that restricts logins, such as \
                  rds_iam. Then, as a superuser or the former admin role, run: GRANT {role} TO {user} WITH ADMIN OPTION;",
@@ -171,7 +175,7 @@ impl Remains {
             DropBlocker::Sessions { roles, has_superuser } => {
                 let roles = first_of(roles.iter().map(|role| identifier(role)), NAMES);
                 let remedy = if *has_superuser {
-                    // It may be run in a database whose owner has set search_path.
+                    // Qualified names keep a database owner from running code as the superuser through search_path.
                     format!(
                         "SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity WHERE datname \
                          OPERATOR(pg_catalog.=) {}",
@@ -198,7 +202,7 @@ impl Remains {
                 self.ask_superuser_in(own),
                 identifier(name)
             ),
-            // This moves no object inside the database, and no code runs with the rights of a database's owner.
+            // It is safe for `user` to own that database: the objects in it keep their owners, so none gains `user`'s rights.
             DropBlocker::OwnedDatabase(database) => format!(
                 "One role also owns database {database}. To keep it, as {user} or a superuser, run: ALTER DATABASE \
                  {database} OWNER TO {user};",

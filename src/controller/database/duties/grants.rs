@@ -77,22 +77,23 @@ pub(super) fn end(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let Some(comparison) = build_comparison(cluster, server) else {
         return read_members_if_needed(cluster, server);
     };
-    match comparison.to_end() {
-        memberships if memberships.is_empty() => {
-            comparison.revocation_obstacle().map_or(State::Done, blocked)
-        }
-        memberships => run(GrantAction::End(memberships)),
+    let memberships = comparison.to_end();
+    if !memberships.is_empty() {
+        return run(GrantAction::End(memberships));
     }
+    comparison.revocation_obstacle().map_or(State::Done, blocked)
 }
 
-/// Decides the next step in giving guest Tenants access. It is blocked until the Tenant that owns the database is ready.
+/// Decides the next step in giving other Tenants (guests) access to this database, as members of its reader or writer group
+/// role. It is blocked until the Tenant that owns the database is ready.
 pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State {
     let ownership = server.ownership;
     let results = &server.results.grants;
     let Some(comparison) = build_comparison(cluster, server) else {
         return read_members_if_needed(cluster, server);
     };
-    // The groups are prepared before any guest consents, so that the owner can withhold a table in time.
+    // The groups get their table privileges ("are prepared") as soon as the owner names a guest, even one that has not
+    // consented yet. The owner can then revoke the privileges on a private table before any guest can read it.
     let awaits_preparation = !server.guests.guests.is_empty() && !comparison.is_prepared();
     if comparison.entitled().next().is_none() && !awaits_preparation {
         return State::Done;
@@ -122,6 +123,8 @@ fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
     if results.privileges.is_none() {
         return run(GrantAction::ReadPrivileges);
     }
+    // Admit no one if someone else's role has the name of a group, or if every role may create objects in a schema. A guest
+    // could put a function there that the owner then runs.
     if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
         return blocked(obstacle);
     }
@@ -138,19 +141,18 @@ fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
     }
 }
 
-/// Decides the next step in granting table privileges to the reader and writer group roles. A comment on each group records
-/// that this is done ("prepared"), so that privileges which the owner revokes later are not granted again.
-///
-/// Called only if a group lacks that record, or the groups have no privileges at all.
+/// Decides the next step for reader and writer group roles that are not both "prepared". A prepared group was granted
+/// privileges on all tables once, and is marked as such in its `COMMENT ON ROLE`.
 fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> State {
     let ownership = comparison.ownership;
     let was_prepared = ownership.prepared_groups() > 0;
-    // One group has lost its record, or was dropped. Preparing again would share the tables that were withheld.
+    // The privileges were granted, but one group has since lost its mark or was dropped. Only restore the mark: granting
+    // again would expose the tables on which the owner has revoked the privileges.
     if was_prepared && comparison.catalog.has_privileges {
         return run(GrantAction::MarkGroups { is_prepared: true });
     }
-    // `MarkGroups` creates missing groups, and here also clears the record of groups that have lost all privileges. If that
-    // record stayed, a crash after the first batch of tables would leave the groups looking fully prepared.
+    // Granting starts from two unmarked groups, so create missing ones, and unmark those that have lost all privileges.
+    // With the old mark, a crash after the first batch of tables would leave them looking fully prepared.
     let is_group_missing = ownership.groups().any(|group| group.found.is_none());
     if was_prepared || is_group_missing {
         return run(GrantAction::MarkGroups { is_prepared: false });

@@ -107,7 +107,7 @@ impl Case {
             ended: &self.ended,
         };
         let mut steps: Vec<String> = comparison.to_end().iter().map(|_| "end".to_owned()).collect();
-        let unended = comparison.revocation_obstacle().filter(|_| steps.is_empty());
+        let unended = if steps.is_empty() { comparison.revocation_obstacle() } else { None };
         steps.extend(unended.iter().map(|_| "blocked".to_owned()));
         steps.extend(comparison.to_admit().iter().map(|guest| format!("admit {}", guest.groups.concat())));
         (steps, comparison.report(unended.as_ref(), None))

@@ -179,7 +179,8 @@ impl Session {
         // The server, or a proxy before it, may quote the request.
         for error in reply.body.get_mut("errors").and_then(Value::as_array_mut).into_iter().flatten() {
             let text = redact(error.as_str().unwrap_or_default(), token.map_or("", Password::expose));
-            *error = body.into_iter().fold(text, redact_values).into();
+            let text = if let Some(sent) = body { redact_values(text, sent) } else { text };
+            *error = text.into();
         }
         Ok(reply)
     }
