@@ -73,7 +73,7 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         }
         Err(blocker) => State::Blocked(cause_of(blocker, database)),
         Ok(Some(step)) if !may_create(cluster, step) => State::Blocked(CREATION_MUST_WAIT),
-        // `status.attempt` must be written before anything is created.
+        // Before anything is created, `status.attempt` must record that there may be something to clean up.
         Ok(Some(_)) if lacks_attempt(cluster, server) => State::Blocked(Cause::NoAttempt),
         Ok(Some(step)) => State::Runnable(Action::Create(step)),
         Ok(None) if !server.results.has_logged_in => State::Runnable(Action::Verify),
@@ -225,6 +225,24 @@ pub(crate) fn next_creation(
     if let Some(conflict) = foreign_members.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
     }
+    check_nothing_is_lost(claimant, ownership)?;
+    if ownership.owner.found.is_none() {
+        let step = if claimant.has_credential { Creation::CreateRole } else { Creation::StoreCredential };
+        return Ok(Some(step));
+    }
+    if !claimant.has_credential {
+        return Err(Blocker::CredentialLost);
+    }
+    let Some(database) = &ownership.database.found else { return Ok(Some(Creation::CreateDatabase)) };
+    // Covenant restricts who may connect only until its first login. After that, the database's owner controls access.
+    if !ownership.is_recorded_database && !database.is_open_to_its_owner() {
+        return Ok(Some(Creation::Open));
+    }
+    Ok(None)
+}
+
+/// Fails if the owner role or the database has existed and is now gone, or if the database is renamed or half dropped.
+fn check_nothing_is_lost(claimant: &Claimant<'_>, ownership: &Ownership) -> Result<(), Blocker> {
     let has_owner = ownership.owner.found.is_some();
     if !has_owner && claimant.has_existed() {
         return Err(lost_error("role", claimant.owner));
@@ -242,19 +260,7 @@ pub(crate) fn next_creation(
     if is_database_lost {
         return Err(lost_error("database", claimant.database));
     }
-    if !has_owner {
-        let step = if claimant.has_credential { Creation::CreateRole } else { Creation::StoreCredential };
-        return Ok(Some(step));
-    }
-    if !claimant.has_credential {
-        return Err(Blocker::CredentialLost);
-    }
-    let Some(database) = found else { return Ok(Some(Creation::CreateDatabase)) };
-    // Covenant restricts who may connect only until its first login. After that, the database's owner controls access.
-    if !ownership.is_recorded_database && !database.is_open_to_its_owner() {
-        return Ok(Some(Creation::Open));
-    }
-    Ok(None)
+    Ok(())
 }
 
 /// Fails if the name of the owner role is taken by a role that is not ours and may not be taken over.

@@ -127,7 +127,7 @@ impl<'a> Comparison<'a> {
         // Any role that is still to be removed was skipped by `to_end`, because its group or the database is not ours.
         if self.roles_to_remove().any(|role| role.can_connect || role.has_sessions) {
             let may_have_granted_access = self.ownership.owner.is_ours() || self.database.status.has_grants;
-            return may_have_granted_access.then(|| self.ownership_obstacle());
+            return if may_have_granted_access { Some(self.ownership_obstacle()) } else { None };
         }
         // While the Database has a Tenant, that Tenant's `status.grants` reports the remaining access.
         if self.is_in_use {
@@ -203,31 +203,49 @@ impl<'a> Comparison<'a> {
         let or_pending = |obstacle: Option<&Obstacle>| {
             obstacle.cloned().unwrap_or_else(|| GrantReason::GrantPending.into())
         };
-        // A membership that Covenant may not revoke is reported only while the role has access.
-        let to_remove = self
-            .roles_to_remove()
-            .filter(|role| self.may_change(role) || role.can_connect || role.has_sessions);
-        let to_remove = to_remove.map(|role| (role.name.clone(), or_pending(revoke_obstacle)));
         let finding =
             |guest: &Guest| (guest.name.clone(), self.grant_state(guest, or_pending(admit_obstacle)));
-        // Members that have no grant, but that Covenant does not remove, such as roles that an administrator added.
-        let is_other_member = |role: &&GuestRole| {
+        GrantReport {
+            list: self.list.clone(),
+            guests: self.list.guests.iter().map(finding).collect(),
+            ending: self.roles_losing_access(&or_pending(revoke_obstacle)),
+            // A deletion of the Database waits while this is set, so a blocked revocation counts too.
+            has_grants: self.is_guest_of_another_database()
+                || self.list.owner_records_guests()
+                || revoke_obstacle.is_some(),
+            note: texts::other_members(&self.unmanaged_members(), self.ownership),
+        }
+    }
+
+    /// The roles that still have to lose access to this database, each with the reason why that has not happened yet.
+    fn roles_losing_access(self, revoke_obstacle: &Obstacle) -> BTreeMap<String, Obstacle> {
+        // A former guest can have access even after it has left the guest groups, as through a privilege given by hand.
+        let mut reasons: BTreeMap<String, Obstacle> = self.former_guests_with_access().collect();
+        // For a role that is still in a guest group, the reason is the unfinished revocation.
+        for role in self.roles_to_remove() {
+            // A membership that Covenant may not revoke is reported only while the role has access.
+            if self.may_change(role) || role.can_connect || role.has_sessions {
+                reasons.insert(role.name.clone(), revoke_obstacle.clone());
+            }
+        }
+        reasons
+    }
+
+    /// Whether this Database has a Tenant, and its own role is a member of another Database's guest group.
+    fn is_guest_of_another_database(self) -> bool {
+        self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty()
+    }
+
+    /// The members of our guest groups that have no grant, but that Covenant does not remove, such as roles that an
+    /// administrator added.
+    fn unmanaged_members(self) -> Vec<&'a GuestRole> {
+        let is_unmanaged = |role: &&GuestRole| {
             !role.groups.is_empty()
                 && self.may_change(role)
                 && !self.is_covered_by_grant(role)
                 && !self.must_be_removed(role)
         };
-        let other_members: Vec<&GuestRole> = self.catalog.roles.iter().filter(is_other_member).collect();
-        let is_guest_elsewhere =
-            self.is_in_use && self.ownership.owner.is_ours() && !self.catalog.elsewhere.is_empty();
-        let may_have_guests = revoke_obstacle.is_some() || self.list.is_in_effect();
-        GrantReport {
-            list: self.list.clone(),
-            guests: self.list.guests.iter().map(finding).collect(),
-            ending: self.former_guests_with_access().chain(to_remove).collect(),
-            has_grants: is_guest_elsewhere || may_have_guests,
-            note: texts::other_members(&other_members, self.ownership),
-        }
+        self.catalog.roles.iter().filter(is_unmanaged).collect()
     }
 
     /// Whether the grant to `guest` is active, or why it is not. `admit_obstacle` is reported if there is no more specific
@@ -241,24 +259,32 @@ impl<'a> Comparison<'a> {
                 state: Err(GrantReason::AwaitingHandBack.into()),
             };
         }
-        let state = match (&guest.login, roles.iter().find(|role| guest.is_entitled(role))) {
+        let state = match &guest.login {
+            Ok(_) => self.check_membership(guest, admit_obstacle),
             // The guest has not named this database yet. "Prepared" means that the group roles have their table privileges.
-            (Err(GrantReason::NoConsent), _) if self.is_prepared() => {
+            Err(GrantReason::NoConsent) if self.is_prepared() => {
                 Err(texts::no_consent_when_prepared(self.ownership))
             }
-            (Err(GrantReason::NoConsent), _) => Err(texts::no_consent_when_unprepared(&admit_obstacle)),
-            (Err(reason), _) => Err((*reason).into()),
-            (_, None) => Err(GrantReason::GuestNotReady.into()),
-            (_, Some(role)) if guest.has_group(role) && role.has_connect && self.is_prepared() => {
-                Ok(texts::notes(role, guest.access, self.ownership, self.privileges, self.open_schema()))
-            }
-            // The grant is read-only, but the role is still in the writers' group.
-            (_, Some(role)) if role.groups.iter().any(|group| *group > guest.access) => {
-                Err(texts::membership_remains(role, self.ownership))
-            }
-            (_, Some(_)) => Err(admit_obstacle),
+            Err(GrantReason::NoConsent) => Err(texts::no_consent_when_unprepared(&admit_obstacle)),
+            Err(reason) => Err((*reason).into()),
         };
         Finding { role: guest.role().map(str::to_owned), state }
+    }
+
+    /// Checks that the role of `guest` exists on the server and has the granted access. If so, returns the warnings for the
+    /// status. `admit_obstacle` says why Covenant has not granted the missing access yet.
+    fn check_membership(self, guest: &Guest, admit_obstacle: Obstacle) -> Result<String, Obstacle> {
+        let Some(role) = self.catalog.roles.iter().find(|role| guest.is_entitled(role)) else {
+            return Err(GrantReason::GuestNotReady.into());
+        };
+        if guest.has_group(role) && role.has_connect && self.is_prepared() {
+            return Ok(texts::notes(role, guest.access, self.ownership, self.privileges, self.open_schema()));
+        }
+        // The grant is read-only, but the role is still in the writers' group.
+        if role.groups.iter().any(|group| *group > guest.access) {
+            return Err(texts::membership_remains(role, self.ownership));
+        }
+        Err(admit_obstacle)
     }
 
     /// Whether a declared grant justifies the group memberships of `role`.

@@ -72,17 +72,11 @@ impl GuestList {
         let guest = |(name, access): (&ObjectName, &Access)| {
             let (tenant, mut databases) = find(name);
             databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
-            // After a restore from backup, a Database names the guest but still has to be handed back (bound again) to it.
-            let is_kept = |own: &&Database| {
-                let is_bound = tenant.is_some_and(|tenant| own.is_assigned_to(&tenant.metadata.uid));
-                let awaits_hand_back = !is_bound || own.is_being_handed_back();
-                own.instance == database.instance && awaits_hand_back
-            };
             Guest {
                 name: name.clone(),
                 access: *access,
                 login: guest_login(database, tenant, &databases),
-                kept: databases.iter().copied().filter(is_kept).map(Login::of).collect(),
+                kept: logins_awaiting_hand_back(database, tenant, &databases),
                 databases: databases.iter().map(|own| own.metadata.name.clone()).collect(),
             }
         };
@@ -98,7 +92,7 @@ impl GuestList {
     }
 
     /// Whether there is an owner, and its status names a guest's role.
-    pub(super) fn is_in_effect(&self) -> bool {
+    pub(super) fn owner_records_guests(&self) -> bool {
         self.owner.is_some() && !self.recorded.is_empty()
     }
 
@@ -116,6 +110,24 @@ impl Guest {
     pub(crate) fn role(&self) -> Option<&str> {
         Some(&self.login.as_ref().ok()?.role)
     }
+}
+
+/// The logins of the guest's `databases` that are on the Instance of `shared`, and still have to be handed back (bound
+/// again) to `guest`. That is needed after a restore from backup, which gives the guest Tenant a new UID.
+fn logins_awaiting_hand_back(
+    shared: &Database,
+    guest: Option<&Tenant>,
+    databases: &[&Database],
+) -> Vec<Login> {
+    let mut logins = Vec::new();
+    for own in databases {
+        let is_bound = guest.is_some_and(|guest| own.is_assigned_to(&guest.metadata.uid));
+        let awaits_hand_back = !is_bound || own.is_being_handed_back();
+        if own.instance == shared.instance && awaits_hand_back {
+            logins.push(Login::of(own));
+        }
+    }
+    logins
 }
 
 /// The login with which `guest` may use the database `shared`. Consent is checked before anything else about the guest, so
