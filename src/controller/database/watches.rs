@@ -11,6 +11,7 @@ use kube::api::{ApiResource, DynamicObject};
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{Config, Event};
 use kube::{Api, ResourceExt as _};
+use serde_json::Value;
 
 use super::activity::Activity;
 use super::binding::Object;
@@ -30,6 +31,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
     let mut events = if let Some(kind) = resource.kind() {
         watch::all(&controller.client, kind, check).boxed()
     } else {
+        // The only resource that is not one of Covenant's kinds: the Leases that reserve database and role names.
         let leases = ApiResource::erase::<Lease>(&());
         let api = Api::namespaced_with(controller.client.clone(), &controller.namespace, &leases);
         watch::values(api, Config::default().labels(names::CLAIM_LABEL), "leases", check).boxed()
@@ -46,21 +48,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
             }
             Event::InitApply(object) | Event::Apply(object) => {
                 unlisted.remove(raw::text(object.get("metadata"), "uid").unwrap_or_default());
-                if let (Some(key), Some(kind)) = (shared.apply(resource, &object), resource.kind()) {
-                    controller.metrics.objects.count(kind, &key.1, &object);
-                    if controller.serves(&key) {
-                        let problems = &controller.metrics.problems;
-                        // Problems from before this process started have had their Events, so `resume` only logs them.
-                        if is_first_list {
-                            problems.resume(kind, &object, &stored(&object));
-                        } else {
-                            problems.observe(kind, &object, &stored(&object), &controller.events);
-                        }
-                    }
-                    // Enqueue even if only the status or a finalizer changed. A reconcile with nothing to do makes no API
-                    // request.
-                    shared.enqueue(key);
-                }
+                apply_and_enqueue(shared, resource, &object, is_first_list);
                 let text = |field| raw::text(object.get("metadata"), field);
                 shared.track(|activity| {
                     activity.record_version(text("uid").unwrap_or_default(), text("resourceVersion"));
@@ -82,6 +70,26 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
             }
         }
     }
+}
+
+/// Puts a new or changed object in the store. Unless it is a Lease, which has no reconciler, also updates its metrics,
+/// reports the problems in its status, and enqueues it.
+fn apply_and_enqueue(shared: &Shared, resource: Resource, object: &Value, is_first_list: bool) {
+    let Some(key) = shared.apply(resource, object) else { return };
+    let Some(kind) = resource.kind() else { return };
+    let controller = &shared.controller;
+    controller.metrics.objects.count(kind, &key.1, object);
+    if controller.serves(&key) {
+        let problems = &controller.metrics.problems;
+        // Problems from before this process started have had their Events, so `resume` only logs them.
+        if is_first_list {
+            problems.resume(kind, object, &stored(object));
+        } else {
+            problems.observe(kind, object, &stored(object), &controller.events);
+        }
+    }
+    // Enqueue even if only the status or a finalizer changed. A reconcile with nothing to do makes no API request.
+    shared.enqueue(key);
 }
 
 /// Watches the metadata of the Tenants' credential Secrets, so that the controller can restore a changed or deleted Secret.

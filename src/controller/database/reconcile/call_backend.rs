@@ -207,11 +207,13 @@ impl Reconcile<'_> {
             // Plan as if the delivery had ended with an unknown result, and send the planned writes until none is left or
             // one fails.
             self.attempts.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
-            while self.steps < MAX_STEPS
-                && self.failed_write.is_none()
-                && let Step::Write(write) = self.plan().step
-                && self.read_or_write(&write).await.is_ok()
-            {}
+            while self.steps < MAX_STEPS && self.failed_write.is_none() {
+                let Step::Write(write) = self.plan().step else { break };
+                if self.read_or_write(&write).await.is_err() {
+                    break;
+                }
+            }
+            // Do not hold the API server permit during the sleep, or rely on these reads after it.
             self.permit = None;
             self.reads.expire();
         }

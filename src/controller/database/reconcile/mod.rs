@@ -109,6 +109,7 @@ impl<'a> Reconcile<'a> {
     /// it.
     async fn run(mut self) -> Result<Next, RequestError> {
         while self.steps < MAX_STEPS {
+            // Someone else keeps changing the objects. Retry after a short pause, without reporting an error.
             if self.conflicts > MAX_CONFLICTS {
                 let pause = retry::spread(CONFLICT_PAUSE, 1.0, &self.key.1.name);
                 self.shared.track(|activity| activity.retries_after(&self.key, pause));
@@ -123,6 +124,7 @@ impl<'a> Reconcile<'a> {
                 Step::Wait => return self.back_off(),
                 Step::Act(Act::ReadCrds) => self.refresh_crds().await,
                 Step::Act(act) => {
+                    // The backend's requests to the API server share a concurrency limit, with one queue for each namespace.
                     let limit = &self.shared.backend_requests;
                     let namespace = self.namespace();
                     let call = Box::pin(self.call_backend(act, snapshot));
@@ -267,7 +269,10 @@ impl<'a> Reconcile<'a> {
         let ObjectName { namespace, name } = &self.key.1;
         tracing::debug!(kind = self.kind.as_str(), namespace, name, %error, "{} not done", write.name);
         match outcome {
-            Outcome::Changed => return self.conflicts += 1,
+            Outcome::Changed => {
+                self.conflicts += 1;
+                return;
+            }
             // The webhook's cache has not caught up yet. Retry later without reporting an error.
             Outcome::NotSeenYet { .. } => {}
             _ => {

@@ -122,14 +122,14 @@ impl Logins<'_> {
         }
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
         let head = format!("Roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
-        let text = |shown| {
+        let text_with_fixes = |shown| {
             let more = if shown < differences.len() { " More SQL will follow." } else { "" };
             Some(format!("{head}{}{more}", format_fixes(differences.get(..shown)?)))
         };
         // Each fix is longer than 30 bytes, so at most `room / 30` can fit. This bounds the work for a role with thousands
         // of parameters.
-        let mut texts = (1..=differences.len().min(room / 30)).rev().filter_map(text);
-        let fitting = texts.find(|text| text.len() <= room);
+        let mut longest_first = (1..=differences.len().min(room / 30)).rev().filter_map(text_with_fixes);
+        let fitting = longest_first.find(|text| text.len() <= room);
         Some(fitting.unwrap_or_else(|| format!("{head} Fix the other problems to see the SQL here.")))
     }
 
@@ -153,33 +153,36 @@ impl Logins<'_> {
                 return None;
             }
             let source = current.or(next)?;
-            let changes_shared_database = self.is_shared && current.is_some();
-            Some(if source.context.as_deref() == Some("user") && !changes_shared_database {
-                self.move_to_database(name)
-            } else {
-                self.copy(source, if current.is_some() { self.next } else { self.current })
-            })
+            let can_any_user_set = source.context.as_deref() == Some("user");
+            // A move runs ALTER DATABASE only if the current role has a value. Otherwise it just resets the next role's.
+            let move_alters_shared_database = self.is_shared && current.is_some();
+            if can_any_user_set && !move_alters_shared_database {
+                return Some(self.move_to_database(name));
+            }
+            let target = if current.is_some() { self.next } else { self.current };
+            Some(self.copy(source, target))
         })
     }
 
     /// Builds the SQL that gives both login roles the same value for the parameter `name`. It sets the current value on the
     /// database, and removes the parameter from both roles.
     fn move_to_database(&self, name: &str) -> Difference {
-        let mut difference = Difference { name: identifier(name), ..Difference::default() };
-        let Difference { name: quoted, by_team, by_administrator, .. } = &mut difference;
+        let quoted = identifier(name);
+        let mut by_team = Vec::new();
+        let mut by_administrator = Vec::new();
         if self.current.effective(name).is_some() {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
         for role in [self.current, self.next] {
             // The team can alter the owner role, because its sessions act as that role. Altering the second login role needs
             // an administrator.
-            let statements = if role.role == self.owner { &mut *by_team } else { &mut *by_administrator };
+            let statements = if role.role == self.owner { &mut by_team } else { &mut by_administrator };
             let reset = |set: &Parameter| {
                 format!("{} RESET {quoted}", self.alter_role_prefix(role, set.is_in_database))
             };
             statements.extend(role.named(name).map(reset));
         }
-        difference
+        Difference { name: quoted, by_team, by_administrator, needs_superuser: false }
     }
 
     /// Builds the statement that copies the parameter `source` to the role `target`.
@@ -198,35 +201,45 @@ impl Logins<'_> {
         Difference { name, by_administrator: vec![statement], needs_superuser, ..Difference::default() }
     }
 
-    /// The role attributes that differ between the two roles, each with its fix. The fix copies the current role's value to
-    /// the next role. If only the next role has a value, that is copied to the current role.
+    /// The role attributes that differ between the two roles, each with its fix.
     fn attribute_differences(&self) -> impl Iterator<Item = Difference> {
-        // `value` returns the SQL that follows the attribute's name, or `None` if the role lacks the attribute.
-        let attribute = |name: &str, value: fn(&RoleSettings) -> Option<String>| {
-            let (value, target) = match (value(self.current), value(self.next)) {
-                (current, next) if current == next => return None,
-                (Some(current), _) => (current, self.next),
-                (None, Some(next)) => (next, self.current),
-                (None, None) => return None,
-            };
-            let statement = format!("{} {name}{value}", self.alter_role_prefix(target, false));
-            Some(Difference {
-                name: name.to_owned(),
-                by_administrator: vec![statement],
-                needs_superuser: name == "REPLICATION",
-                ..Difference::default()
-            })
-        };
         let differences = [
-            attribute("CONNECTION LIMIT", |role| role.connection_limit.map(|limit| format!(" {limit}"))),
+            self.copy_attribute("CONNECTION LIMIT", |role| {
+                role.connection_limit.map(|limit| format!(" {limit}"))
+            }),
             self.remove_expiry(),
-            attribute("REPLICATION", |role| {
-                // REPLICATION takes no value. If it keeps Covenant from altering the role, `replication_blocker` reports
-                // it.
+            self.copy_attribute("REPLICATION", |role| {
+                // REPLICATION takes no value, hence the empty string. Before PostgreSQL 16, only a superuser may alter a role
+                // that has it. `replication_blocker` then asks to remove the attribute, so do not suggest copying it.
                 (role.has_replication && !role.needs_superuser).then(String::new)
             }),
         ];
         differences.into_iter().flatten()
+    }
+
+    /// If the two roles differ in the attribute `name`, builds the statement that copies it from the current role to the
+    /// next. If only the next role has the attribute, it is copied to the current role.
+    ///
+    /// `value_of` returns the SQL that follows the attribute's name, or `None` if the role lacks the attribute.
+    fn copy_attribute(
+        &self,
+        name: &str,
+        value_of: fn(&RoleSettings) -> Option<String>,
+    ) -> Option<Difference> {
+        let current = value_of(self.current);
+        let next = value_of(self.next);
+        if current == next {
+            return None;
+        }
+        let target = if current.is_some() { self.next } else { self.current };
+        let value = current.or(next)?;
+        let statement = format!("{} {name}{value}", alter_role(target));
+        Some(Difference {
+            name: name.to_owned(),
+            by_administrator: vec![statement],
+            needs_superuser: name == "REPLICATION",
+            ..Difference::default()
+        })
     }
 
     /// Builds the statements that remove `VALID UNTIL`. No rotation extends that date, so copying it would lock the
@@ -236,8 +249,7 @@ impl Logins<'_> {
             return None;
         }
         let expiring = [self.current, self.next].into_iter().filter(|role| role.valid_until.is_some());
-        let statements =
-            expiring.map(|role| format!("{} {VALID_UNTIL} 'infinity'", self.alter_role_prefix(role, false)));
+        let statements = expiring.map(|role| format!("{} {VALID_UNTIL} 'infinity'", alter_role(role)));
         Some(Difference {
             name: VALID_UNTIL.to_owned(),
             by_administrator: statements.collect(),
@@ -245,14 +257,19 @@ impl Logins<'_> {
         })
     }
 
+    /// The start of a statement that changes a parameter of `role`, either in this database or in all databases.
     fn alter_role_prefix(&self, role: &RoleSettings, is_in_database: bool) -> String {
-        let role = identifier(&role.role);
-        if is_in_database {
-            format!("ALTER ROLE {role} IN DATABASE {}", identifier(self.database))
-        } else {
-            format!("ALTER ROLE {role}")
+        if !is_in_database {
+            return alter_role(role);
         }
+        let role = identifier(&role.role);
+        format!("ALTER ROLE {role} IN DATABASE {}", identifier(self.database))
     }
+}
+
+fn alter_role(role: &RoleSettings) -> String {
+    let role = identifier(&role.role);
+    format!("ALTER ROLE {role}")
 }
 
 /// Formats the statements that fix `differences`: first those for the team, then those for an administrator.

@@ -68,17 +68,16 @@ impl RotationPlanner<'_> {
     /// Returns the state to store after switching from the role `previous` to the other login role. It starts the overlap,
     /// and marks the Tenant's `rotate` request as answered.
     pub fn switched(&self, previous: &str) -> Rotation {
-        let answered_before = &self.stored.tenant;
-        let requests_on_tenant = self.tenant;
-        let requested = requests_on_tenant.and_then(|requests| requests.rotate.clone());
-        let rotate = requested.or_else(|| answered_before.rotate.clone());
+        let requested = self.tenant.and_then(|requests| requests.rotate.clone());
+        // If the Tenant has no `rotate` annotation, keep the value that was answered last.
+        let rotate = requested.or_else(|| self.stored.tenant.rotate.clone());
         Rotation {
             // The method applies only to a password that is not in use yet, and the switch leaves none.
             method: Method::default(),
             overlap: Some(Overlap { previous: previous.to_owned(), delivered_at: None }),
             limits: self.limits(),
             is_reset: false,
-            ..self.stored.with_answers(self.tenant_uid, Requests { rotate, ..answered_before.clone() })
+            ..self.stored.with_answers(self.tenant_uid, Requests { rotate, ..self.stored.tenant.clone() })
         }
     }
 }

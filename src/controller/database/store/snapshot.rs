@@ -69,7 +69,9 @@ impl Store {
         let namesake = |database: &Database| Namesake {
             database: database.clone(),
             instance: self.graph.instance(&database.instance).cloned(),
+            // Only a drop asks whether the other Database is about to be dropped too.
             is_unwanted: false,
+            // The other Database's server has not been contacted yet.
             server: None,
         };
         self.graph.databases().filter(|other| own.is_namesake_of(other)).map(namesake).collect()
