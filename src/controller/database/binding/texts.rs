@@ -145,8 +145,8 @@ pub(super) fn instance_deleting(name: &str) -> String {
 
 /// The message for a Tenant whose database or role name is reserved by another Database.
 ///
-/// The team must not learn which Database that is. If no Database uses the name, an administrator can find the cause only
-/// by the name of its Lease. If the Tenant has `spec.provision`, the message also suggests choosing another name.
+/// The team must not learn which Database that is. If the Tenant has `spec.provision`, the message also suggests choosing
+/// another name.
 pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     let choose = match (target, claim.kind) {
         (Target::Existing { .. } | Target::Invalid, _) => "",
@@ -162,6 +162,7 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
          docs/postgresql-change.md#move-it-to-another-namespace"
             .to_owned()
     } else {
+        // No known Database uses the name, so an administrator needs the name of the Lease to find the cause.
         format!("about \"{}\" in the controller's namespace", claim.lease)
     };
     Conflict {

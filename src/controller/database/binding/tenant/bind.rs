@@ -37,6 +37,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
             planner.report_pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)),
         );
     }
+    // A status links the Database to another Tenant.
     if planner.graph.contradicts(database, tenant) {
         return Break(planner.report_reference_conflict(None));
     }
@@ -67,8 +68,8 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
 
 /// Writes the phase Binding, or reports a Conflict if another Database has reserved the database or role name.
 fn freeze_names_or_report_conflict(planner: &Planner<'_>, database: &Database) -> Step {
-    // An unprovisioned Database whose name is taken goes on to `acquire_claims`, which deletes it. Writing the phase first
-    // makes that safe: the write fails if our copy of the Tenant is stale.
+    // If the name is taken but nothing was provisioned, a later step deletes the Database, so write the phase anyway. That
+    // write fails if our copy of the Tenant is stale, which keeps the deletion from being decided on stale data.
     if let Some(claim) = planner.taken_claim()
         && !is_unprovisioned(planner, database)
     {
@@ -162,13 +163,12 @@ fn is_unprovisioned(planner: &Planner<'_>, database: &Database) -> bool {
     database.is_made_for(&planner.tenant.metadata.uid) && database.status.attempt.is_none()
 }
 
-/// Handles a Database that is being deleted while its Tenant has no `status.databaseRef`. The Tenant reports
-/// DatabaseDeleting, which tells the Database's reconcile that the Tenant will not finish the binding.
-///
-/// The Tenant may instead have been bound already, and only lost its `status.databaseRef`. In that case the field is
-/// restored, which blocks the Database's deletion until the Tenant is deleted.
+/// Plans the status of a Tenant that has no `status.databaseRef`, and whose Database is being deleted. `matches_spec` says
+/// whether `database` is the one that the Tenant's spec asks for.
 fn plan_for_deleting_database(planner: &Planner<'_>, database: &Database, matches_spec: bool) -> Step {
     let message = texts::database_deleting(database);
+    // The Tenant may be using the database, and have only lost its `status.databaseRef`. Restore that field, which blocks
+    // the deletion, unless a status links the Database to another Tenant.
     if planner.tenant.may_be_bound() {
         if planner.graph.contradicts(database, planner.tenant) {
             return planner.report_reference_conflict(Some(TenantPhase::Bound));
@@ -181,8 +181,7 @@ fn plan_for_deleting_database(planner: &Planner<'_>, database: &Database, matche
             ready,
         );
     }
-    // Covenant deletes an unprovisioned Database whose name another one has reserved. Report that cause instead, provided
-    // that this is the Database that the Tenant's spec asks for.
+    // Covenant deletes an unprovisioned Database whose name another one has reserved. Report that cause.
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.report_name_taken(claim);
     }

@@ -102,21 +102,30 @@ fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> 
     }
     // No grant is active. If none is stored either, there is nothing to clear.
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
-    // The owner's Database may have been deleted without revoking the access. So this Tenant's side must agree: its role
-    // has no grants, it no longer asks for the shared database, or it cannot connect to it.
-    let has_lost_access = !own.status.has_grants
-        || tenant.shared_database(own).is_none()
-        || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
-    if is_listed_as_guest(planner, own) || !has_lost_access {
-        return None;
-    }
-    // When no test login is possible, the Tenant becomes not Ready because it has `grantedAccess` but no grant
-    // (`has_ended_unchecked`). Clearing the field before that could leave the Tenant Ready without access.
-    let still_reports_ready = tenant.reason() == Some(TenantReason::Ready);
-    if still_reports_ready && has_ended_unchecked(planner, own) {
+    if !may_clear_granted_access(planner, own) {
         return None;
     }
     Some(write_access(None).with_event(EventReason::GrantEnded, message))
+}
+
+/// Whether `status.grantedAccess` may be cleared for a Tenant whose grant on another Tenant's database is no longer active.
+/// `own` is this Tenant's own Database.
+fn may_clear_granted_access(planner: &Planner<'_>, own: &Database) -> bool {
+    let tenant = planner.tenant;
+    // The other Database lists this Tenant's role until the server has confirmed that the access is revoked.
+    if is_listed_as_guest(planner, own) {
+        return false;
+    }
+    // That list also vanishes if the other Database is deleted without revoking anything. So require a sign on this side
+    // too: the role has no grants, the Tenant no longer asks for the shared database, or it cannot connect to it.
+    let has_lost_access = !own.status.has_grants
+        || tenant.shared_database(own).is_none()
+        || tenant.reason() == Some(TenantReason::DatabaseNotAccessible);
+    // If no test login is possible, only the leftover `grantedAccess` shows that access was lost. Keep it until the Tenant
+    // has reported that, or the Tenant could stay Ready without access.
+    let is_loss_unreported =
+        tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
+    has_lost_access && !is_loss_unreported
 }
 
 /// Whether any Database on the Instance lists the Tenant's role in `status.guestRoles`. A role stays listed until the server
@@ -144,10 +153,10 @@ pub(super) fn find_received_grant<'a>(
     own: &Database,
 ) -> Option<Result<&'a GrantStatus, String>> {
     let name = planner.tenant.metadata.key().1;
-    let Some((_, Some(owner))) = planner.graph.host_of(own) else { return None };
+    let Some((_shared_database, Some(owner))) = planner.graph.host_of(own) else { return None };
     let access = owner.grants.get(&name)?;
     let waits = |cause: &str| Err(format!("The grant to this Tenant is not active yet. {cause}"));
-    // NoConsent says that this Tenant does not ask for the database. It does now, so such an entry is stale.
+    // Ignore a NoConsent entry. It is stale: it was written before this Tenant asked for the owner's database.
     let entry = owner.grant_status(&name).filter(|entry| entry.reason != GrantReason::NoConsent.as_str());
     Some(match entry {
         Some(entry) if entry.reason == GrantReason::RevocationRequired.as_str() => waits(&format!(

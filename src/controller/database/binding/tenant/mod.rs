@@ -71,6 +71,7 @@ pub(crate) fn plan(
 fn plan_by_state(planner: &Planner<'_>) -> Decided {
     let tenant = planner.tenant;
     if tenant.metadata.is_deleting {
+        // First pass an unfinished `revoke` request on to the Database, so that it is not lost with the Tenant.
         return Break(
             requests::hand_over_revocation(tenant, planner.graph).unwrap_or_else(|| release::plan(planner)),
         );
@@ -97,6 +98,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
     {
         return Break(restored::plan_superseded(planner, one));
     }
+    // The Tenant was restored with its old status. It has a new UID, so no Database names it.
     if planner.assigned_databases.is_empty() && planner.graph.has_restored_status(tenant) {
         return Break(restored::plan(planner));
     }
@@ -145,7 +147,8 @@ impl<'a> Planner<'a> {
         Some(database.reclaim_policy.as_str().to_owned())
     }
 
-    /// Writes the status, unless it is unchanged.
+    /// Plans the write of the Tenant's status, unless it is unchanged. It completes `fields` with the progress of any
+    /// password requests and with the Database's reclaim policy.
     fn report(
         &self,
         step: StepName,

@@ -34,6 +34,7 @@ pub(super) fn plan_superseded(planner: &Planner<'_>, unused: &Database) -> Step 
     };
     let ready = Ready::no(TenantReason::Conflict, texts::superseded(&unused.metadata.name));
     match planner.report(StepName::BackToPending, TenantPhase::Pending, fields, ready) {
+        // `Idle` means that this status is stored already, so the reference is cleared.
         Step::Idle if !unused.metadata.is_deleting => delete(StepName::DeleteDatabase, &unused.metadata),
         step => step,
     }

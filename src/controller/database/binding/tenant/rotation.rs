@@ -108,13 +108,14 @@ fn pending_change(
     if database.is_some_and(Database::is_import) {
         return None;
     }
+    // `status` is about to be written, and may complete requests that the stored status still shows as pending.
     let pending_in_stored_status = planner.tenant.pending_requests();
     let pending = pending_in_stored_status.unanswered(&status.answered());
     let has_had_secret = status.binding.is_some();
     if pending.revoke.is_none() {
-        // Report a rotation only if a problem of the Tenant holds it up.
-        let is_delivering = matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
-        if has_had_secret && pending.rotate.is_some() && !is_delivering {
+        // At most a rotation is pending. Report it only if a problem of the Tenant holds it up.
+        let is_held_up = !matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
+        if has_had_secret && pending.rotate.is_some() && is_held_up {
             return Some(PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
         }
         return None;
@@ -188,23 +189,29 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     if database.is_import() {
         return Some((RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation.")));
     }
-    // The last check says what the rotation is waiting for. If that is the Secret, it may have been written since.
     if let Some(verification) = planner.context.observation.verification()
         && let Some(waiting) = &verification.rotation_waits
     {
+        // At the last check of the server, the Secret was still to be written. `status` shows whether it has been since.
         if waiting.reason == RotationReason::DeliveryPending {
             return Some(progress_of_delivery(tenant, status));
         }
         return Some((waiting.reason, texts::from_server(&waiting.message)));
     }
-    // Use the Tenant's status to decide whether the rotation is finished, because the status describes the Secret that
-    // applications read. The latest check of the PostgreSQL server may be older or newer than that Secret.
-    //
-    // It is unfinished while the previous role can still log in (the overlap), or a request is pending. Without
-    // `spec.rotation`, this function is only called while the switch back to the original role is unfinished.
-    let is_unfinished =
-        has_overlap(status) || tenant.rotation.is_none() || tenant.requests.is_pending(&status.answered());
-    if is_unfinished { progress_while_unfinished(planner, status) } else { progress_once_finished(planner) }
+    if is_unfinished(tenant, status) {
+        progress_while_unfinished(planner, status)
+    } else {
+        progress_once_finished(planner)
+    }
+}
+
+/// Whether a rotation or revocation is still in progress, for a Tenant that gets the condition RotationComplete. This goes
+/// by `status`, which describes the Secret that applications read. The last check of the server may be older or newer.
+fn is_unfinished(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> bool {
+    // After `spec.rotation` is removed, a Tenant keeps the condition only until it is back on its original role.
+    let is_switching_back = tenant.rotation.is_none();
+    // During an overlap, the role from before the last rotation can still log in.
+    has_overlap(status) || is_switching_back || tenant.requests.is_pending(&status.answered())
 }
 
 /// The reason and message for RotationComplete during a rotation or revocation. It is blocked if the last check of the

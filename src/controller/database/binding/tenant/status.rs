@@ -29,11 +29,18 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
         }
         None => report_unknown(planner, database),
     };
-    // `Unknown` with `fits_spec` means that the Secret was read, and only its password and endpoint could not be compared.
-    let has_failed_to_read = planner.context.delivery == Delivery::Unknown && !planner.evidence.fits_spec;
-    let may_be_outdated = matches!(planner.context.delivery, Delivery::Unknown | Delivery::Untested);
-    let awaits_password = may_be_outdated && evaluate::is_password_replaced(planner, database);
-    if has_failed_to_read || awaits_password { step.or_wait() } else { step }
+    if must_retry_delivery(planner, database) { step.or_wait() } else { step }
+}
+
+/// Whether to try the delivery again after a backoff, because the Secret may not fit the spec or has a replaced password.
+fn must_retry_delivery(planner: &Planner<'_>, database: &Database) -> bool {
+    match planner.context.delivery {
+        // The Secret could not be compared in full. `fits_spec` says that all but its password and endpoint is right.
+        Delivery::Unknown => !planner.evidence.fits_spec || evaluate::is_password_replaced(planner, database),
+        // The Secret keeps its old password until Covenant has logged in with the new one.
+        Delivery::Untested => evaluate::is_password_replaced(planner, database),
+        _ => false,
+    }
 }
 
 /// Whether the Secret may be written, given the result of the last test login. After a failed test, it may only if the
@@ -43,7 +50,8 @@ pub(super) fn deliver_and_report(planner: &Planner<'_>, database: &Database) -> 
 fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
     match login {
         None | Some(ReadyVerdict::Holds) => true,
-        // The Secret may hold an outdated password, and the stored one may still work for the application.
+        // An existing Secret may hold an outdated password. The one in the credential store may work for the application,
+        // even though the server has refused Covenant's own login with it.
         Some(ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason)) => {
             let has_had_secret = planner.tenant.status.binding.is_some();
             *reason == TenantReason::CredentialRefused && has_had_secret

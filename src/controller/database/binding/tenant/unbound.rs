@@ -44,6 +44,8 @@ pub(super) fn plan(planner: &Planner<'_>) -> Decided {
     if planner.tenant.has_lost_its_record() {
         return Break(report_lost_references(planner));
     }
+    // A Tenant that has lost its whole status looks like a new one, and may get a new Database. That exposes no data: the
+    // new Database needs names that nobody has reserved, and never adopts another Database's role.
     let bindable = match &planner.tenant.target {
         Target::Provision { instance, database, login_role } => {
             check_new_database(planner, instance, database, login_role)
@@ -64,13 +66,8 @@ fn report_lost_references(planner: &Planner<'_>) -> Step {
     planner.report_reference_conflict(Some(TenantPhase::Bound))
 }
 
-/// Checks whether a Database can be created for the Tenant.
-///
-/// A Tenant with a finalizer but no status also gets a new Database. That state is normal after a controller crash or a
-/// restore from backup. A Tenant that has lost both its Database and its status looks exactly the same.
-///
-/// This cannot expose existing data. The new Database needs database and role names that nobody has reserved, and it never
-/// adopts a PostgreSQL role that belongs to another Database.
+/// Checks whether a Database can be created for the Tenant, and returns the write that creates it. `name` and `login_role`
+/// are the names that the Tenant asks for in PostgreSQL.
 fn check_new_database<'a>(
     planner: &Planner<'_>,
     instance_name: &str,
@@ -84,28 +81,39 @@ fn check_new_database<'a>(
         return Break(planner.report_pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
     let reject = |reason, message| Break(planner.report_pending(reason, message));
-    let defaults = match planner.graph.instance(instance_name) {
-        None => return reject(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name)),
-        Some(instance) if instance.metadata.is_deleting => {
-            return reject(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
-        }
-        Some(instance) if instance.is_another_server() => {
-            return reject(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
-        }
-        Some(instance) => {
-            // No Tenant may ask for the database that Covenant's admin connection uses.
-            let rule = RuleId::TenantReservedName;
-            if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
-                return reject(TenantReason::InvalidSpec, fault.line());
-            }
-            instance.spec.defaults.clone().unwrap_or_default()
-        }
+    let Some(instance) = planner.graph.instance(instance_name) else {
+        return reject(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name));
     };
+    if instance.metadata.is_deleting {
+        return reject(TenantReason::InstanceDeleting, texts::instance_deleting(instance_name));
+    }
+    if instance.is_another_server() {
+        return reject(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
+    }
+    // No Tenant may ask for the database that Covenant's admin connection uses.
+    let rule = RuleId::TenantReservedName;
+    if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
+        return reject(TenantReason::InvalidSpec, fault.line());
+    }
     if let Some(claim) = planner.taken_claim() {
         return Break(planner.report_name_taken(claim));
     }
+    let write = create_database(planner, instance, &database, name, login_role);
+    Continue(Bindable { write, database, name, login_role })
+}
+
+/// Plans the write that creates the Database `object_name`, already assigned to the Tenant and with the Instance's defaults.
+/// `name` and `login_role` are the names in PostgreSQL.
+fn create_database(
+    planner: &Planner<'_>,
+    instance: &Instance,
+    object_name: &str,
+    name: &str,
+    login_role: &str,
+) -> Step {
+    let defaults = instance.spec.defaults.clone().unwrap_or_default();
     let mut spec = json!({
-        "instanceRef": {"name": instance_name},
+        "instanceRef": {"name": instance.metadata.name},
         "database": name,
         "loginRole": login_role,
         "source": Source::Provision.as_str(),
@@ -122,7 +130,7 @@ fn check_new_database<'a>(
         "apiVersion": Kind::PostgreSQLDatabase.api_version(),
         "kind": Kind::PostgreSQLDatabase.as_str(),
         "metadata": {
-            "name": database,
+            "name": object_name,
             "labels": {
                 names::MANAGED_BY_LABEL: names::MANAGED_BY,
                 names::TENANT_UID_LABEL: planner.tenant.metadata.uid,
@@ -131,34 +139,25 @@ fn check_new_database<'a>(
         },
         "spec": spec,
     });
-    let write =
-        Step::write(StepName::CreateDatabase, Operation::Create { resource: Resource::Database, body });
-    Continue(Bindable { write, database, name, login_role })
+    Step::write(StepName::CreateDatabase, Operation::Create { resource: Resource::Database, body })
 }
 
 /// Checks whether the Database in `spec.databaseRef` can be bound. The message does not say why not, so that a team cannot
 /// probe for other teams' Databases.
 ///
-/// The exception is a Database that a deleted Tenant of the same name has left. On success, returns the write that sets the
-/// Database's `spec.tenantRef` and finalizer.
+/// On success, returns the write that sets the Database's `spec.tenantRef` and finalizer.
 fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow<Step, Bindable<'a>> {
     let reject = |reason| Break(planner.report_pending(reason, texts::not_bindable(name)));
     let Some(database) = planner.graph.database(name) else { return reject(TenantReason::NotAvailable) };
     if database.tenant_ref.is_some() {
-        let is_released =
-            matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
-        let reason = if is_released { TenantReason::NotAvailable } else { TenantReason::Conflict };
-        let message = match planner.left_by_predecessor(name) {
-            Some(former) if former.awaits_drop() => texts::former_is_dropped(former),
-            _ => planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name)),
-        };
-        return Break(planner.report_pending(reason, message));
+        return Break(report_already_assigned(planner, database, name));
     }
     let instance = planner.graph.instance(&database.instance);
     let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {
         return reject(TenantReason::NotAvailable);
     };
-    // The phase Available may be stale or forged, so also require that this process has verified the database.
+    // The phase Available may be stale or forged, so also require that this process has verified the database, and
+    // that the Database holds the Leases for its database and role names.
     if !planner.context.observation.verifies(database, instance) || !planner.holds_claims() {
         // Requeue with a backoff: the Database's status already says Available, so no watch event will follow.
         return reject(TenantReason::NotAvailable).map_break(Step::or_wait);
@@ -176,6 +175,18 @@ fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow
         name: &database.database,
         login_role: &database.login_role,
     })
+}
+
+/// Reports that the Tenant cannot have the Database `name`, because its `spec.tenantRef` names another Tenant. The message
+/// gives details only if that is a deleted Tenant with this Tenant's namespace and name.
+fn report_already_assigned(planner: &Planner<'_>, database: &Database, name: &str) -> Step {
+    let is_released = matches!(database.phase(), Some(DatabasePhase::Releasing | DatabasePhase::Released));
+    let reason = if is_released { TenantReason::NotAvailable } else { TenantReason::Conflict };
+    let message = match planner.left_by_predecessor(name) {
+        Some(former) if former.awaits_drop() => texts::former_is_dropped(former),
+        _ => planner.hand_back_advice(name).unwrap_or_else(|| texts::not_bindable(name)),
+    };
+    planner.report_pending(reason, message)
 }
 
 /// Whether an unbound Database looks free to bind: its phase is Available, no Tenant's status refers to it, and its Instance
@@ -197,27 +208,7 @@ fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Inst
 fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     let tenant = planner.tenant;
     let has_begun = tenant.phase() == Some(TenantPhase::Binding);
-    match planner.context.outcome() {
-        Some(Outcome::Refused { message }) => {
-            let step =
-                planner.report_pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
-            return Break(step.or_wait());
-        }
-        Some(Outcome::TimedOut) => return Break(planner.report_timeout()),
-        // The webhook's cache does not have the Tenant yet. That is normal at first, so retry without reporting it.
-        Some(Outcome::NotSeenYet { times }) if *times < 3 => return Break(Step::Wait),
-        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
-            let step = planner.report_not_ready(
-                TenantPhase::Binding,
-                TenantReason::AdmissionUnavailable,
-                texts::UNAVAILABLE,
-            );
-            return Break(step.or_wait());
-        }
-        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => return Break(Step::Wait),
-        // A passed dry run and a conflict with a newer version are not failures.
-        Some(Outcome::Admitted | Outcome::Changed) | None => {}
-    }
+    stop_if_last_attempt_failed(planner)?;
     planner.stop_if_namespace_is_terminating()?;
     if !has_begun {
         stop_if_secret_name_is_taken(planner)?;
@@ -235,6 +226,33 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
         return Break(begin_binding(planner, &bindable.database, bindable.name, bindable.login_role));
     }
     Break(bindable.write)
+}
+
+/// Stops planning if an earlier write or dry run in this reconcile has failed. A refusal or a timeout is always reported.
+/// An unavailable webhook is reported only once the Tenant has the phase Binding.
+fn stop_if_last_attempt_failed(planner: &Planner<'_>) -> ControlFlow<Step> {
+    let has_begun = planner.tenant.phase() == Some(TenantPhase::Binding);
+    match planner.context.outcome() {
+        Some(Outcome::Refused { message }) => {
+            let step =
+                planner.report_pending(TenantReason::AdmissionDenied, texts::refused("The binding", message));
+            Break(step.or_wait())
+        }
+        Some(Outcome::TimedOut) => Break(planner.report_timeout()),
+        // The webhook's cache does not have the Tenant yet. That is normal at first, so retry without reporting it.
+        Some(Outcome::NotSeenYet { times }) if *times < 3 => Break(Step::Wait),
+        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) if has_begun => {
+            let step = planner.report_not_ready(
+                TenantPhase::Binding,
+                TenantReason::AdmissionUnavailable,
+                texts::UNAVAILABLE,
+            );
+            Break(step.or_wait())
+        }
+        Some(Outcome::Unavailable | Outcome::NotSeenYet { .. }) => Break(Step::Wait),
+        // A passed dry run and a conflict with a newer version are not failures.
+        Some(Outcome::Admitted | Outcome::Changed) | None => Continue(()),
+    }
 }
 
 /// Keeps the Tenant Pending while an unrelated Secret has the name that it wants. This is checked before binding begins,

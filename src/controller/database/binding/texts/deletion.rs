@@ -184,8 +184,7 @@ pub(crate) fn former_is_being_deleted(former: &Database) -> String {
         database(&former.metadata.name)
     );
     let stored = former.message().unwrap_or_default();
-    // `DROP_PENDING` warns that the data will be dropped. Once the drop has started, the data may be gone already, so repeat
-    // the warning only if the Database's own message still starts with it.
+    // `DROP_PENDING` is the warning that the data will be dropped. The Database's own message may start with it.
     from_server(&match stored.strip_prefix(DROP_PENDING) {
         Some(progress) if former.awaits_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform team:{progress}")
@@ -196,6 +195,7 @@ pub(crate) fn former_is_being_deleted(former: &Database) -> String {
         None if former.awaits_drop() && !former.has_started_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty.")
         }
+        // Do not warn: either no drop is due, or it has started and the data may be gone already.
         None => format!("{waits}. If that takes long, tell the platform team: {stored}"),
     })
 }
