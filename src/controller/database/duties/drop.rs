@@ -37,7 +37,7 @@ pub(crate) fn is_data_gone(ownership: &Ownership) -> bool {
 }
 
 impl Database {
-    /// Whether this Database is being deleted, and its status shows that the drop has started on the server.
+    /// Whether this Database is being deleted, and its status shows that the drop may have changed the server.
     pub(crate) fn has_started_drop(&self) -> bool {
         // Earlier releases wrote no DropStarted condition. They reported these reasons only for a drop that had started.
         let blocked =
@@ -83,7 +83,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     }
 }
 
-/// Whether the database on the server has the expected name, but not the recorded OID.
+/// Whether the database that was just created, or its owner role, has been replaced by another of the same name.
 fn is_database_recreated(ownership: &Ownership) -> bool {
     [&ownership.database, &ownership.renamed_database]
         .iter()

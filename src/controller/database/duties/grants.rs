@@ -142,7 +142,8 @@ fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
 }
 
 /// Decides the next step for reader and writer group roles that are not both "prepared". A prepared group was granted
-/// privileges on all tables once, and is marked as such in its `COMMENT ON ROLE`.
+/// privileges on all tables once, and is marked as such in its `COMMENT ON ROLE`. The marks do not count if the groups have
+/// lost all privileges.
 fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> State {
     let ownership = comparison.ownership;
     let was_prepared = ownership.prepared_groups() > 0;

@@ -209,7 +209,7 @@ impl<'a> Comparison<'a> {
             list: self.list.clone(),
             guests: self.list.guests.iter().map(finding).collect(),
             ending: self.roles_losing_access(&or_pending(revoke_obstacle)),
-            // A deletion of the Database waits while this is set, so a blocked revocation counts too.
+            // This makes a deletion wait while the server cannot be checked, so a blocked revocation counts too.
             has_grants: self.is_guest_of_another_database()
                 || self.list.owner_records_guests()
                 || revoke_obstacle.is_some(),

@@ -208,7 +208,7 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
 /// Whether a rotation or revocation is still in progress, for a Tenant that gets the condition RotationComplete. This goes
 /// by `status`, which describes the Secret that applications read. The last check of the server may be older or newer.
 fn is_unfinished(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> bool {
-    // After `spec.rotation` is removed, a Tenant keeps the condition only until it is back on its original role.
+    // After `spec.rotation` is removed, a Tenant keeps the condition until it uses only its original role.
     let is_switching_back = tenant.rotation.is_none();
     // During an overlap, the role from before the last rotation can still log in.
     has_overlap(status) || is_switching_back || tenant.requests.is_pending(&status.answered())
