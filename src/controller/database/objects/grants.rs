@@ -62,6 +62,7 @@ impl Database {
         } else {
             // Older versions of Covenant did not write `formerPassword`. Infer a change of team from the Tenants' names.
             let had_earlier_tenant = self.status.last_release.is_some();
+            // `former_tenant_uid` returns the earlier Tenant only if it was named like the current one.
             let had_same_namespace_and_name = self.former_tenant_uid().is_some();
             had_earlier_tenant && !had_same_namespace_and_name
         };
