@@ -1,3 +1,5 @@
+//! Tests of environments, on real folders with kustomizations.
+
 use std::cell::RefCell;
 
 use super::*;
