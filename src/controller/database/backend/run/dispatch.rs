@@ -68,42 +68,39 @@ impl<'a> Run<'a> {
         state: &mut RunState,
     ) -> Result<(Connection<'a>, Result<(), Stop>), Stop> {
         let log = ActionLog::start(&self.job.database, duty, &action);
-        // Only the leader may change access or drop data.
-        if action.needs_live_objects() {
-            self.worker().check_leadership()?;
-        }
-        let creates_database = matches!(action, Action::Create(Creation::CreateDatabase));
-        let grants_on_tables = matches!(action, Action::Grant(GrantAction::Prepare));
-        let (result, mut kept_connection) = match action {
-            // Each step gives the connection back, so that a burst of new databases does not delay other work.
-            Action::Create(step) => (self.create_and_record(step, connection, state).await, None),
+        let result = match action {
+            Action::Create(step) => {
+                // Give the connection back after each step, so that a burst of new databases does not delay other work.
+                let result = log.finish(self.create_and_record(step, connection, state).await);
+                connection = self.connect(state).await?;
+                // Remember the new database, so that this call can drop it if the Database was deleted meanwhile.
+                if step == Creation::CreateDatabase
+                    && result.is_ok()
+                    && let Some(found) = &state.catalog.database
+                {
+                    self.created = Some(DropCause::Creation { database_oid: found.oid });
+                }
+                result
+            }
             Action::Grant(GrantAction::Prepare) => {
-                (self.worker().execute(action, &mut connection, state).await, Some(connection))
+                // Likewise after each batch of tables.
+                let result = log.finish(self.worker().execute(action, &mut connection, state).await);
+                connection.release().await;
+                result
             }
             // This only reads, but may wait for other servers, so a change of the inputs cancels it.
-            Action::FindDuplicate => {
-                let result =
-                    self.cancel_if_outdated(self.worker().execute(action, &mut connection, state)).await;
-                (result, Some(connection))
+            Action::FindDuplicate => log
+                .finish(self.cancel_if_outdated(self.worker().execute(action, &mut connection, state)).await),
+            _ => {
+                // Only the leader may change access or drop data.
+                if action.needs_live_objects() {
+                    self.worker().check_leadership()?;
+                }
+                log.finish(self.execute_and_record(action, &mut connection, state).await)
             }
-            _ => (self.execute_and_record(action, &mut connection, state).await, Some(connection)),
         };
-        let result = log.finish(result);
-
-        // Privileges are granted on one batch of tables at a time. Let other work use the connection in between.
-        if grants_on_tables && let Some(connection) = &mut kept_connection {
-            connection.release().await;
-        }
-        let connection = match kept_connection {
-            Some(connection) if !connection.is_released() => connection,
-            _ => self.connect(state).await?,
-        };
-        // Remember the new database, so that this call can drop it if the Database was deleted meanwhile.
-        if creates_database
-            && result.is_ok()
-            && let Some(found) = &state.catalog.database
-        {
-            self.created = Some(DropCause::Creation { database_oid: found.oid });
+        if connection.is_released() {
+            connection = self.connect(state).await?;
         }
         Ok((connection, result))
     }
