@@ -74,6 +74,11 @@ fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair()
     let block = json!({"level": "DEBUG", "message": "restart blocked", "kind": "SecretContract",
         "namespace": app.namespace, "name": "web", "workload": "Deployment/web", "cause": blocked["message"]});
     until_line(|| controller.log(), &block);
+    // The block names only the Secret. The other contract's line names the key.
+    let invalid = json!({"level": "DEBUG", "message": "condition unresolved", "kind": "SecretContract",
+        "namespace": app.namespace, "name": "mail", "condition": "KeysValid"});
+    let line = until_line(|| controller.log(), &invalid);
+    assert!(line["cause"].as_str().unwrap().contains("\"token\" is empty"), "{line}");
     until_line(
         || controller.log(),
         &json!({"message": "restarting workload", "cause": "the Secret changed"}),

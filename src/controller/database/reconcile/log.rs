@@ -4,6 +4,7 @@ use super::KindReconciler;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
 use crate::controller::database::binding::Object;
 use crate::controller::database::objects::ObjectKey;
+use crate::controller::runtime::log;
 
 /// The conditions that report no problem while they are True.
 const HEALTHY_IF_TRUE: [&str; 3] =
@@ -28,15 +29,7 @@ impl KindReconciler {
             {
                 continue;
             }
-            tracing::debug!(
-                kind = self.kind.as_str(),
-                namespace = key.1.namespace,
-                name = key.1.name,
-                condition = condition.type_,
-                reason = condition.reason,
-                cause = condition.message,
-                "condition unresolved"
-            );
+            log::unresolved_condition(self.kind, &key.1, &condition);
         }
     }
 }
