@@ -56,17 +56,8 @@ impl Database {
 /// that finished after the Database was gone.
 pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: DropCause) -> State {
     let database = cluster.database;
-    let may_plan = match cause {
-        // With the annotation `abandon`, the drop is planned only to report its progress. `guard_deletion` blocks the step.
-        DropCause::Deletion => database.is_to_be_dropped() || database.is_abandoned,
-        // The new database is empty, so the reclaim policy does not matter, unless someone has replaced it since.
-        DropCause::Creation { .. } => !is_database_recreated(server.ownership),
-    };
-    if !may_plan {
-        return blocked_by_conflict(
-            "The PostgreSQLDatabase was not deleted with reclaimPolicy Delete, so nothing is dropped."
-                .to_owned(),
-        );
+    if let Some(reason) = reason_to_keep(database, server.ownership, cause) {
+        return blocked_by_conflict(format!("{reason}, so nothing is dropped."));
     }
     let next = if database.is_import() {
         plan_imported_drop(server)
@@ -80,6 +71,20 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
         DropCause::Deletion => guard_deletion(database, server, next),
         // There is no data to protect, and no Database in whose status to record the drop.
         DropCause::Creation { .. } => next,
+    }
+}
+
+/// Why `cause` does not justify a drop, or `None` if it does.
+fn reason_to_keep(database: &Database, ownership: &Ownership, cause: DropCause) -> Option<&'static str> {
+    match cause {
+        // With the annotation `abandon`, the drop is planned only to report its progress. `guard_deletion` blocks the step.
+        DropCause::Deletion if database.is_to_be_dropped() || database.is_abandoned => None,
+        DropCause::Deletion => Some("The PostgreSQLDatabase was not deleted with reclaimPolicy Delete"),
+        DropCause::Creation { .. } if is_database_recreated(ownership) => {
+            Some("The new database or its owner role has been replaced since Covenant created it")
+        }
+        // The new database is empty, so the reclaim policy does not matter.
+        DropCause::Creation { .. } => None,
     }
 }
 

@@ -258,3 +258,17 @@ fn a_test_of_a_login_allows_one_delivery() {
     logins.record_delivery(new, Timestamp::UNIX_EPOCH);
     assert!(!logins.may_replace(new) && !logins.is_unknown(new) && logins.is_unknown(old));
 }
+
+#[test]
+fn undoing_a_creation_spares_a_replaced_database_and_says_why() {
+    let mut case = Case::new();
+    (case.tenant, case.database.status.identity) = (None, None);
+    case.scope = Scope::Drop(DropCause::Creation { database_oid: 22 });
+    assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
+
+    case.scope = Scope::Drop(DropCause::Creation { database_oid: 21 });
+    assert_eq!(case.next(), None);
+    let duties = case.duties();
+    let cause = duties.cause(Duty::Drop).unwrap().message();
+    assert!(cause.contains("has been replaced"), "{cause}");
+}
