@@ -62,7 +62,8 @@ closed_words! {
         Complete,
         /// False: the rotation cannot start or continue. The credentials in the Tenant's Secret are not affected.
         RotationBlocked => "do what the message says; the controller tries again by itself",
-        /// False: the new credentials are not in the Secret yet. The old credentials keep working, even past `maxOverlap`.
+        /// False: the new credentials are not in the Secret yet. The old credentials keep working, even past `maxOverlap`,
+        /// unless they are revoked.
         DeliveryPending => "wait a moment; if this persists, check the Tenant's Ready condition",
         /// False: some Pods that use the Secret were created before it had the new credentials. The old credentials keep
         /// working.

@@ -21,8 +21,8 @@ pub struct Waiting {
 
 impl Waiting {
     /// The message of the reason DeliveryPending.
-    pub const UNDELIVERED: &str = "The new credentials are not in the Secret yet. The old ones stay valid. Covenant \
-        retries automatically; if this persists, check the Ready condition.";
+    pub const UNDELIVERED: &str = "The new credentials are not in the Secret yet. The old ones stay valid unless \
+        they are revoked. Covenant retries automatically; if this persists, check the Ready condition.";
 
     const BLOCKED: &str = "Rotation is blocked; the Secret still works.";
 

@@ -14,8 +14,8 @@ use crate::controller::database::rotation::Waiting;
 const TYPE: &str = "RotationComplete";
 const COMPLETE: &str = "Complete: Of this tenant's roles, only the one in the Secret can log in.";
 const OVERLAP: &str = "OverlapRunning: The Secret has the new credentials. The old credentials still work.";
-const UNDELIVERED: &str = "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid. \
-    Covenant retries automatically; if this persists, check the Ready condition.";
+const UNDELIVERED: &str = "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid \
+    unless they are revoked. Covenant retries automatically; if this persists, check the Ready condition.";
 /// The condition that `reporting_a_wait` stores.
 const STORED: &str = "PodsOutdated: m";
 
@@ -128,6 +128,12 @@ fn a_failed_check_blocks_an_unfinished_request() {
         assert_eq!(after_failure(in_overlap()), "RotationBlocked: The rotation waits: why");
         assert_eq!(after_failure(asking_to_revoke(at_rest())), "RotationBlocked: The revocation waits: why");
     }
+}
+
+#[test]
+fn a_revocation_does_not_promise_that_the_old_credentials_stay_valid() {
+    let found = outcome(&bound(asking_to_revoke(at_rest()), verified()));
+    assert!(found.contains("unless they are revoked"), "{found}");
 }
 
 #[test]
