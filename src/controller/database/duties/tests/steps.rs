@@ -269,6 +269,6 @@ fn undoing_a_creation_spares_a_replaced_database_and_says_why() {
     case.scope = Scope::Drop(DropCause::Creation { database_oid: 21 });
     assert_eq!(case.next(), None);
     let duties = case.duties();
-    let cause = duties.cause(Duty::Drop).unwrap().message();
-    assert!(cause.contains("has been replaced"), "{cause}");
+    let message = duties.cause(Duty::Drop).unwrap().message();
+    assert!(message.contains("has been replaced"), "{message}");
 }
