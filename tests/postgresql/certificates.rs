@@ -103,6 +103,39 @@ async fn the_certificates_of_the_manual_are_verified_as_libpq_does() {
     }
 }
 
+/// A shell script that creates an ordinary certificate, one with an RSA-PSS key, and one with an RSA-PSS signature.
+const PSS_RECIPES: &str = r#"
+openssl req -new -x509 -days 9 -nodes -newkey rsa:2048 -subj /CN=root -keyout root.key -out root.crt
+echo 'subjectAltName=DNS:localhost' > leaf.ext
+issue() {
+    name=$1 type=$2; shift 2
+    openssl req -new -nodes -newkey $type -pkeyopt rsa_keygen_bits:2048 -subj /CN=localhost -keyout $name.key -out $name.csr
+    openssl x509 -req -days 9 -in $name.csr -CA root.crt -CAkey root.key -CAcreateserial -extfile leaf.ext -out $name.crt "$@"
+}
+issue plain rsa
+issue pss_key rsa-pss
+issue pss_salt rsa -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max
+"#;
+
+#[tokio::test]
+#[ignore = "slow"]
+async fn what_only_libpq_accepts_is_named_in_the_error() {
+    for (name, settings, cause) in [
+        ("pss_key", "", "its key's type must not be RSA-PSS"),
+        ("pss_salt", "", "RSA-PSS with the longest salt"),
+        ("plain", "ssl_ecdh_curve = 'secp521r1'", "ssl_ecdh_curve"),
+    ] {
+        let server = start(*harness::postgresql::majors().last().unwrap(), settings);
+        let folder = server.data().with_file_name("openssl");
+        std::fs::create_dir(&folder).unwrap();
+        let made = Command::new("sh").args(["-ec", PSS_RECIPES]).current_dir(&folder).output().unwrap();
+        assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+        serve(&server, &read(&folder, &format!("{name}.crt")), &read(&folder, &format!("{name}.key")));
+        let refusal = log_in(&server, SslMode::VerifyFull, &read(&folder, "root.crt")).await.err();
+        assert!(refusal.as_ref().is_some_and(|message| message.contains(cause)), "{name}: {refusal:?}");
+    }
+}
+
 #[tokio::test]
 async fn an_expired_ca_is_not_trusted_and_the_expiry_of_a_current_one_is_known() {
     let server = start(*harness::postgresql::majors().last().unwrap(), "");

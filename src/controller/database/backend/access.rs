@@ -44,10 +44,7 @@ impl Access {
                     keys.username_key, keys.password_key
                 );
                 if keys.ca_key.is_some() || instance.spec.endpoint.ssl_mode != SslMode::Disable.as_str() {
-                    text.extend([
-                        ", and the server's CA in ",
-                        keys.ca_key.as_deref().unwrap_or(DEFAULT_CA_KEY),
-                    ]);
+                    text.extend([", and the server's CA in ", instance.ca_key()]);
                 }
                 Err(not_found(text))
             }

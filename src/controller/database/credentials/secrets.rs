@@ -74,7 +74,7 @@ pub(super) async fn get(client: &Client, name: &str) -> Result<Option<StoredSecr
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
             // Create the namespace first, so that an administrator can create the RoleBinding that the error asks for.
             create_namespace(client).await?;
-            let remedy = role_binding_advice(namespace);
+            let remedy = role_binding_advice(namespace, client.default_namespace());
             Err(StoreError::Refused(format!("Secret {namespace}/{name} cannot be read: {remedy}")))
         }
     }
@@ -140,11 +140,13 @@ pub(crate) fn is_transient(refusal: &RequestError) -> bool {
 }
 
 /// The advice to show when the controller lacks the RoleBinding for a namespace's Secrets.
-pub(crate) fn role_binding_advice(namespace: &str) -> String {
+///
+/// In a Pod, `client_namespace` is that of the controller's service account. A kubeconfig without a namespace has `default`.
+pub(crate) fn role_binding_advice(namespace: &str, client_namespace: &str) -> String {
+    let own_namespace = if client_namespace == "default" { names::NAMESPACE } else { client_namespace };
     format!(
         "ask a cluster administrator to give the controller access: kubectl create rolebinding covenant-controller-delivery \
-         --namespace {namespace} --clusterrole covenant-controller-delivery --serviceaccount {}:{}",
-        names::NAMESPACE,
+         --namespace {namespace} --clusterrole covenant-controller-delivery --serviceaccount {own_namespace}:{}",
         names::CONTROLLER
     )
 }
@@ -166,5 +168,21 @@ pub(crate) struct Metadata<'a> {
 impl Metadata<'_> {
     pub(crate) fn annotation(&self, name: &str) -> Option<String> {
         serde_json::from_str(self.annotations.get(name)?.get()).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_role_is_bound_to_the_account_in_the_namespace_of_the_installation() {
+        for (client_namespace, expected) in [("operators", "operators"), ("default", "covenant-system")] {
+            let advice = role_binding_advice("shop", client_namespace);
+            assert!(
+                advice.ends_with(&format!("--serviceaccount {expected}:covenant-controller")),
+                "{advice}"
+            );
+        }
     }
 }

@@ -138,7 +138,7 @@ pub(super) async fn read_secret(
         Lookup::Absent => Ok(None),
         Lookup::Failed(failure) => Err(DeliveryError::Unavailable(text(failure.to_string()))),
         Lookup::Forbidden | Lookup::NotInInput | Lookup::NotServed => {
-            Err(DeliveryError::Refused(text(role_binding_advice(namespace))))
+            Err(DeliveryError::Refused(text(role_binding_advice(namespace, client.default_namespace()))))
         }
     }
 }

@@ -226,6 +226,15 @@ pub struct Instance {
     pub status: PostgreSQLInstanceStatus,
 }
 
+#[cfg(feature = "controller")]
+impl Instance {
+    /// The key of the admin Secret that holds the trusted CAs.
+    pub(crate) fn ca_key(&self) -> &str {
+        use crate::api::postgresql_instance::effective::DEFAULT_CA_KEY;
+        self.spec.admin_credential_ref.ca_key.as_deref().unwrap_or(DEFAULT_CA_KEY)
+    }
+}
+
 /// The name of the Database that is created for a Tenant.
 pub(crate) fn tenant_database(tenant_uid: &str) -> String {
     format!("{}{tenant_uid}", names::TENANT_DATABASE_PREFIX)

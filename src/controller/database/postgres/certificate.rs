@@ -17,8 +17,16 @@ use super::{PgError, PgErrorKind};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::controller::database::server::Endpoint;
 
-/// How error messages refer to the place where the trusted CAs are configured.
-const CA_FILE: &str = "ca.crt of the admin Secret";
+/// How error messages refer to the place where the trusted CAs are configured. An [`Endpoint`] does not know the name of
+/// that key, so [`PgError::with_ca_key`] fills it in.
+const CA_FILE: &str = "the CA bundle of the admin Secret";
+
+impl PgError {
+    /// Names `key` as the place of the trusted CAs in the admin Secret.
+    pub(crate) fn with_ca_key(self, key: &str) -> Self {
+        Self { message: self.message.replace(CA_FILE, &format!("{key} of the admin Secret")), ..self }
+    }
+}
 
 /// Verifies a server's certificate as strictly as the endpoint's `sslMode` requires. The handshake signature is verified in
 /// every mode.
@@ -170,12 +178,14 @@ impl ServerVerifier {
             }
             Cause::UnsupportedSignatureAlgorithmContext { .. }
             | Cause::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-                "the server's certificate has a signature that is not supported, such as SHA-1: ask an administrator of the \
-                 PostgreSQL server to issue one with SHA-256"
+                "the server's certificate has a signature that is not supported, such as SHA-1, or RSA-PSS with the \
+                 longest salt: ask an administrator of the PostgreSQL server to issue one with SHA-256 and without PSS"
             }
             _ if leaf.is_ca() => {
-                "the server's certificate is a CA certificate: ask the platform team to issue one with \
-                 basicConstraints=CA:FALSE, or to add the current one to ca.crt of the admin Secret"
+                return refused(&format!(
+                    "the server's certificate is a CA certificate: ask the platform team to issue one with \
+                     basicConstraints=CA:FALSE, or to add the current one to {CA_FILE}"
+                ));
             }
             _ => {
                 "the server's certificate breaks a constraint of its CA or has an unsupported extension: `openssl verify \
@@ -282,8 +292,9 @@ pub fn handshake_error(error: &io::Error) -> PgError {
              a certificate with an RSA key of at least 2048 bits, or with an ECDSA or Ed25519 key"
         }
         _ => {
-            "the TLS handshake failed: the server must offer TLS 1.2 or 1.3 with ECDHE and AES-GCM or ChaCha20; check its \
-             ssl_max_protocol_version and ssl_ciphers, and its log"
+            "the TLS handshake failed: the server must offer TLS 1.2 or 1.3 with ECDHE, a curve such as prime256v1, and \
+             AES-GCM or ChaCha20, and its key's type must not be RSA-PSS; check its log, ssl_max_protocol_version, \
+             ssl_ciphers and ssl_ecdh_curve (ssl_groups)"
         }
     })
 }

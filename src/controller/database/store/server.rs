@@ -129,7 +129,8 @@ impl ServerState {
         // inspection saw its marker too, so compute the warnings before `self.markers` is replaced.
         let mut notes = ownership::server_notes(info, known, &self.markers);
         if let Some(endpoint) = &self.endpoint {
-            notes.extend(instance_notes(info, endpoint, &instance.spec.endpoint.database, clock::now()));
+            let database = &instance.spec.endpoint.database;
+            notes.extend(instance_notes(info, endpoint, database, instance.ca_key(), clock::now()));
         }
         self.observation = InstanceObservation::Ready {
             generation: instance.metadata.generation,

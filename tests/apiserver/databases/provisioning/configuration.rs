@@ -54,6 +54,16 @@ fn a_wrong_instance_names_the_cause() {
     ] {
         assert_reported_until_fixed(&world, name, &wrong, reason, hint);
     }
+
+    // The right CA in `ca.crt` does not help if the Instance names another key.
+    let both = json!({"username": "administrator", "password": "x", "ca.crt": world.server.authority,
+        "bundle.pem": other.authority});
+    world.admin_secret("own-key", &both);
+    let mut spec = instance_spec("own-key", world.server.port);
+    spec["adminCredentialRef"]["caKey"] = "bundle.pem".into();
+    world.lab.create(INSTANCE, "own-key", &spec);
+    let advice = message(&world.lab.until_reason(INSTANCE, "own-key", "ConnectionNotSecure"));
+    assert!(advice.contains("into bundle.pem of the admin Secret") && !advice.contains("ca.crt"), "{advice}");
 }
 
 #[test]
