@@ -130,6 +130,12 @@ impl Error {
         !matches!(self, Self::NotInstalled | Self::NamespaceExcluded | Self::NoLabel(_) | Self::NotNamed(_))
     }
 
+    /// The clause that limits a prediction that Pods are refused. A pod template does not show a sidecar that an earlier
+    /// webhook adds.
+    pub(crate) const fn exception(&self) -> &'static str {
+        if matches!(self, Self::NoContainer { .. }) { ", unless another webhook adds it first" } else { "" }
+    }
+
     /// The message followed by its effect on the workload's Pods. The caller puts the workload's name in front.
     pub fn of_workload(&self) -> String {
         let consequence = if self.refuses_pod() {
@@ -139,7 +145,7 @@ impl Error {
         } else {
             "get no injected variables"
         };
-        format!("{self}, so its Pods {consequence}")
+        format!("{self}, so its Pods {consequence}{}", self.exception())
     }
 }
 

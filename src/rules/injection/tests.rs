@@ -125,6 +125,14 @@ fn a_missing_annotation_is_refused_with_the_contracts_that_list_the_workload() {
 }
 
 #[test]
+fn only_a_missing_container_may_come_from_another_webhook() {
+    let missing = Error::NoContainer { contract: "c".into(), container: "proxy".into() };
+    assert!(missing.of_workload().ends_with("so its Pods are refused, unless another webhook adds it first"));
+    let excluded = Error::InitContainer { contract: "c".into(), container: "proxy".into() };
+    assert!(excluded.of_workload().ends_with("so its Pods are refused"));
+}
+
+#[test]
 fn all_errors_are_reported_together() {
     let disabled = with(payments(), "/spec/injection/mode", json!("Disabled"));
     let invalid = with(payments(), "/spec/requiredKeys/0/envName", json!("9"));

@@ -110,6 +110,16 @@ fn injection_blocks_only_if_the_webhook_is_known_to_refuse_the_pods() {
 }
 
 #[test]
+fn the_block_for_a_missing_container_allows_for_another_webhook() {
+    let template = json!({"metadata": {"labels": {INJECT_LABEL: "true"}, "annotations": {CONTRACTS_ANNOTATION: "db"}},
+        "spec": {"containers": [{"name": "other"}]}});
+    let mut facts = facts("true", "db");
+    facts.workloads = vec![Lookup::Found(WorkloadFacts::of_object(&json!({"spec": {"template": template}})))];
+    let message = block(&facts, None, None).unwrap().message;
+    assert!(message.contains("lists, unless another webhook adds it first; correct"), "{message}");
+}
+
+#[test]
 fn a_workload_keeps_its_own_record_until_it_is_known_to_be_gone() {
     let object = &json!({"spec": {"workloadRefs": [{"kind": "Deployment", "name": "web"}]}});
     let contract = &EffectiveContract::of_object(object);
