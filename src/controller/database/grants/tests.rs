@@ -6,9 +6,10 @@ use super::*;
 use crate::api::postgresql_tenant::grants::Access::{ReadOnly, ReadWrite};
 use crate::controller::ObjectName;
 use crate::controller::database::objects::{Database, Tenant};
-use crate::controller::database::ownership::{self, Claimant, Evidence};
+use crate::controller::database::ownership::{self, Claimant, Evidence, Ownership};
 use crate::controller::database::server::{
-    Catalog, CatalogDatabase, CatalogRole, GrantCatalog, GuestRole, Membership,
+    Catalog, CatalogDatabase, CatalogRole, DatabasePrivileges, GrantCatalog, GuestRole, Membership, Relation,
+    Unshared,
 };
 use crate::rules::finding::Findings;
 
@@ -83,8 +84,7 @@ impl Case {
         GuestList::new(&self.shared, Some(&self.owner), |_| (self.guest.as_ref(), vec![&self.own]))
     }
 
-    /// The steps on the server, and the report.
-    fn decide(&self) -> (Vec<String>, GrantReport) {
+    fn ownership(&self) -> Ownership {
         let claimant = Claimant {
             uid: &self.shared.metadata.uid,
             database: "orders",
@@ -92,11 +92,16 @@ impl Case {
             has_guests: true,
             ..Claimant::default()
         };
+        ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] })
+    }
+
+    /// The steps on the server, and the report.
+    fn decide(&self) -> (Vec<String>, GrantReport) {
         let comparison = Comparison {
             database: &self.shared,
             is_in_use: !self.owner.metadata.is_deleting,
             list: &self.list(),
-            ownership: &ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] }),
+            ownership: &self.ownership(),
             catalog: &GrantCatalog {
                 roles: vec![self.role.clone()],
                 has_privileges: true,
@@ -282,5 +287,25 @@ fn of_two_databases_of_a_guest_only_the_recorded_one_counts() {
             serde_json::from_value(json!({"name": "reports", "uid": uid})).unwrap();
         let list = GuestList::new(&shared, Some(&owner), |_| (guest.as_ref(), vec![&own, &second]));
         assert_eq!(list.guests[0].role(), role);
+    }
+}
+
+#[test]
+fn sharing_again_is_advised_only_where_it_works() {
+    let case = Case::active();
+    let lacking = Unshared { relation: Some(Relation::default()), future_kinds: vec!["TABLES".into()] };
+    let lost = DatabasePrivileges {
+        readers: lacking,
+        has_only_public_schema: true,
+        ..DatabasePrivileges::default()
+    };
+    for (privileges, is_advised) in [
+        (lost.clone(), true),
+        (DatabasePrivileges { has_only_public_schema: false, ..lost.clone() }, false),
+        (DatabasePrivileges { open_schemas: vec!["public".into()], ..lost.clone() }, false),
+        (DatabasePrivileges { readers: Unshared::default(), ..lost }, false),
+    ] {
+        let note = texts::notes(&case.role, ReadOnly, &case.ownership(), Some(&privileges), None);
+        assert_eq!(note.contains("REVOKE ALL ON SCHEMA"), is_advised, "{privileges:?}: {note}");
     }
 }

@@ -191,14 +191,34 @@ pub(super) fn notes(
             Access::ReadWrite => &privileges.writers,
         };
         let group = identifier(&ownership.group(access).name);
-        notes.extend(missing.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)));
-        notes.extend(unshared_kinds(&missing.future_kinds, access, &ownership.owner.name, &group));
+        // The REVOKE helps only if it leaves the groups nothing, and no open schema keeps Covenant from sharing again.
+        let can_start_over = privileges.has_only_public_schema && privileges.open_schemas.is_empty();
+        if can_start_over && missing.relation.is_some() {
+            notes.push(share_again(ownership));
+        } else {
+            notes.extend(
+                missing.relation.as_ref().map(|relation| unshared_relation(relation, access, &group)),
+            );
+            notes.extend(unshared_kinds(&missing.future_kinds, access, &ownership.owner.name, &group));
+        }
     }
     // Drop whole notes to fit the limit, because truncating the text could cut an SQL statement that the user will copy.
     while notes.len() > 1 && notes.join(" ").len() > MAX_MESSAGE_BYTES {
         notes.pop();
     }
     notes.join(" ")
+}
+
+/// The note for groups that have lost all but their use of the schema `public`. Without that too, the database looks as if it
+/// had never been shared, so Covenant grants all privileges again.
+fn share_again(ownership: &Ownership) -> String {
+    format!(
+        "The grantee lacks privileges on all existing and future tables, as after DROP OWNED. If all guests may also get \
+         the tables that were withheld, make Covenant share the whole database again by running as its owner: REVOKE ALL \
+         ON SCHEMA public FROM {}, {};",
+        identifier(&ownership.readers.name),
+        identifier(&ownership.writers.name)
+    )
 }
 
 /// What `access` allows on a kind of object.

@@ -37,11 +37,26 @@ impl Session {
     /// Reads the privileges that matter for sharing the connected database: the schemas in which every role may create
     /// objects, and what the reader and writer groups of `owner` still lack.
     pub(crate) async fn read_privileges(&self, owner: &str) -> Result<DatabasePrivileges, PgError> {
-        Ok(DatabasePrivileges {
-            open_schemas: self.open_schemas().await?,
-            readers: self.missing_privileges(owner, Access::ReadOnly).await?,
-            writers: self.missing_privileges(owner, Access::ReadWrite).await?,
-        })
+        let open_schemas = self.open_schemas().await?;
+        let readers = self.missing_privileges(owner, Access::ReadOnly).await?;
+        let writers = self.missing_privileges(owner, Access::ReadWrite).await?;
+        // A default privilege counts as a privilege, so the usual check needs no further query.
+        let has_only_public_schema =
+            !readers.future_kinds.is_empty() && self.has_only_public_schema(owner).await?;
+        Ok(DatabasePrivileges { open_schemas, readers, writers, has_only_public_schema })
+    }
+
+    async fn has_only_public_schema(&self, owner: &str) -> Result<bool, PgError> {
+        let readers = group_name(owner, Access::ReadOnly);
+        let writers = group_name(owner, Access::ReadWrite);
+        let schemas = self
+            .query_strings(
+                "cannot read the privileges",
+                grants::HAS_ONLY_PUBLIC_SCHEMA,
+                &[&readers, &writers, owner],
+            )
+            .await?;
+        Ok(!schemas.is_empty())
     }
 
     /// The schemas of the connected database in which every role may create objects.

@@ -93,6 +93,8 @@ pub(crate) struct DatabasePrivileges {
     pub(crate) open_schemas: Vec<String>,
     pub(crate) readers: Unshared,
     pub(crate) writers: Unshared,
+    /// Whether the groups have no privileges left except on the schema `public`, and the owner can revoke those.
+    pub(crate) has_only_public_schema: bool,
 }
 
 /// What one group lacks in the database.

@@ -63,6 +63,7 @@ withCommands:
   Tenant/Ready:
     covenant \{\} pgdb: a_tenant_says_that_the_annotation_belongs_on_its_database
     ^GRANT (\{privileges\} ON|USAGE ON SCHEMA): a_transferred_table_is_shared_only_by_the_statement_in_its_note
+    REVOKE ALL ON SCHEMA public: one_step_shares_everything_again_after_drop_owned
     ALTER DEFAULT PRIVILEGES: withheld_and_new_tables_stay_withheld_until_the_note_is_followed
     ALTER ROLE \S+ \{options\}: a_revocation_that_the_server_forbids_names_the_statement_that_helps
   Tenant/InstanceNotReady: *rights

@@ -39,7 +39,8 @@ fn a_table_is_withheld_before_the_first_guest_consents() {
 fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
     on_each("withheld", |world| {
         let (owner, reader) = owner_and_reader(world);
-        // This leaves the groups nothing but the schema.
+        // This leaves the groups nothing but the schema and one table.
+        world.sql_as(&owner, "CREATE TABLE shared ()");
         world.sql_as(&owner, &format!("REVOKE ALL ON items, items_id_seq FROM {GROUPS}"));
         for kind in ["TABLES", "SEQUENCES", "SCHEMAS"] {
             world.sql_as(&owner, &format!("ALTER DEFAULT PRIVILEGES REVOKE ALL ON {kind} FROM {GROUPS}"));
@@ -48,6 +49,8 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         recheck(world);
         let note = until_entry_says(world, "cannot use future schemas or sequences or tables");
         assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
+        // That statement would not make Covenant share again, and would cut the guests off from `shared`.
+        assert!(!note.contains("REVOKE ALL ON SCHEMA"), "{note}");
 
         world.sql_as(&owner, advice::sql(&note, "ALTER DEFAULT PRIVILEGES"));
         world.sql_as(&owner, "CREATE SCHEMA later; CREATE TABLE later.items (id serial)");
@@ -57,6 +60,40 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
             !entry["message"].to_string().contains("cannot use future")
         });
         assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_step_shares_everything_again_after_drop_owned() {
+    on_each("drop-owned", |world| {
+        let owner = create_owner(world);
+        create_guest(world, "reports");
+        create_guest(world, "worker");
+        set_grants(world, &[READER, ("worker", "ReadWrite")]);
+        let [reader, writer] = ["reports", "worker"].map(|name| until_admitted(world, name));
+        world.sql_as(&owner, "DROP OWNED BY CURRENT_USER");
+        let tables = ["a", "b", "c", "d", "e"];
+        for table in tables {
+            world.sql_as(&owner, &format!("CREATE TABLE {table} (id serial PRIMARY KEY)"));
+        }
+        recheck(world);
+        let note = until_entry_says(world, "REVOKE ALL ON SCHEMA");
+        assert!(note.split_once("REVOKE").unwrap().0.contains("withheld"), "{note}");
+        assert!(!may_run(world, &reader, "TABLE a"));
+
+        world.sql_as(&owner, advice::sql(&note, "REVOKE ALL ON SCHEMA"));
+        recheck(world);
+
+        until_entry(world, "reports", "no note is left", |entry| {
+            entry["state"] == "Active" && entry["message"].as_str().unwrap_or_default().is_empty()
+        });
+        world.sql_as(&owner, "CREATE TABLE later (id serial)");
+        for table in tables.into_iter().chain(["later"]) {
+            let insert = format!("INSERT INTO {table} DEFAULT VALUES");
+            assert!(may_run(world, &reader, &format!("TABLE {table}")), "{table}");
+            assert!(may_run(world, &writer, &insert) && !may_run(world, &reader, &insert), "{table}");
+        }
     });
 }
 
