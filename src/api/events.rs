@@ -154,7 +154,7 @@ closed_words! {
         GuestRemoved,
         /// A group role for guests was renamed instead of dropped, because it has privileges in another database.
         GroupRetained,
-        /// A role and its database were renamed in preparation for dropping them.
+        /// A role was renamed in preparation for a drop, together with its database if it has one.
         RenamedForDrop,
         /// A database was dropped.
         DatabaseDropped,

@@ -232,9 +232,7 @@ impl Worker<'_> {
         match session.remove_passwords_of_closed(&roles, || self.backend.fence.is_open()).await {
             Ok(true) => Ok(()),
             Ok(false) => Err(Stop::Outdated),
-            Err(error) => {
-                Err(self.with_prepared_transaction(connection, &error).await.unwrap_or(error).into())
-            }
+            Err(error) => Err(self.with_blocking_transaction(connection, error).await.into()),
         }
     }
 

@@ -5,6 +5,7 @@
 
 use jiff::Timestamp;
 
+use super::notes::end_sentence;
 use crate::api::conditions::{
     Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
 };
@@ -32,7 +33,7 @@ impl PendingChange {
     pub(super) fn and(self, other: &Self, message: &str) -> Self {
         // A message should have only one shell command, so `other` loses its command if this note has one.
         let other_note = commands::yield_to(other.note.clone(), &self.note);
-        let note = format!("{}{NOTE_SEPARATOR}{other_note}", self.note);
+        let note = format!("{}{NOTE_SEPARATOR}{other_note}", end_sentence(&self.note));
         if message.len() + NOTE_SEPARATOR.len() + note.len() <= MAX_MESSAGE_BYTES {
             Self { note, ..self }
         } else {
@@ -41,10 +42,13 @@ impl PendingChange {
     }
 
     /// Appends the note to `message`. The note is more urgent, so `message` is truncated if both do not fit. If both have a
-    /// shell command, only the note's is kept.
+    /// shell command, only the note's is kept. A missing full stop is added, and remains after the note is removed.
     pub(super) fn append_to(&self, message: &mut String) {
         let room = MAX_MESSAGE_BYTES.saturating_sub(NOTE_SEPARATOR.len() + self.note.len());
         *message = commands::cut(commands::yield_to(std::mem::take(message), &self.note), room);
+        if message.len() < room {
+            *message = end_sentence(message);
+        }
         message.extend([NOTE_SEPARATOR, &self.note]);
     }
 
@@ -113,6 +117,19 @@ mod tests {
             assert!(conditions[0].message.ends_with(&conditions[1].message));
             remove(&mut conditions);
             assert_eq!(conditions, plain);
+        }
+    }
+
+    #[test]
+    fn a_full_stop_precedes_each_note_unless_it_would_be_copied_or_not_fit() {
+        let change =
+            |note: &str| PendingChange::new(PasswordChangeReason::RevocationPending, note.to_owned());
+        let both = change("first").and(&change("second"), "");
+        let longest = "a".repeat(MAX_MESSAGE_BYTES - " Note: first. Note: second".len());
+        for (plain, stop) in [("Down", "."), ("Down.", ""), ("Run: kubectl get a", ""), (&longest, "")] {
+            let mut message = plain.to_owned();
+            both.append_to(&mut message);
+            assert_eq!(message, format!("{plain}{stop} Note: first. Note: second"));
         }
     }
 }

@@ -148,7 +148,13 @@ impl Database {
         now: Timestamp,
     ) -> Step {
         let generation = self.metadata.generation;
-        let wanted = ready.wanted(DatabaseReason::as_str);
+        let mut wanted = ready.wanted(DatabaseReason::as_str);
+        // The note about a pending password adds a full stop. That must not count as a change, because a planner that has
+        // something to write postpones its checks and retries.
+        let ended = notes::end_sentence(&wanted.message);
+        if self.message() == Some(ended.as_str()) {
+            wanted.message = ended;
+        }
         let mut conditions = merged(&fields.conditions, [wanted], generation, now);
         // Only a Released Database keeps the LoginVerified condition. For any other, Ready says whether the login works.
         conditions.retain(|condition| condition.type_ != LOGIN_VERIFIED || phase == DatabasePhase::Released);

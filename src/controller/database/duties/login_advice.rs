@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use crate::api::postgresql_tenant::requests::Request;
+use crate::api::stored_phrases::{AWAITS_LOGINS, LOGINS_CLOSED};
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::CatalogRole;
@@ -15,6 +16,12 @@ pub(crate) fn hand_back_warning(database: &Database) -> Option<&'static str> {
     database
         .is_being_handed_back()
         .then_some("First check whether the database went to another team after the backup.")
+}
+
+/// The cause while a revocation keeps the roles disabled for earlier login attempts. With long names, a longer text would
+/// push the advice about PUBLIC out of a Released Database's message.
+pub(crate) fn revocation_awaits_logins() -> String {
+    format!("{LOGINS_CLOSED} {AWAITS_LOGINS}")
 }
 
 /// The cause and the remedy for the refused password of `database`. `overlap_end` is when `maxOverlap` closes the old login.

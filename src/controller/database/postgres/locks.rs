@@ -2,6 +2,7 @@
 
 use tokio_postgres::types::{ToSql, Type};
 
+use super::inspect::Lossy;
 use super::session::{SHORT, Session};
 use super::{PgError, statements};
 
@@ -9,6 +10,14 @@ use super::{PgError, statements};
 pub(crate) struct PreparedTransaction {
     pub(crate) database: String,
     pub(crate) gid: String,
+}
+
+/// A session with a transaction that is neither committed nor rolled back.
+pub(crate) struct OpenTransaction {
+    pub(crate) pid: i32,
+    /// `None` if no team may see this name.
+    pub(crate) user: Option<String>,
+    pub(crate) is_admin_role: bool,
 }
 
 impl Session {
@@ -38,5 +47,21 @@ impl Session {
             Ok(Some(PreparedTransaction { database: row.try_get(0)?, gid: row.try_get(1)? }))
         };
         self.within(SHORT, "cannot read the prepared transactions", work).await
+    }
+
+    /// The open transaction that has most likely changed one of `roles`.
+    pub(crate) async fn open_role_change(&self, roles: &[&str]) -> Result<Option<OpenTransaction>, PgError> {
+        let client = self.client.lock().await;
+        let work = async {
+            let rows =
+                client.query_typed(statements::OPEN_ROLE_CHANGE, &[(&roles, Type::TEXT_ARRAY)]).await?;
+            let Some(row) = rows.first() else { return Ok(None) };
+            Ok(Some(OpenTransaction {
+                pid: row.try_get(0)?,
+                user: Lossy::optional(row, 1)?,
+                is_admin_role: row.try_get(2)?,
+            }))
+        };
+        self.within(SHORT, "cannot read the open transactions", work).await
     }
 }

@@ -98,7 +98,7 @@ fn a_move_by_import_keeps_the_data_when_the_old_tenant_is_dropped() {
 
     let event = until_spared(world, &database, "moved", &login);
 
-    assert!(event.contains("The password stays valid"), "{event}");
+    assert!(event.contains("The current password stays valid"), "{event}");
     world.lab.proxy.resume_watch("postgresqldatabases");
     world.lab.until_reason(TENANT, "next", "Ready");
     assert_has_row(world, &world.secret("next"));

@@ -164,7 +164,7 @@ impl Run<'_> {
         let is_pending = [Annotation::DatabaseRotate, Annotation::DatabaseRevoke]
             .iter()
             .any(|annotation| database.pointer(annotation.pending()).is_some());
-        let is_named = ["the revocation is not done", "the new password is not verified yet"]
+        let is_named = ["the revocation is not done", "the new password is not ready yet"]
             .iter()
             .any(|note| message(database).contains(note));
         let is_deleting = database["metadata"]["deletionTimestamp"].is_string();

@@ -43,7 +43,7 @@ fn assert_database_with_reused_names_is_untouched(statuses: Statuses) {
     assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
     // Neither a rotation nor a drop may reach the other team's database.
     world.annotate(DATABASE, &database, "rotate", "1");
-    world.until_message(DATABASE, &database, "the new password is not verified yet");
+    world.until_message(DATABASE, &database, "the new password is not ready yet");
     lab.until_gone(DATABASE, &world.drop_tenant("shop"));
     let outcome =
         if statuses == Statuses::Restored { "was not dropped" } else { "nothing was dropped or revoked" };

@@ -9,5 +9,6 @@ mod held_logins;
 mod locked_out;
 mod logins_and_sessions;
 mod obstacles;
+mod open_transactions;
 mod troubled_server;
 mod unfinished_logins;

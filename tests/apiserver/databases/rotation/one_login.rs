@@ -74,16 +74,14 @@ fn a_rotation_that_is_not_done_says_why() {
     world.server.stop().unwrap();
     for (name, reason) in databases {
         ask(name, json!("1"));
-        assert_eq!(until_says(name, "Note: the new password is not verified yet"), reason);
+        assert_eq!(until_says(name, "Note: the new password is not ready yet"), reason);
     }
     let output = status("free");
     assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
     world.server.restart().unwrap();
     for (name, _) in databases {
         let rotated = world.until_answered(DATABASE, name, "rotation", "1");
-        assert!(
-            !message(&rotated).contains("not verified yet") && !message(&rotated).contains("still works")
-        );
+        assert!(!message(&rotated).contains("not ready yet") && !message(&rotated).contains("still works"));
     }
     until_says(&released, "No revocation is recorded");
     until_says(&released, &format!("covenant revoke pgdb/{released}"));

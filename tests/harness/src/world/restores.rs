@@ -113,7 +113,7 @@ pub fn assert_successor_is_left_alone(world: &World) {
     hand_back(world, &["shop"]);
     until_refused(world, &database, "shop", "next");
     world.annotate(DATABASE, &database, "rotate", "1");
-    world.until_message(DATABASE, &database, "the new password is not verified yet");
+    world.until_message(DATABASE, &database, "the new password is not ready yet");
     world.annotate(TENANT, "shop", "revoke", "1");
     world.annotate(DATABASE, &database, "revoke", "1");
     world.until_message(DATABASE, &database, "the revocation is not done");

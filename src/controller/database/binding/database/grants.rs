@@ -31,8 +31,8 @@ pub(super) fn update_status(planner: &Planner<'_>, database: &mut Cow<'_, Databa
     }
 }
 
-/// The condition GrantsEnding, which says why another Tenant's access to this database could not be revoked yet. `None` if
-/// no such revocation is blocked, or if the report is left to the Database's Tenant.
+/// The condition GrantsEnding, which says why a grant from or to this database could not be revoked yet. `None` if no such
+/// revocation is blocked, or if the report is left to the Database's Tenant.
 fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
     let Planner { database, duties, .. } = *planner;
     let cause = duties.cause(Duty::EndGrants)?;
@@ -44,7 +44,10 @@ fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
         None if planner.graph.bound_tenant(database).is_some() => return None,
         None => GrantReason::GrantPending,
     };
-    let message = format!("Other tenants may retain access. {}", cause.message());
+    let message = format!(
+        "This team may still have access to another tenant's database, or other tenants to this one. {}",
+        cause.message()
+    );
     let wanted = Wanted { type_: ENDING, status: ConditionStatus::True, reason: reason.as_str(), message };
     // `merged` fills in the transition time, and returns the wanted condition first.
     merged(&database.status.conditions, [wanted], database.metadata.generation, planner.now)

@@ -42,7 +42,7 @@ pub(super) fn plan_spared(planner: &Planner<'_>, spared: &Spared) -> Step {
     }
 }
 
-/// Says why the finalizer must stay: a revocation is unfinished on a reachable server, or other Tenants still have access.
+/// Says why the finalizer must stay: a revocation is unfinished on a reachable server, or a grant has not ended.
 /// Returns `None` if nothing blocks the deletion, if the `abandon` annotation is set, or if the CRDs are being deleted.
 fn explain_blocked_deletion(planner: &Planner<'_>) -> Option<String> {
     let database = planner.database;
@@ -81,7 +81,7 @@ const fn is_dropped(planner: &Planner<'_>) -> bool {
     matches!(planner.context.observation, Observation::Dropped { .. })
 }
 
-/// Whether the database still exists, and other Tenants' access to it has yet to be revoked.
+/// Whether the database still exists, and a grant from or to it has yet to be revoked.
 fn has_grants_left(planner: &Planner<'_>) -> bool {
     !is_dropped(planner) && !planner.duties.is_done(Duty::EndGrants)
 }

@@ -11,7 +11,6 @@ use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::binding::notes::end_sentence;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
@@ -81,7 +80,7 @@ pub(super) fn add_request_progress(
     }
     if let Some(change) = pending_change(planner, &status, &ready) {
         // Fold the other notes into the message, so that this note comes last.
-        ready.message = end_sentence(&ready.text());
+        ready.message = ready.text();
         ready.notes.clear();
         change.append_to(&mut ready.message);
         change.record(

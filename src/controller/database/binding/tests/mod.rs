@@ -25,4 +25,6 @@ mod tenant_writes;
 mod tenants;
 mod undisturbed;
 mod users;
+#[cfg(feature = "controller")]
+mod warnings;
 mod world;

@@ -81,7 +81,7 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
         "The import needs the new password, as the current one was not found in its credentials \
          (docs/postgresql-duplicates.md#give-an-import-a-new-password)."
     } else {
-        "The password stays valid."
+        "The current password stays valid."
     };
     let message = format!(
         "{outcome}, despite reclaimPolicy Delete: a PostgreSQLDatabase on PostgreSQLInstance \"{}\", which is the same \

@@ -25,7 +25,8 @@ pub(in super::super) fn blocked_duty(
             "the revocation is not done until there is a new password"
         }
         PasswordChangeReason::RevocationPending => NOT_REVOKED,
-        PasswordChangeReason::NewPasswordPending => "the new password is not verified yet",
+        // The password may not even be generated yet.
+        PasswordChangeReason::NewPasswordPending => "the new password is not ready yet",
         PasswordChangeReason::RetirementPending => "an old role stays enabled",
     };
     let cause = sanitize_within(cause, CAUSE_BYTES);
@@ -46,8 +47,8 @@ pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {
 
 pub(crate) fn deletion_waits_for_grants(database: &Database) -> String {
     with_abandon_command(
-        "The deletion waits until the grants have ended; see the condition GrantsEnding. To skip that and let other \
-         tenants keep access, set the annotation abandon.",
+        "The deletion waits until the grants have ended; see GrantsEnding. To skip that and let this or another team \
+         keep its access, set the annotation abandon.",
         database,
     )
 }
@@ -75,6 +76,7 @@ pub(crate) fn lock_out_given_up(kept: Option<&str>) -> String {
 
 /// The Event for a Database that is gone although its grants have not ended. `kept` says what else was left.
 pub(crate) fn grants_given_up(kept: Option<&str>) -> String {
-    let grants = "Other tenants may keep their granted access until an administrator of the PostgreSQL server revokes it.";
+    let grants = "This team may keep access to another tenant's database, or other tenants to this one, until an \
+        administrator of the PostgreSQL server revokes it.";
     kept.map_or_else(|| grants.to_owned(), |kept| format!("{kept} {grants}"))
 }

@@ -20,3 +20,24 @@ SELECT x.database::text, x.gid
  WHERE held.relation = 'pg_authid'::regclass AND held.mode = 'RowExclusiveLock'
    AND (x.owner = ANY ($2) OR r.rolsuper OR r.rolcreaterole OR x.owner = 'pg_database_owner' AND x.database = $1)
  ORDER BY r.rolsuper OR r.rolcreaterole, x.prepared LIMIT 1";
+
+/// Finds the session whose open transaction has most likely changed one of the roles `$1`. The columns are its process, its
+/// user if a team may see that name, and whether that user is the admin role.
+///
+/// The locks show only that a transaction has changed some role, so sessions that cannot change these roles are left out, and
+/// so are Covenant's own. A session that waits for a lock is probably blocked too, and comes last.
+///
+/// Only the roles `$1` and the server's first superuser are named. Any other role may be another team's, even a superuser,
+/// and the admin role's name is a value of the admin Secret.
+pub const OPEN_ROLE_CHANGE: &str = concat!("
+WITH locks AS MATERIALIZED (
+    SELECT pid, granted FROM pg_locks WHERE NOT granted OR relation = 'pg_authid'::regclass AND mode = 'RowExclusiveLock')
+SELECT a.pid, CASE WHEN is_own OR r.oid = 10 AND NOT is_admin THEN ", bytes!("r.rolname"), " END, is_admin
+  FROM pg_stat_activity a JOIN pg_roles r ON r.oid = a.usesysid,
+       LATERAL (SELECT r.rolname = ANY ($1) AS is_own, r.rolname = current_user AS is_admin,
+                       EXISTS (SELECT FROM pg_roles own
+                                WHERE own.rolname = ANY ($1) AND pg_has_role(r.oid, own.oid, 'MEMBER')) AS is_member) AS facts
+ WHERE a.pid IN (SELECT pid FROM locks WHERE granted) AND a.backend_xid IS NOT NULL
+   AND (is_member OR r.rolcreaterole) AND NOT (is_admin AND a.application_name = 'covenant')
+ ORDER BY EXISTS (SELECT FROM locks WHERE pid = a.pid AND NOT granted), NOT is_own, NOT is_member, age(a.backend_xid) DESC
+ LIMIT 1");
