@@ -242,6 +242,15 @@ impl Graph {
         })
     }
 
+    /// For a new import, the names of the other Instances on which a Database has the same database or role name.
+    pub(crate) fn instances_to_compare(&self, own: &Database) -> BTreeSet<&str> {
+        if !own.is_new_import() {
+            return BTreeSet::new();
+        }
+        let namesakes = self.databases().filter(|other| own.is_namesake_of(other));
+        namesakes.map(|other| other.instance.as_str()).collect()
+    }
+
     pub(super) fn tenant(&self, namespace: &str, name: &str) -> Option<&Tenant> {
         match self.objects.get(&(Resource::Tenant, ObjectName::new(namespace, name))) {
             Some(Object::Tenant(tenant)) => Some(tenant),

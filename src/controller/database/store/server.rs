@@ -201,6 +201,11 @@ impl Store {
         }
     }
 
+    /// Whether this process has inspected the server with the Instance's current spec, with whatever result.
+    pub(super) fn has_inspected(&self, instance: &Instance) -> bool {
+        self.servers.get(&instance.metadata.name).is_some_and(|server| server.inspected == version(instance))
+    }
+
     /// Records the result of checking an Instance's PostgreSQL server, and marks the affected databases as due for a check.
     ///
     /// `is_full` says that the server has no free connection slots. Also schedules the next inspection, and returns the
@@ -212,6 +217,7 @@ impl Store {
         is_full: bool,
         now: Instant,
     ) -> Affected {
+        let mut affected = self.imports_awaiting(instance);
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let changes = server.changes_in(instance, &inspection, is_full);
         server.record_connection(instance, &inspection, is_full);
@@ -227,7 +233,8 @@ impl Store {
         // Always wait for the whole `pause`, or failed database checks and inspections could trigger each other in a busy
         // loop. `record` retries early if it is given an outdated epoch, so give it the current one.
         server.schedule.record(server.schedule.epoch(), pause, now);
-        self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok())
+        affected.extend(self.apply_to_databases(instance, &changes, inspection.result.as_ref().ok()));
+        affected
     }
 
     /// If the Instance's spec has changed, marks the running checks of its databases as out of date. They use the former

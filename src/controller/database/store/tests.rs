@@ -3,6 +3,7 @@
 mod endings;
 mod exposure;
 mod identities;
+mod imports;
 mod inspection;
 
 use serde_json::{Value, json};

@@ -5,6 +5,7 @@ mod limited;
 mod outages;
 mod races;
 mod servers;
+mod start;
 
 use harness::eventually;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};

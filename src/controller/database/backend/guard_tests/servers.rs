@@ -1,7 +1,11 @@
 //! The guards of the backend that need a real PostgreSQL server.
 
+use std::time::Duration;
+
 use super::*;
-use crate::api::conditions::DatabaseReason;
+use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::controller::database::backend::namesakes::ANSWER_WAIT;
+use crate::controller::database::backend::pool::Priority;
 use crate::controlplane::postgresql::{MAJORS, Options, PostgreSql};
 
 fn start(major: u32) -> (PostgreSql, Bench) {
@@ -195,6 +199,42 @@ async fn the_reading_of_a_namesakes_server_is_void_once_its_instance_has_changed
         bench.api.put("postgresqlinstances/alias", &json!({"metadata": metadata, "spec": {}}));
         assert_eq!(matches!(half().await, Err(Stop::Outdated)), is_void, "{metadata}");
     }
+}
+
+#[tokio::test]
+#[ignore = "slow"]
+async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
+    let (_server, mut bench) = start(*MAJORS.end());
+    let original = bench.job.database.clone();
+    let import = json!({"spec": {"source": "Import", "tenantRef": null}});
+    bench.job.database = Database::of_object(&merged(&database(), &import), &Findings::new()).unwrap();
+    bench.backend.inspect(&bench.job.instance).await.result.result.unwrap();
+    let outcome = async |name: &str, is_down: bool| {
+        let mut instance = bench.job.instance.clone();
+        instance.metadata.name = name.into();
+        bench.backend.inspect(&instance).await.result.result.unwrap();
+        let pool = bench.backend.pool(&instance);
+        let connect = || pool.connection(&instance, "team", Priority::Ordinary);
+        let busy = [connect().await.unwrap(), connect().await.unwrap()];
+        if is_down {
+            let down = Unusable::new(InstanceReason::ServerUnreachable, "down".into());
+            pool.record_inspection(&instance, None, &Err(down), false);
+        }
+        let database = Database { instance: name.into(), ..original.clone() };
+        let namesakes =
+            [Namesake { database, instance: Some(instance.clone()), is_unwanted: false, server: None }];
+        let worker = bench.worker();
+        let mut comparison = Box::pin(worker.refuse_duplicate(&namesakes));
+        if !is_down {
+            let early = tokio::time::timeout(ANSWER_WAIT + Duration::from_secs(2), &mut comparison).await;
+            assert!(early.is_err(), "{early:?}");
+            drop(busy);
+        }
+        comparison.await
+    };
+    let (of_busy, of_down) = tokio::join!(outcome("busy", false), outcome("down", true));
+    assert!(matches!(of_busy, Err(Stop::Failed(DatabaseReason::Conflict, _))), "{of_busy:?}");
+    assert!(of_down.is_ok(), "{of_down:?}");
 }
 
 #[tokio::test]
