@@ -28,6 +28,7 @@ mod long_write;
 pub mod objects;
 pub mod pages;
 mod proxy;
+pub(crate) mod repeat;
 pub mod request;
 pub mod retry;
 #[cfg(feature = "controller")]

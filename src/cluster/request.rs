@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use zeroize::{Zeroize as _, Zeroizing};
 
+use super::repeat;
 use super::retry::Policy;
 use crate::rules::commands;
 use crate::rules::facts::{Lookup, ReadFailure};
@@ -202,23 +203,35 @@ pub(super) async fn exchange(
     media_types: [&'static str; 2],
     body: Option<Zeroizing<Vec<u8>>>,
 ) -> Result<(u16, Zeroizing<Vec<u8>>), RequestError> {
-    let reply = if method == Method::GET
-        && let Some(policy) = Policy::current()
-    {
+    let reply = if method != Method::GET {
+        send_in_time(client, method, target, media_types, body).await?
+    } else if let Some(policy) = Policy::current() {
         // Boxed, so that it does not enlarge every future of the controller.
         Box::pin(policy.read(target, |target| send_once(client, Method::GET, target, media_types, None)))
             .await?
     } else {
-        let limit = Policy::current().map_or(TIME_LIMIT, |policy| policy.timeout);
-        // The timer starts when this is first polled, and so after the wait for a permit.
-        let reply = Box::pin(async {
-            tokio::time::timeout(limit, send_once(client, method, target, media_types, body)).await
-        });
-        #[cfg(feature = "controller")]
-        let reply = super::limit::when_permitted(reply);
-        reply.await.map_err(|_| RequestError::timeout(limit))??
+        let send = || send_in_time(client, Method::GET, target, media_types, None);
+        Box::pin(repeat::read(send, |reply: &Reply| reply.code)).await?
     };
     Ok((reply.code, reply.body))
+}
+
+/// Sends one request within the limits on time and concurrency.
+async fn send_in_time(
+    client: &Client,
+    method: Method,
+    target: &str,
+    media_types: [&'static str; 2],
+    body: Option<Zeroizing<Vec<u8>>>,
+) -> Result<Reply, RequestError> {
+    let limit = Policy::current().map_or(TIME_LIMIT, |policy| policy.timeout);
+    // The timer starts when this is first polled, and so after the wait for a permit.
+    let reply = Box::pin(async {
+        tokio::time::timeout(limit, send_once(client, method, target, media_types, body)).await
+    });
+    #[cfg(feature = "controller")]
+    let reply = super::limit::when_permitted(reply);
+    reply.await.map_err(|_| RequestError::timeout(limit))?
 }
 
 /// A response that has been read to its end.

@@ -93,6 +93,19 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
 
 #[test]
 #[ignore = "slow"]
+fn a_list_of_pods_that_fails_once_changes_no_status() {
+    let app = Application::restartable();
+    let (proxy, _controller) = app.start_controller_behind_proxy();
+    let rule = proxy.on_reads(1, Fault::Answer(503), lists_pods_of_web);
+
+    app.write(&json!({"stringData": {"password": "second"}}));
+
+    assert_eq!(proxy.hits(rule), 1);
+    assert!(proxy.requests().iter().all(|write| !write.body.to_string().contains("PodsUnreadable")));
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_failed_list_neither_ends_nor_renews_the_hold_of_a_release_but_a_revocation_passes() {
     let app = Application::with_ledger();
     app.use_recreate();

@@ -18,6 +18,7 @@ use super::objects::{ObjectKey, Resource};
 use super::store::{Attempts, Decision};
 use crate::api::Kind;
 use crate::cluster::fair::Permit;
+use crate::cluster::repeat;
 use crate::cluster::request::RequestError;
 use crate::controller::ObjectName;
 use crate::controller::runtime::engine::{Next, Reconciler};
@@ -51,7 +52,7 @@ impl Reconciler for KindReconciler {
         if !self.shared.controller.serves(&key) || !self.shared.store.lock().has_synced() {
             return Ok(Next::Change);
         }
-        let result = Reconcile::new(&self.shared, self.kind, key.clone()).run().await;
+        let result = repeat::scope(Reconcile::new(&self.shared, self.kind, key.clone()).run()).await;
         self.log_unresolved_conditions(&key);
         result
     }

@@ -3,6 +3,7 @@
 
 mod evidence;
 mod guards;
+mod passing_failures;
 
 use std::sync::Arc;
 

@@ -168,10 +168,10 @@ fn a_rotation_ends_no_session_of_a_tenant_that_cannot_be_read() {
     gate.until_holding();
 
     let failures =
-        lab.proxy.on_reads(3, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
+        lab.proxy.on_reads(6, Fault::Answer(503), |read| read.resource() == ["postgresqltenants", "shop"]);
     gate.open();
 
     world.until_answered(TENANT, "shop", "rotation", "1");
-    assert_eq!(lab.proxy.hits(failures), 3);
+    assert_eq!(lab.proxy.hits(failures), 6);
     assert_eq!(world.session_count(), "1");
 }

@@ -21,6 +21,7 @@ use tokio::sync::{Mutex, Semaphore};
 use super::OpenBaoFlags;
 use crate::api::raw;
 use crate::cluster::fence::Fence;
+use crate::cluster::repeat;
 use crate::controller::database::credentials::{Password, StoreError};
 use crate::controller::database::server::redact;
 use crate::process::exit::StartError;
@@ -90,7 +91,13 @@ impl Session {
         let request = async {
             let _connection = self.connections.acquire().await;
             let token = self.token().await?;
-            let reply = self.send(&method, path, Some(&token), body).await?;
+            let send = || self.send(&method, path, Some(&token), body);
+            // The repetition is within the timeout, because a second timeout would delay a revocation for too long.
+            let reply = if method == Method::GET {
+                Box::pin(repeat::read(send, |reply: &Reply| reply.status)).await?
+            } else {
+                send().await?
+            };
             if reply.status != 403 {
                 return Ok(reply);
             }
@@ -316,5 +323,28 @@ mod tests {
         assert_eq!(tokio::join!(get(), get()), (Ok(200), Ok(200)));
         assert_eq!(get().await, Err(session.unreachable("no answer within 15 s")));
         assert_eq!(tokio::join!(get(), get()), (Ok(200), Ok(200)));
+    }
+
+    #[tokio::test]
+    async fn only_a_read_is_repeated_after_a_passing_failure() {
+        for (method, expected) in [(Method::GET, 200), (Method::DELETE, 503)] {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let address = format!("http://{}", listener.local_addr().unwrap());
+            tokio::spawn(async move {
+                for code in [503, 200] {
+                    let mut lines = BufReader::new(listener.accept().await.unwrap().0).lines();
+                    while lines.next_line().await.unwrap().is_some_and(|line| !line.is_empty()) {}
+                    let answer =
+                        format!("HTTP/1.1 {code} Answer\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+                    lines.get_mut().write_all(answer.as_bytes()).await.unwrap();
+                }
+            });
+            let flags: Flags = clap::Parser::parse_from(["controller"]);
+            let session = Session::new(&address, &flags.openbao).unwrap();
+            let secret = Password::new("token".to_owned());
+            *session.token.lock().await = Some(Token { secret, since: Instant::now(), lease: Duration::MAX });
+            let reply = repeat::scope(session.request(method, "entry", None)).await;
+            assert_eq!(reply.map(|reply| reply.status), Ok(expected));
+        }
     }
 }

@@ -112,12 +112,13 @@ impl<'a> Run<'a> {
         self.stage.cluster.apply(&objects::workload(&self.namespace, self.world.workload(workload)));
     }
 
-    /// Refuses the read often enough to outlast `--restart-delay`. The controller ignores two failed reads of an object.
+    /// Refuses the read often enough to outlast `--restart-delay`. The controller ignores two failed reads of an object,
+    /// and repeats each failed list of Pods.
     fn throttle(&mut self, read: Read) {
         let (count, resource, name) = match read {
             Read::Secret => (3, "secrets", DB),
             Read::Deployment(name) => (5, "deployments", name),
-            Read::Pods(name) => (3, "pods", name),
+            Read::Pods(name) => (6, "pods", name),
         };
         let path = format!("/namespaces/{}/{resource}", self.namespace);
         self.rules.push(self.stage.proxy.on_reads(count, Fault::Answer(429), move |request| {
