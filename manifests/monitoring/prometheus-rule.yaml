@@ -152,6 +152,16 @@ spec:
             description: Reviews could not be read, ran out of time or met an internal error; the log says which.
             runbook: docs/alerts.md#covenantwebhookfailing
 
+        - alert: CovenantWebhookStalled
+          expr: covenant_webhook_stalled == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A covenant-webhook cannot list or watch one of Covenant's kinds.
+            description: It answers from outdated objects, so it may refuse a valid change, or accept one that conflicts.
+            runbook: docs/alerts.md#covenantwebhookstalled
+
         - alert: CovenantWebhookPanicked
           expr: increase(covenant_webhook_panics_total[15m]) > 0
           labels:

@@ -2,11 +2,11 @@
 
 use std::fmt::Debug;
 use std::mem::take;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _};
-use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind, WatchParams};
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::Error::{
     InitialListFailed, NoResourceVersion, WatchError, WatchFailed, WatchStartFailed,
@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::backoff::Backoff;
-use super::request::describe;
+use super::request::{TIME_LIMIT, describe};
 use crate::api::Kind;
 use crate::process::health::{Check, Checks};
 
@@ -26,11 +26,13 @@ const MAX_TRANSIENT_FAILURES: u32 = 5;
 /// After how many seconds a watch is resumed with a new request. An open watch gets no error if its connection goes silent, or
 /// if its API version is removed. `kube` gives up on a silent watch 5 s after this time.
 const TIMEOUT: u32 = 30;
+/// How long a watch must run without an error after a failure, before [`until_accepted`] asks whether it works again.
+const PROBE_DELAY: Duration = Duration::from_secs(5);
 
 /// Watches the objects of `api` forever. `what` names them in the log and the readiness check, as in `secretcontracts`.
 ///
 /// `check` fails until the first complete list. Later failures only count as its trouble, because the caller can go on with
-/// its cache. Consecutive identical errors are logged once.
+/// its cache. An error is logged once, until the watch works again or has another error.
 ///
 /// A list that fails half-way starts again with `Init`. So only `InitDone` shows that an unlisted object is gone.
 pub fn events<K>(
@@ -123,6 +125,7 @@ pub fn changes_of(
         .boxed()
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 struct Watch<K> {
     versions: Vec<(String, Api<K>)>,
     config: watcher::Config,
@@ -135,6 +138,9 @@ struct Watch<K> {
     is_listed: bool,
     /// Whether the kind is known to be served. Set when a list succeeds, and cleared when the kind turns out to be missing.
     is_served: bool,
+    /// Whether a request has failed since the last list began, and the watch is not known to work again.
+    is_interrupted: bool,
+    probe_delay: Duration,
     backoff: Backoff,
     /// Consecutive transient failures.
     transient: u32,
@@ -153,6 +159,8 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             stream: None,
             is_listed: false,
             is_served: false,
+            is_interrupted: false,
+            probe_delay: PROBE_DELAY,
             backoff: Backoff::new(),
             transient: 0,
             logged: None,
@@ -165,7 +173,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
 
     async fn next(&mut self) -> Event<K> {
         loop {
-            let Some((name, api)) = self.versions.get(self.version) else {
+            let Some((_, api)) = self.versions.get(self.version) else {
                 self.not_served();
                 if take(&mut self.is_served) {
                     return Event::InitDone;
@@ -174,18 +182,30 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 continue;
             };
             let start = || watcher::watcher(api.clone(), self.config.clone()).boxed();
-            match self.stream.get_or_insert_with(start).next().await {
-                // `Init` is emitted before the list request is sent, so do not treat it as a success.
-                Some(Ok(Event::Init)) => return Event::Init,
+            let stream = self.stream.get_or_insert_with(start);
+            let item = tokio::select! {
+                biased;
+                item = stream.next() => item,
+                () = until_accepted(api.clone(), &self.config, self.probe_delay), if self.is_interrupted => {
+                    self.working();
+                    continue;
+                }
+            };
+            match item {
+                // `Init` is emitted before the list request is sent, so do not treat it as a success. From here on, only
+                // the end of that list shows that the cache is current.
+                Some(Ok(Event::Init)) => {
+                    self.is_interrupted = false;
+                    return Event::Init;
+                }
                 Some(Ok(event)) => {
                     self.transient = 0;
                     if matches!(event, Event::InitDone) {
                         self.is_listed = true;
                         self.is_served = true;
-                        self.check.pass();
                     }
-                    if (self.is_optional || self.logged.is_some()) && is_new(&mut self.logged, name) {
-                        tracing::info!(namespace = api.namespace(), "watching {name}");
+                    if !matches!(event, Event::InitApply(_)) {
+                        self.working();
                     }
                     return event;
                 }
@@ -204,6 +224,16 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 None => self.stream = None,
             }
             tokio::time::sleep(self.backoff.next(Instant::now())).await;
+        }
+    }
+
+    /// Records that the watch delivers the changes, so that its next failure is a new one.
+    fn working(&mut self) {
+        let Some((name, api)) = self.versions.get(self.version) else { return };
+        self.is_interrupted = false;
+        self.check.pass();
+        if (self.is_optional || self.logged.is_some()) && is_new(&mut self.logged, name) {
+            tracing::info!(namespace = api.namespace(), "watching {name}");
         }
     }
 
@@ -237,6 +267,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 return;
             }
         }
+        self.is_interrupted = true;
         // Keep the process ready if it cannot watch an optional kind. A 403 means that the permission is missing. A 400
         // means that the installed CRD is too old to support the field selector.
         if self.is_optional && matches!(code, Some(400 | 403)) {
@@ -254,7 +285,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 self.check.fail(format!("cannot list {name}: {reason}"));
             }
         } else {
-            self.check.retrying(Instant::now());
+            self.check.stalled();
         }
         // The cluster may come back from a snapshot of etcd, with lower resourceVersions. A resumed watch would get neither
         // events nor an error then, so start again with a list.
@@ -264,6 +295,31 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
         }
         if is_new(&mut self.logged, &reason) {
             tracing::warn!(namespace = api.namespace(), error = reason, "cannot watch {name}, trying again");
+        }
+    }
+}
+
+/// Returns once the API server accepts a second watch of the same objects, which is closed at once.
+///
+/// `kube` does not tell when it has resumed a watch. Without this probe, a kind whose objects do not change would never show
+/// that a failure is over.
+async fn until_accepted<K>(api: Api<K>, config: &watcher::Config, delay: Duration)
+where
+    K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
+{
+    let parameters = WatchParams {
+        label_selector: config.label_selector.clone(),
+        field_selector: config.field_selector.clone(),
+        ..WatchParams::default()
+    };
+    loop {
+        tokio::time::sleep(delay).await;
+        // With the version 0, the API server answers from its cache.
+        if tokio::time::timeout(TIME_LIMIT, api.watch(&parameters, "0"))
+            .await
+            .is_ok_and(|watch| watch.is_ok())
+        {
+            return;
         }
     }
 }

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Path, RawQuery, State};
@@ -26,26 +25,22 @@ use prometheus_client::registry::Registry;
 use super::metrics;
 use super::telemetry::{self, LogLevel};
 
-/// How long a failed attempt counts as trouble. It is longer than the pause between two attempts.
-const RETRY_WINDOW: Duration = Duration::from_secs(30);
-
 /// The named health checks behind `/livez` or `/readyz`. Clones share the same state.
 #[derive(Clone, Debug, Default)]
-pub struct Checks(Arc<Mutex<BTreeMap<String, Result<(), String>>>>);
+pub struct Checks(Arc<Mutex<BTreeMap<String, CheckState>>>);
 
 /// A handle to one health check. The component that the check describes uses it to report its state.
 #[derive(Clone, Debug)]
 pub struct Check {
     name: String,
     checks: Checks,
-    trouble: Arc<Mutex<Trouble>>,
 }
 
-/// What has gone wrong since a check last passed. A component that is still starting has no trouble.
-#[derive(Debug, Default)]
-struct Trouble {
-    has_failed: bool,
-    last_retry: Option<Instant>,
+#[derive(Debug)]
+struct CheckState {
+    result: Result<(), String>,
+    /// Whether something has gone wrong since the check last passed. A component that is still starting has no trouble.
+    has_trouble: bool,
 }
 
 impl Checks {
@@ -56,29 +51,39 @@ impl Checks {
 
     /// Registers the check `name` (in kebab case). The check starts out failing with `reason`.
     pub fn register(&self, name: impl Into<String>, reason: impl Into<String>) -> Check {
-        let check = Check { name: name.into(), checks: self.clone(), trouble: Arc::default() };
+        let check = self.handle(name);
         check.write_failure(&reason.into());
         check
     }
 
+    /// A handle to the check `name`, which another component registers.
+    pub(crate) fn handle(&self, name: impl Into<String>) -> Check {
+        Check { name: name.into(), checks: self.clone() }
+    }
+
     /// Whether every check passes.
     pub fn all_pass(&self) -> bool {
-        self.lock().values().all(Result::is_ok)
+        self.lock().values().all(|state| state.result.is_ok())
     }
 
     /// Returns the state of the check `name`: `Ok` if it passes, `Err` with the reason if it fails, or `None` if it does not
     /// exist.
     pub fn state(&self, name: &str) -> Option<Result<(), String>> {
-        self.lock().get(name).cloned()
+        self.lock().get(name).map(|state| state.result.clone())
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Result<(), String>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, CheckState>> {
         self.0.lock()
     }
 
-    /// Sets the state of a check, and returns whether it changed.
-    fn write(&self, name: &str, state: Result<(), String>) -> bool {
-        self.lock().insert(name.to_owned(), state.clone()) != Some(state)
+    /// Sets the result of a check, and returns whether it changed. A pass also ends the check's trouble.
+    fn write(&self, name: &str, result: Result<(), String>) -> bool {
+        let mut checks = self.lock();
+        let before = checks.get(name);
+        let has_changed = before.is_none_or(|before| before.result != result);
+        let has_trouble = result.is_err() && before.is_some_and(|before| before.has_trouble);
+        checks.insert(name.to_owned(), CheckState { result, has_trouble });
+        has_changed
     }
 
     /// Builds the HTTP response for `/livez` or `/readyz`. On failure or with `?verbose`, the body has one line per check,
@@ -87,12 +92,12 @@ impl Checks {
         let checks = self.lock();
         let mut text = String::new();
         for (name, state) in &*checks {
-            let _ = match state {
+            let _ = match &state.result {
                 Ok(()) => writeln!(text, "[+]{name} ok"),
                 Err(reason) => writeln!(text, "[-]{name} failed: {reason}"),
             };
         }
-        if checks.values().any(Result::is_err) {
+        if checks.values().any(|state| state.result.is_err()) {
             (StatusCode::SERVICE_UNAVAILABLE, format!("{text}{endpoint} check failed\n")).into_response()
         } else if query.unwrap_or_default().split('&').any(|part| part.split('=').next() == Some("verbose")) {
             format!("{text}{endpoint} check passed\n").into_response()
@@ -105,7 +110,6 @@ impl Checks {
 impl Check {
     /// Marks the check as passing.
     pub fn pass(&self) {
-        *self.trouble.lock() = Trouble::default();
         if self.checks.write(&self.name, Ok(())) {
             tracing::info!("health check {} passes", self.name);
         }
@@ -123,19 +127,15 @@ impl Check {
 
     /// Records trouble that lasts until the next [`Self::pass`], and that does not fail the check.
     pub(crate) fn stalled(&self) {
-        self.trouble.lock().has_failed = true;
+        if let Some(state) = self.checks.lock().get_mut(&self.name) {
+            state.has_trouble = true;
+        }
     }
 
-    /// Records a failed attempt that is retried, and that does not fail the check.
-    pub(crate) fn retrying(&self, now: Instant) {
-        self.trouble.lock().last_retry = Some(now);
-    }
-
-    /// Whether the component has failed, or is retrying.
-    #[cfg_attr(not(feature = "controller"), allow(dead_code))]
-    pub(crate) fn has_trouble(&self, now: Instant) -> bool {
-        let trouble = self.trouble.lock();
-        trouble.has_failed || trouble.last_retry.is_some_and(|last| now.duration_since(last) < RETRY_WINDOW)
+    /// Whether the component has failed or stalled since the check last passed.
+    #[cfg_attr(not(any(feature = "controller", feature = "webhook")), allow(dead_code))]
+    pub(crate) fn has_trouble(&self) -> bool {
+        self.checks.lock().get(&self.name).is_some_and(|state| state.has_trouble)
     }
 
     fn write_failure(&self, reason: &str) {
@@ -223,18 +223,16 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_start_is_no_trouble_but_a_failure_or_a_retry_is() {
-        let now = Instant::now();
-        let later = now + RETRY_WINDOW;
+    fn a_slow_start_is_no_trouble_but_a_failure_or_a_stall_is() {
         let readiness = Checks::new();
         let check = readiness.register("tenants", "not listed yet");
-        assert!(!check.has_trouble(later));
+        assert!(!check.has_trouble());
         check.fail("forbidden");
-        assert!(check.has_trouble(later));
+        assert!(check.has_trouble());
         check.pass();
-        assert!(!check.has_trouble(now));
-        check.retrying(now);
-        assert!(check.has_trouble(now) && !check.has_trouble(later) && readiness.all_pass());
+        assert!(!check.has_trouble());
+        check.stalled();
+        assert!(readiness.handle("tenants").has_trouble() && readiness.all_pass());
     }
 
     #[tokio::test]

@@ -14,4 +14,6 @@ pub mod health;
 pub mod listener;
 pub mod metrics;
 pub mod signals;
+#[cfg(any(feature = "controller", feature = "webhook"))]
+pub(crate) mod stalled;
 pub mod telemetry;

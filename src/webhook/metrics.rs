@@ -6,7 +6,10 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
+use crate::api::Kind;
+use crate::process::health::Checks;
 use crate::process::metrics::{Labels, add};
+use crate::process::stalled::Stalled;
 
 /// A guard that increments a gauge when created, and decrements it when dropped.
 #[derive(Debug)]
@@ -118,5 +121,17 @@ impl Metrics {
         for result in ["ok", "failed"] {
             drop(self.certificate_reloads.get_or_create(&[("result", result)]));
         }
+    }
+}
+
+/// Registers the gauge of the cache's watches. Each watch reports to the check in `readiness` that is named after its kind.
+pub(super) fn register_stalled(registry: &mut Registry, readiness: &Checks) {
+    let stalled: Stalled = add(
+        registry,
+        "covenant_webhook_stalled",
+        "1 while the webhook cannot list or watch one of Covenant's kinds",
+    );
+    for kind in Kind::POSTGRESQL.into_iter().chain([Kind::SecretContract]) {
+        stalled.follow(&readiness.handle(kind.plural()));
     }
 }

@@ -7,7 +7,7 @@ use prometheus_client::registry::Registry;
 use super::certificates::Certificates;
 use super::flags::Arguments;
 use super::handler::Handler;
-use super::metrics::Metrics;
+use super::metrics::{Metrics, register_stalled};
 use super::server::Server;
 use super::spans::Spans;
 use super::trust::Trust;
@@ -38,6 +38,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let liveness = Checks::new();
     let readiness = Checks::new();
     let serving = readiness.register("serving", "starting");
+    register_stalled(&mut registry, &readiness);
     let view = Arc::<View>::default();
     let _watches = view.watch(&client, &readiness);
     let spans = arguments.otlp_endpoint.clone().map(|endpoint| Spans::start(endpoint, metrics.clone()));

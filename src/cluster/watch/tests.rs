@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use http::Response;
 use k8s_openapi::api::core::v1::Secret;
@@ -17,6 +16,9 @@ const LIST: &str =
 const NOT_FOUND: (u16, &str) = (404, "404 page not found\n");
 /// Stands for a connection that fails.
 const UNREACHABLE: (u16, &str) = (0, "");
+/// Stands for a request that stays open, and delivers nothing.
+const QUIET: (u16, &str) = (1, "");
+const FORBIDDEN: (u16, &str) = (403, "");
 const EXPIRED: (u16, &str) = (200, r#"{"type":"ERROR","object":{"code":410}}"#);
 
 /// An expected request and its response.
@@ -44,6 +46,9 @@ fn watched(script: &Arc<Script>, check: Check) -> Watch<DynamicObject> {
             assert_eq!(asked, expected.replace(' ', " /apis/g/") + "/things");
             if (code, body) == UNREACHABLE {
                 return Err(std::io::Error::other("connection refused"));
+            }
+            if (code, body) == QUIET {
+                return std::future::pending().await;
             }
             let answer = Response::builder().status(code).body(Body::from(body.as_bytes().to_vec()));
             Ok(answer.unwrap())
@@ -159,11 +164,68 @@ async fn only_a_failed_first_list_fails_readiness() {
             let steps = [&listed[..], cause, &failures].concat();
             assert_eq!(run(&steps, false, &check).await, ["listed"]);
             assert!(check.is_passing(), "{answer:?} after {cause:?}");
-            assert!(check.has_trouble(Instant::now() + Duration::from_mins(1)), "while the next list hangs");
+            assert!(check.has_trouble(), "while the next list hangs");
             assert_eq!(observed(&steps).await, (vec!["listed"], Ok(())));
         }
         let unserved = [&[("list v1", NOT_FOUND), ("list v1beta1", NOT_FOUND)][..], &failures].concat();
         assert_eq!(observed(&unserved).await, (vec![], Ok(())), "{answer:?}");
+    }
+}
+
+/// Runs a script in which a pending watch is probed at once, until `is_over` or a request beyond the script. Returns what was
+/// logged last.
+async fn probed(steps: &[Step], check: &Check, is_over: impl Fn(&Script) -> bool) -> Option<String> {
+    let script = Arc::new(Script { steps: Mutex::new(steps.iter().copied().collect()), over: Notify::new() });
+    let mut watch = Watch { probe_delay: Duration::from_millis(1), ..watched(&script, check.clone()) };
+    let follow = async {
+        loop {
+            watch.next().await;
+        }
+    };
+    let end = async {
+        while !is_over(&script) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    };
+    tokio::select! {
+        () = follow => {}
+        () = script.over.notified() => {}
+        ended = tokio::time::timeout(Duration::from_secs(30), end) => ended.unwrap(),
+    }
+    watch.logged
+}
+
+#[tokio::test]
+async fn the_loss_of_a_quiet_watch_ends_only_when_a_watch_is_accepted() {
+    let check = Checks::new().register("things", "not listed yet");
+    let lost =
+        [("list v1", (200, LIST)), ("watch v1", FORBIDDEN), ("watch v1", QUIET), ("watch v1", FORBIDDEN)];
+    let logged = probed(&lost, &check, |_| false).await;
+    assert!(logged.unwrap().contains("403") && check.has_trouble() && check.is_passing());
+
+    let resumed = [&lost[..], &[("watch v1", (200, ""))]].concat();
+    let is_over = |script: &Script| script.steps.lock().unwrap().is_empty() && !check.has_trouble();
+    assert_eq!(probed(&resumed, &check, is_over).await.unwrap(), "things of g/v1", "the next loss is new");
+}
+
+#[tokio::test]
+async fn an_accepted_watch_does_not_make_up_for_a_list_that_hangs() {
+    let check = Checks::new().register("things", "not listed yet");
+    let steps =
+        [("list v1", (200, LIST)), ("watch v1", EXPIRED), ("list v1", QUIET), ("watch v1", (200, ""))];
+    let polls = std::cell::Cell::new(0);
+    let has_waited =
+        |script: &Script| script.steps.lock().unwrap().len() <= 1 && polls.replace(polls.get() + 1) > 100;
+    probed(&steps, &check, has_waited).await;
+    assert!(check.has_trouble());
+}
+
+#[tokio::test]
+async fn a_forbidden_optional_watch_is_no_trouble() {
+    let check = Checks::new().register("things", "not listed yet");
+    for (answer, has_trouble) in [(FORBIDDEN, false), ((500, ""), true)] {
+        run(&[("list v1", (200, LIST)), ("watch v1", answer)], true, &check).await;
+        assert_eq!(check.has_trouble(), has_trouble, "{answer:?}");
     }
 }
 

@@ -1,7 +1,6 @@
 //! The controller's metrics. Only the series of problems and of Instances name an object.
 
 mod objects;
-mod stalled;
 mod unreachable;
 
 use std::time::Duration;
@@ -14,7 +13,6 @@ use prometheus_client::registry::Registry;
 use serde_json::Value;
 
 use self::objects::ObjectGauges;
-use self::stalled::Stalled;
 use crate::api::Kind;
 use crate::api::conditions::ConditionStatus;
 use crate::api::secret_contract::RestartState;
@@ -24,6 +22,7 @@ use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::binding::StepName;
 use crate::controller::problems::Problems;
 use crate::process::metrics::{Labels, add};
+use crate::process::stalled::Stalled;
 
 /// Histogram buckets for reconcile durations and queue waits, in seconds.
 const BUCKETS: [f64; 10] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0];

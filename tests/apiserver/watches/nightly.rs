@@ -1,4 +1,4 @@
-//! Stops the API server under a running controller and webhook.
+//! Stops the API server under a running controller and webhook, or takes the permission to watch away.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use harness::environment::Command;
 use harness::fault::{Fault, Gate, Proxy, Request};
 use harness::health::has_metric_line;
 use harness::installation::Installation;
-use harness::lab::INSTANCE;
+use harness::lab::{GROUP, INSTANCE};
 use harness::{Cluster, ClusterGuard, wait_until};
 use serde_json::json;
 
@@ -176,4 +176,44 @@ fn the_caches_stay_whole_while_a_returning_api_server_fails_their_lists() {
     wait_until("the controller has recovered", || {
         has_metric_line(site.controller.port, "covenant_stalled 0")
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_loss_of_a_quiet_watch_is_logged_once_and_shows_in_the_gauge() {
+    let covenant = Installation::new();
+    let cluster = &covenant.cluster;
+    // The webhook never gets the permission to read contracts back, which must not count as a loss.
+    let allow = |verbs: &[&str]| {
+        let rules = json!([
+            {"apiGroups": [GROUP], "resources": ["postgresqlinstances", "postgresqldatabases"], "verbs": ["list", "watch"]},
+            {"apiGroups": [GROUP], "resources": ["postgresqltenants"], "verbs": verbs},
+        ]);
+        cluster.patch("clusterrole", "", "covenant-webhook", &json!({"rules": rules}));
+    };
+    let logged = |words: &str| covenant.webhook_log().matches(words).count();
+    let until_stalled = |value: u8, losses: usize| {
+        wait_until(&format!("the gauge is {value} after {losses} losses"), || {
+            has_metric_line(covenant.health_port, &format!("covenant_webhook_stalled {value}"))
+                && logged("cannot watch postgresqltenants") >= losses
+        });
+        assert_eq!(logged("cannot watch postgresqltenants"), losses);
+        assert_eq!(covenant.webhook_health("/readyz"), Some((200, "ok".to_owned())));
+    };
+    wait_until("the webhook is ready", || matches!(covenant.webhook_health("/readyz"), Some((200, _))));
+    until_stalled(0, 0);
+
+    allow(&["list"]);
+    until_stalled(1, 1);
+    wait_until("the contracts are refused", || logged("cannot watch secretcontracts") > 0);
+    // The watch is refused several more times meanwhile.
+    std::thread::sleep(Duration::from_secs(4));
+    until_stalled(1, 1);
+
+    allow(&["list", "watch"]);
+    until_stalled(0, 1);
+    wait_until("the recovery is logged", || logged("watching postgresqltenants") == 1);
+
+    allow(&["list"]);
+    until_stalled(1, 2);
 }

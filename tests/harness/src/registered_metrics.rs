@@ -25,8 +25,10 @@ pub fn controller() -> Vec<Metric> {
 
 fn registered(source: &str) -> Vec<Metric> {
     let source = source.split("#[cfg(test)]").next().unwrap();
-    let call =
-        Regex::new(r#"(?:\.register\(|(\w+): add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#).unwrap();
+    let call = Regex::new(
+        r#"(?:\.register\(|(\w+):(?: \w+ =)?\s+add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#,
+    )
+    .unwrap();
     let metric = |found: regex::Captures<'_>| {
         // A metric that is registered without the `add` helper is a histogram. Histograms cannot use that helper, because
         // they need buckets.

@@ -37,6 +37,8 @@ pub const QUIET: &[(&str, &str)] = &[
     ("covenant_webhook_reviews_total{pod='w',verdict='refused'}", "0+99x200"),
     ("covenant_webhook_reviews_total{pod='w',verdict='failed'}", "0+1x200"),
     ("covenant_webhook_panics_total{pod='w'}", "1x200"),
+    // The API server restarts.
+    ("covenant_webhook_stalled{pod='w'}", "0x28 1 1 0x170"),
     ("covenant_leader{pod='c1'}", "1x200"),
     ("covenant_leader{pod='c2'}", "0x200"),
     // One test request is lost, and the controller briefly cannot watch.
@@ -125,6 +127,16 @@ const CASES: &[Case] = &[
         at: "50m",
         not_yet: "25m",
         labels: &[],
+    },
+    Case {
+        alert: "CovenantWebhookStalled",
+        series: &[
+            ("covenant_webhook_stalled{pod='w'}", "0x10 1x30"),
+            ("covenant_webhook_stalled{pod='other'}", "0x40"),
+        ],
+        at: "17m",
+        not_yet: "15m",
+        labels: &[("pod", "w")],
     },
     Case {
         alert: "CovenantWebhookShedding",
