@@ -140,6 +140,36 @@ fn alias_expansion_and_depth_are_limited() {
 }
 
 #[test]
+fn an_alias_is_a_key_also_without_a_space_before_its_colon() {
+    for (text, expected) in [
+        ("m:\n  *app: x", json!({"shop": "x"})),
+        ("m:\n  *app: x\n  b: c", json!({"shop": "x", "b": "c"})),
+        ("m:\n  b: c\n  *app: x\n  d: e", json!({"b": "c", "shop": "x", "d": "e"})),
+        ("m:\r\n  b: c\r\n  *app:\r\n    *app: *app\r\n", json!({"b": "c", "shop": {"shop": "shop"}})),
+        ("m:\n  *app:\n  - x", json!({"shop": ["x"]})),
+        ("m:\n  *app: # é\n    b: c", json!({"shop": {"b": "c"}})),
+        ("m:\n  b: c\n  *app:", json!({"b": "c", "shop": null})),
+        ("m:\n  *app:\tx", json!({"shop": "x"})),
+        ("m:\n  *app: &b 'x'\n  *b: [c]", json!({"shop": "x", "x": ["c"]})),
+        ("m:\n  b: c\n  *app: {d: e}", json!({"b": "c", "shop": {"d": "e"}})),
+        ("m:\n  b: c\n  *app: |\n    *app: x\n", json!({"b": "c", "shop": "*app: x\n"})),
+        ("m:\n- *app: x\n  b: '*app: c'", json!([{"shop": "x", "b": "*app: c"}])),
+        ("m: {*app: x, b: {*app: \"c\"}}", json!({"shop": "x", "b": {"shop": "c"}})),
+    ] {
+        assert_eq!(
+            one(&format!("a: &app shop\n{text}")),
+            Ok(json!({"a": "shop", "m": expected})),
+            "{text:?}"
+        );
+    }
+    for text in ["a: &app shop\n*other: x", "a: b\n*app: x\nc: &app shop", "a:\n  *app: x"] {
+        assert_eq!(read(text), [(1, Err((2, problem::ALIAS)))], "{text:?}");
+    }
+    assert_eq!(one("a: &app [shop]\n*app: x"), Err(problem::KEY));
+    assert!(one("a: &app shop\nb: *app: x").is_err());
+}
+
+#[test]
 fn duplicate_keys_are_reported_and_the_last_wins() {
     let repeated = |text: &str| {
         let root = documents(text).next().unwrap().root.unwrap_or_else(|error| panic!("{error:?}"));
