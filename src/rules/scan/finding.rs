@@ -93,7 +93,7 @@ closed_words! {
         MakerFieldIgnored,
         /// A Pod refers to a ConfigMap that is not in the input, and an unused Secret has that name.
         SecretAsConfigMap,
-        /// An empty value in env or in a ConfigMap replaces a variable that a container gets from a Secret.
+        /// An empty value in env, in a ConfigMap or in another Secret replaces a variable that a container gets from a Secret.
         VariableOverridden,
         /// Only root may read the mounted files of a Secret, and the container runs as another user.
         FileNotReadable,

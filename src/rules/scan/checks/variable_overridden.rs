@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use super::Scope;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{EnvFrom, EnvFromSource};
-use crate::rules::scan::collect::Facts;
 use crate::rules::scan::collect::environment::{Environment, Setting};
 use crate::rules::scan::collect::row::row_of;
+use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, ScanReason, SecretName, User};
 
 /// What one entry of `envFrom` or `env` does to a variable.
@@ -17,11 +17,16 @@ enum Write<'a> {
         name: &'a str,
         key: &'a str,
     },
-    Empty {
-        config_map: Option<&'a str>,
-    },
+    Empty(Place<'a>),
     /// The entry sets another value, or may do so.
     Other,
+}
+
+/// Where an empty value is written.
+enum Place<'a> {
+    Env,
+    ConfigMap(&'a str),
+    Secret(&'a SecretName),
 }
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
@@ -30,12 +35,8 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
         for environment in &pod.environments {
             let mut names: BTreeSet<_> = environment.variables.keys().cloned().collect();
             for source in &environment.sources {
-                names.extend(
-                    empty_keys(scope.facts, user, source)
-                        .into_iter()
-                        .flatten()
-                        .map(|key| format!("{}{key}", source.prefix)),
-                );
+                let keys = empty_keys(scope, user, source).into_iter().flatten();
+                names.extend(keys.map(|key| format!("{}{key}", source.prefix)));
             }
             findings.extend(names.iter().filter_map(|name| overridden(scope, user, environment, name)));
         }
@@ -44,20 +45,23 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
 }
 
 fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variable: &str) -> Option<Finding> {
-    let mut writes = writes(scope.facts, user, environment, variable).rev();
-    let Write::Empty { config_map } = writes.next()? else { return None };
+    let mut writes = writes(scope, user, environment, variable).rev();
+    let Write::Empty(place) = writes.next()? else { return None };
     let (row, key) = writes.find_map(|write| {
         let Write::Secret { name, key } = write else { return None };
         let row = row_of(scope.rows, &SecretName::new(&user.object.namespace, name))?;
         let has_value = row.lists(key) && row.content.is_none_or(|content| !content.empty.contains(key));
         has_value.then_some((row, key))
     })?;
-    let (place, remedy) = match config_map {
-        Some(name) => (
+    let (place, remedy) = match place {
+        Place::Env => ("env".to_owned(), "remove the empty entry"),
+        Place::ConfigMap(name) => (
             format!("ConfigMap {}", quote_bounded(name)),
             "remove the empty value, or list the Secret last in envFrom",
         ),
-        None => ("env".to_owned(), "remove the empty entry"),
+        Place::Secret(secret) => {
+            (secret.to_string(), "remove the empty value, or list its Secret first in envFrom")
+        }
     };
     let summary = format!(
         "in container {} of {}, an empty value in {place} replaces the variable {} from {}",
@@ -74,29 +78,51 @@ fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variabl
 
 /// The entries that may set `variable`, in the kubelet's order.
 fn writes<'a>(
-    facts: &'a Facts,
+    scope: &'a Scope<'_>,
     user: &'a User,
     environment: &'a Environment,
     variable: &'a str,
 ) -> impl DoubleEndedIterator<Item = Write<'a>> {
     let of_sources = environment.sources.iter().filter_map(move |from| {
         let key = variable.strip_prefix(&from.prefix)?;
-        let is_empty = empty_keys(facts, user, from).is_some_and(|keys| keys.contains(key));
-        Some(match &from.source {
-            EnvFromSource::Secret(name) => Write::Secret { name, key },
-            EnvFromSource::ConfigMap(name) if is_empty => Write::Empty { config_map: Some(name) },
-            EnvFromSource::ConfigMap(_) => Write::Other,
-        })
+        match &from.source {
+            EnvFromSource::Secret(name) => write_of_secret(scope, user, name, key),
+            EnvFromSource::ConfigMap(name) => write_of_config_map(scope, user, name, key),
+        }
     });
     let of_env = environment.variables.get(variable).into_iter().flatten().map(|setting| match setting {
         Setting::SecretKey { secret, key } => Write::Secret { name: secret, key },
-        Setting::Empty => Write::Empty { config_map: None },
+        Setting::Empty => Write::Empty(Place::Env),
         Setting::Other => Write::Other,
     });
     of_sources.chain(of_env)
 }
 
-fn empty_keys<'a>(facts: &'a Facts, user: &User, from: &EnvFrom) -> Option<&'a BTreeSet<String>> {
-    let EnvFromSource::ConfigMap(name) = &from.source else { return None };
-    facts.context.empty_settings.get(&SecretName::new(&user.object.namespace, name))
+/// What a Secret in `envFrom` does to the variable of `key`. `None` if it is certain not to have that key.
+fn write_of_secret<'a>(scope: &'a Scope<'_>, user: &User, name: &'a str, key: &'a str) -> Option<Write<'a>> {
+    // The values of a chart that nothing deploys are meant to be replaced.
+    let are_values_final = scope.root.chart.is_none();
+    match row_of(scope.rows, &SecretName::new(&user.object.namespace, name)) {
+        Some(row) if row.lacks(key) => None,
+        Some(row) if are_values_final && row.has_empty(key) => Some(Write::Empty(Place::Secret(row.secret))),
+        _ => Some(Write::Secret { name, key }),
+    }
+}
+
+/// Like [`write_of_secret`], for a ConfigMap.
+fn write_of_config_map<'a>(scope: &Scope<'_>, user: &User, name: &'a str, key: &str) -> Option<Write<'a>> {
+    match scope.facts.context.config_map_keys.get(&SecretName::new(&user.object.namespace, name)) {
+        Some(keys) if keys.empty.contains(key) => Some(Write::Empty(Place::ConfigMap(name))),
+        Some(keys) if !keys.all.iter().any(|written| may_be(written, key)) => None,
+        _ => Some(Write::Other),
+    }
+}
+
+/// The keys that are empty in a source of `envFrom`, if its values were read.
+fn empty_keys<'a>(scope: &'a Scope<'_>, user: &User, from: &EnvFrom) -> Option<&'a BTreeSet<String>> {
+    let qualified = |name: &str| SecretName::new(&user.object.namespace, name);
+    Some(match &from.source {
+        EnvFromSource::Secret(name) => &row_of(scope.rows, &qualified(name))?.content?.empty,
+        EnvFromSource::ConfigMap(name) => &scope.facts.context.config_map_keys.get(&qualified(name))?.empty,
+    })
 }

@@ -16,10 +16,17 @@ pub(crate) struct Context {
     /// Whether an object of Flux or Argo CD may deploy to another cluster than its own.
     pub deploys_remotely: bool,
     pub config_maps: BTreeSet<SecretName>,
-    /// The keys with an empty value, for the ConfigMaps that have any.
-    pub empty_settings: BTreeMap<SecretName, BTreeSet<String>>,
+    /// The keys of each ConfigMap whose manifest has `data`.
+    pub config_map_keys: BTreeMap<SecretName, ConfigMapKeys>,
     pub gateways_with_issuer: BTreeSet<SecretName>,
     pub listener_sets: Vec<ListenerSet>,
+}
+
+#[derive(Debug)]
+pub(crate) struct ConfigMapKeys {
+    pub all: Vec<String>,
+    /// The keys whose value is empty.
+    pub empty: BTreeSet<String>,
 }
 
 /// A ListenerSet that names no issuer. cert-manager then takes that of its Gateway.
@@ -69,11 +76,13 @@ impl Context {
 
     fn add_config_map(&mut self, name: SecretName, object: &Value) {
         let data = object.get("data").and_then(Value::as_object).into_iter().flatten();
-        let empty: BTreeSet<_> = data.filter(|(_, value)| *value == "").map(|(key, _)| key.clone()).collect();
-        if empty.is_empty() {
-            self.empty_settings.remove(&name);
+        let all: Vec<_> = data.clone().map(|(key, _)| key.clone()).collect();
+        let empty = data.filter(|(_, value)| *value == "").map(|(key, _)| key.clone()).collect();
+        // A ConfigMap without data is usually filled by a controller, so its keys are unknown.
+        if all.is_empty() {
+            self.config_map_keys.remove(&name);
         } else {
-            self.empty_settings.insert(name.clone(), empty);
+            self.config_map_keys.insert(name.clone(), ConfigMapKeys { all, empty });
         }
         self.config_maps.insert(name);
     }

@@ -47,9 +47,8 @@ impl Environment {
                 && raw::field(Some(entry), "valueFrom").is_none()
         };
         let is_config_map = |from: &&EnvFrom| matches!(from.source, EnvFromSource::ConfigMap(_));
-        let has_later_config_map =
-            container.env_from.iter().skip_while(is_config_map).any(|it| is_config_map(&it));
-        if !has_later_config_map && !entries().any(is_empty) {
+        let has_source_after_secret = container.env_from.iter().skip_while(is_config_map).count() > 1;
+        if !has_source_after_secret && !entries().any(is_empty) {
             return None;
         }
         let mut variables = BTreeMap::<_, Vec<_>>::new();

@@ -147,6 +147,17 @@ impl Row<'_> {
         }
     }
 
+    /// Whether the Secret is certain to have `key` with an empty value. An empty value in a manifest may only hold the place
+    /// for one that another object or an operator writes.
+    pub(crate) fn has_empty(&self, key: &str) -> bool {
+        let may_be_filled = self.keys.is_none()
+            || self.makers.len() > 1
+            || self.is_made_elsewhere
+            || self.possible.is_some_and(|possible| possible.may_write(key));
+        let is_final = self.presence == Presence::Stored || !may_be_filled;
+        is_final && !is_unknown(key) && self.content.is_some_and(|content| content.empty.contains(key))
+    }
+
     /// Whether another Secret, with these keys and of this type as far as they are known, would serve the references.
     pub(crate) fn is_served_by(&self, keys: Option<&BTreeSet<String>>, type_: Option<&str>) -> bool {
         let is_for_pulling = type_.map(|type_| SecretFacts::PULL_TYPES.contains(&type_));
