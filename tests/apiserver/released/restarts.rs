@@ -74,6 +74,31 @@ fn state_stored_by_24fd30d_restarts_only_what_was_waiting() {
     }
 }
 
+/// Each namespace of this state has a Deployment `web`, whose Pod started without its optional Secret, and a contract `web`
+/// with `restartOnChange`. In `arrived`, the Secret was created before the upgrade. In `missing`, it does not exist yet.
+/// Both Deployments have the generation 2.
+#[test]
+#[ignore = "slow"]
+fn state_stored_by_b49c8378_restarts_only_for_a_late_secret_that_comes_after_the_upgrade() {
+    let release = StoredRelease::start(include_str!("b49c8378-late-secret.jsonl"));
+    let cluster = release.cluster();
+    cluster.wait_for_definitions();
+    let flags = ["--leader-elect=false", "--restart-delay=1s"];
+    let _controller = Controller::start_as(cluster, "covenant-controller", "upgraded", &flags);
+    let touched =
+        cluster.patch("secret", "arrived", "web", &json!({"metadata": {"labels": {"upgraded": "yes"}}}));
+    let now = cluster.wait_for("sctr", "arrived", "web", |contract| {
+        contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
+    });
+    assert_eq!(now["status"]["workloads"][0]["reason"], "NoRecord");
+    assert_eq!(cluster.get("deployment", "missing", "web")["metadata"]["generation"], 2);
+
+    cluster.create(&json!({"apiVersion": "v1", "kind": "Secret",
+        "metadata": {"name": "web", "namespace": "missing"}, "stringData": {"password": "made-up"}}));
+    cluster.wait_for("deployment", "missing", "web", |deployment| deployment["metadata"]["generation"] == 3);
+    assert_eq!(cluster.get("deployment", "arrived", "web")["metadata"]["generation"], 2);
+}
+
 /// Returns the `stored` contract with the current wording in the messages of its workloads.
 fn reworded(stored: &Value) -> Value {
     let text = stored

@@ -8,6 +8,7 @@ mod busy;
 mod guards;
 mod immutable;
 mod keys;
+mod late_secret;
 mod managed;
 mod model;
 mod nightly;

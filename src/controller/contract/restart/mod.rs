@@ -6,6 +6,7 @@
 //! forbids restarting a workload. `observation` combines these into the input of [`plan`], which decides what to report and
 //! which workload to restart. It asks `waits` what one workload waits for, and `order` which workload holds back which.
 //! `messages` has the texts. [`progress`] tracks the rollout of a restart. `unread` finds the reads that failed for now.
+//! `late_secret` decides whether the creation of a Secret is a change.
 
 #[cfg(feature = "controller")]
 mod blocks;
@@ -16,6 +17,8 @@ pub(crate) mod execute;
 #[cfg(feature = "controller")]
 mod faults;
 mod keys;
+#[cfg(feature = "controller")]
+mod late_secret;
 mod messages;
 #[cfg(feature = "controller")]
 pub(crate) mod observation;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 
-use super::count::Evidence;
+use super::count::{Evidence, REPORT_DELAY};
 use super::plan::{Settings, Workload};
 use super::{after, messages, progress};
 use crate::api::secret_contract::{Block, Content, RestartState};
@@ -17,6 +17,8 @@ pub(super) enum Wait<'a> {
     Interval,
     /// The end of a rollout.
     Rollout,
+    /// The kubelet's report on Pods that are outdated only if they have started.
+    Report,
     /// `--restart-delay` since the last change.
     Delay,
     /// `--restart-delay` since a repair. The planned contract's own repair has no name.
@@ -28,6 +30,7 @@ impl fmt::Display for Wait<'_> {
         match self {
             Self::Interval => formatter.write_str("because the last one was recent"),
             Self::Rollout => formatter.write_str("for a rollout to end"),
+            Self::Report => formatter.write_str("in case the Pods have not started yet"),
             Self::Delay => formatter.write_str("in case the Secret changes again"),
             Self::Repair(None) => formatter.write_str("in case more changes follow the repair of the Secret"),
             Self::Repair(Some(contract)) => {
@@ -163,6 +166,10 @@ impl Workload<'_> {
         let since = self.waiting_since.unwrap_or(changed);
         let latest = after(since, settings.delay.max(settings.interval));
         let mut waits = vec![(after(changed, settings.delay).min(latest), Wait::Delay)];
+        // A Pod that is still pulling its image reads the new content by itself. This matters only with a short delay.
+        if pods.are_outdated_pods_pending() && !self.has_unfinished_restart() {
+            waits.push((after(changed, REPORT_DELAY), Wait::Report));
+        }
         if let Some(last) = self.restart {
             waits.push((after(last.start_time, settings.interval), Wait::Interval));
             // An unfinished restart is normally superseded, because the previous content may be why it is stuck. But if it

@@ -7,15 +7,22 @@ use jiff::Timestamp;
 
 use super::steps::{Content, End, Step};
 use super::world::{
-    AUDIT, Contract, DB, Limits, MAIL, MEMO, NOTE, Name, PASSWORD, SALT, Setting, TOKEN, URL, WORKLOADS,
-    World,
+    AUDIT, Contract, DB, FIRST_KEYS, Limits, MAIL, MEMO, NAMED_KEYS, NOTE, Name, PASSWORD, SALT, Setting,
+    TOKEN, URL, WORKLOADS, World,
 };
 
 /// Returns the first state of the world, and the steps of `episodes` episodes. Further steps repair all that is left.
 pub fn run(seed: u64, episodes: usize) -> (World, Vec<Step>) {
     let mut random = Random(seed);
-    let first = world(seed, &mut random);
+    let mut first = world(seed, &mut random);
+    let has_late_secret = seed.is_multiple_of(5);
+    if has_late_secret {
+        first.make_late(MAIL);
+    }
     let mut draw = Draw { random, world: first.clone(), steps: Vec::new(), unseen: None };
+    if has_late_secret {
+        draw.late_secret(MAIL);
+    }
     for _ in 0..episodes {
         draw.episode();
         let pause = Step::Pause(draw.random.below(5));
@@ -109,6 +116,24 @@ impl Draw {
         }
     }
 
+    /// Creates a Secret while the Pods run without it.
+    fn late_secret(&mut self, secret: Name) {
+        let release = Step::Release(self.random.pick(&WORKLOADS.each_ref()).name);
+        let end = self.random.pick(&[End::Shutdown, End::Crash]);
+        let create = Step::CreateSecret(secret);
+        let steps: &[Step] = match self.random.below(5) {
+            0 => &[create],
+            1 => &[release, create],
+            2 => &[Step::Write(DB, PASSWORD, Content::Good), create],
+            3 => &[create, Step::ReplaceLeader(end)],
+            _ => &[Step::StopLeader(end), create, release, Step::StartLeader],
+        };
+        for step in steps {
+            self.push(*step);
+        }
+        self.push(Step::Settle);
+    }
+
     fn change(&mut self, secret: Name) {
         let write = |key| Step::Write(secret, key, Content::Good);
         let step = self.random.pick(&[
@@ -176,7 +201,7 @@ impl Draw {
             if !secret.exists {
                 steps.push(Step::RestoreSecret(secret.name));
             }
-            for key in [PASSWORD, TOKEN, URL, SALT, NOTE] {
+            for key in FIRST_KEYS {
                 if secret.value(key).is_none_or(|value| value.len() < 8 || value.starts_with("wrong")) {
                     steps.push(Step::Write(secret.name, key, Content::Good));
                 }
@@ -220,7 +245,7 @@ impl Draw {
     }
 
     /// Without a leader, a key is written only once, and a deletion hides no earlier step. Nothing is promised about a
-    /// state that no controller could see.
+    /// state that no controller could see, or about the loss of an optional Secret or of a key that is taken from it.
     fn is_possible(&self, step: Step) -> bool {
         let secrets = &self.world.secrets;
         let seen = self.unseen.as_ref().unwrap_or(&self.world);
@@ -230,7 +255,8 @@ impl Draw {
         let is_editable = |name: Name| secrets[self.world.contracts[name].secret].exists;
         match step {
             Step::Write(name, key, Content::Removed) => {
-                is_writable(name, key) && secrets[name].value(key).is_some()
+                let is_optional = secrets[name].is_optional && NAMED_KEYS.contains(&key);
+                is_writable(name, key) && secrets[name].value(key).is_some() && !is_optional
             }
             Step::Write(name, key, Content::Empty) => {
                 is_writable(name, key) && secrets[name].value(key) != Some("")
@@ -240,6 +266,7 @@ impl Draw {
             Step::RenameKey(name) => is_writable(name, NOTE) && is_writable(name, MEMO),
             Step::DeleteSecret(name) => {
                 secrets[name].exists
+                    && !secrets[name].is_optional
                     && secrets[name].values == seen.secrets[name].values
                     && self.world.contracts == seen.contracts
             }

@@ -3,7 +3,7 @@
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::world::{Contract, IGNORED_KEYS, Kind, NAMED_KEYS, Secret, Setting, Take, Workload};
+use super::world::{Contract, IGNORED_KEYS, Kind, NAMED_KEYS, Secret, Setting, Take, Workload, World};
 
 pub fn secret(namespace: &str, secret: &Secret) -> Value {
     json!({"apiVersion": "v1", "kind": "Secret", "stringData": secret.values,
@@ -41,14 +41,16 @@ pub fn contract(namespace: &str, contract: &Contract) -> Value {
 }
 
 /// A workload whose image has the tag `release`.
-pub fn workload(namespace: &str, workload: &Workload, release: usize) -> Value {
+pub fn workload(namespace: &str, world: &World, workload: &Workload, release: usize) -> Value {
     let mut env = Vec::new();
     let mut env_from = Vec::new();
     for (secret, take) in workload.secrets {
+        let optional = world.secrets[secret].is_optional;
         match take {
-            Take::EnvFrom => env_from.push(json!({"secretRef": {"name": secret}})),
+            Take::EnvFrom => env_from.push(json!({"secretRef": {"name": secret, "optional": optional}})),
             Take::NamedKeys => env.extend(NAMED_KEYS.map(|key| {
-                json!({"name": format!("{secret}_{key}"), "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}})
+                let reference = json!({"name": secret, "key": key, "optional": optional});
+                json!({"name": format!("{secret}_{key}"), "valueFrom": {"secretKeyRef": reference}})
             })),
         }
     }

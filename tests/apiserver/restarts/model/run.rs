@@ -67,12 +67,12 @@ impl Model for Run<'_> {
         let begun = clock::now();
         leader::install(self.stage, &self.namespace);
         cluster.wait_for("serviceaccount", &self.namespace, "default", |_| true);
-        for secret in self.world.secrets.values_mut() {
+        for secret in self.world.secrets.values_mut().filter(|secret| secret.exists) {
             let created = cluster.create(&objects::secret(&self.namespace, secret));
             secret.resource_version = text(&created["metadata"]["resourceVersion"]);
         }
         for workload in &WORKLOADS {
-            cluster.apply(&objects::workload(&self.namespace, workload, 0));
+            cluster.apply(&objects::workload(&self.namespace, &self.world, workload, 0));
         }
         for contract in self.world.contracts.values() {
             cluster.apply(&objects::contract(&self.namespace, contract));
@@ -89,7 +89,8 @@ impl Model for Run<'_> {
         self.times.push(clock::now());
         match step {
             Step::Release(name) => {
-                cluster.apply(&objects::workload(&self.namespace, Workload::named(name), self.times.len()));
+                let workload = Workload::named(name);
+                cluster.apply(&objects::workload(&self.namespace, &self.world, workload, self.times.len()));
                 self.pause(SECOND);
             }
             Step::DeleteUnreadyPods => {
@@ -147,6 +148,7 @@ impl Run<'_> {
             Step::Write(name, ..)
             | Step::Revoke(name)
             | Step::RenameKey(name)
+            | Step::CreateSecret(name)
             | Step::RestoreSecret(name) => {
                 let secret = self.world.secret_mut(name);
                 let stored = if before.secrets[name].exists {

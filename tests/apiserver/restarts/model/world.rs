@@ -22,6 +22,8 @@ pub const NOTE: Name = "note";
 pub const MEMO: Name = "memo";
 /// No Secret ever has this key.
 pub const LEGACY: Name = "legacy";
+/// The keys with which a Secret is created.
+pub const FIRST_KEYS: [Name; 5] = [PASSWORD, TOKEN, URL, SALT, NOTE];
 pub const KEYS: [Name; 7] = [PASSWORD, TOKEN, URL, SALT, NOTE, MEMO, LEGACY];
 /// The keys of a workload that takes a Secret with `secretKeyRef`.
 pub const NAMED_KEYS: [Name; 3] = [PASSWORD, URL, SALT];
@@ -120,8 +122,9 @@ impl Workload {
 
     /// Whether a new Pod finds all that it needs in one of its Secrets.
     pub fn can_start_with(&self, secret: &Secret) -> bool {
-        secret.exists
-            && (self.takes_all(secret.name) || NAMED_KEYS.iter().all(|key| secret.value(key).is_some()))
+        let has_keys =
+            self.takes_all(secret.name) || NAMED_KEYS.iter().all(|key| secret.value(key).is_some());
+        secret.is_optional || (secret.exists && has_keys)
     }
 }
 
@@ -130,6 +133,8 @@ pub struct Secret {
     pub name: Name,
     /// A deleted Secret keeps its values here, for its restoration.
     pub exists: bool,
+    /// Whether every reference to it is optional. Such a Secret is created only after the Pods have started.
+    pub is_optional: bool,
     pub values: BTreeMap<Name, String>,
     /// When the last write of each key began, also of a removed one.
     pub written: BTreeMap<Name, Timestamp>,
@@ -219,7 +224,8 @@ impl World {
         let secret = |name| Secret {
             name,
             exists: true,
-            values: [PASSWORD, TOKEN, URL, SALT, NOTE].map(|key| (key, "first-value".to_owned())).into(),
+            is_optional: false,
+            values: FIRST_KEYS.map(|key| (key, "first-value".to_owned())).into(),
             written: BTreeMap::new(),
             revoked: None,
             resource_version: String::new(),
@@ -230,6 +236,14 @@ impl World {
             limits,
             writes: 0,
         }
+    }
+
+    /// Lets the world begin without this Secret.
+    pub fn make_late(&mut self, name: Name) {
+        let secret = self.secret_mut(name);
+        secret.exists = false;
+        secret.is_optional = true;
+        secret.values.clear();
     }
 
     pub fn contracts_of(&self, workload: Name) -> impl Iterator<Item = &Contract> {
@@ -250,6 +264,12 @@ impl World {
             Step::RenameKey(secret) => {
                 self.write(secret, NOTE, Content::Removed, now);
                 self.write(secret, MEMO, Content::Good, now);
+            }
+            Step::CreateSecret(secret) => {
+                self.secret_mut(secret).exists = true;
+                for key in FIRST_KEYS {
+                    self.write(secret, key, Content::Good, now);
+                }
             }
             Step::DeleteSecret(secret) => self.secret_mut(secret).exists = false,
             Step::RestoreSecret(secret) => self.secret_mut(secret).exists = true,

@@ -31,6 +31,8 @@ pub(crate) struct Evidence {
     /// The template of the Pod that was created last.
     last_revision: Option<String>,
     outdated_revisions: BTreeSet<Option<String>>,
+    /// Whether an outdated Pod has left the phase Pending.
+    has_running_outdated_pod: bool,
     /// The restart annotation that the workload had when the Pods were listed.
     restarted_for: Option<Timestamp>,
     /// Whether a Pod of that restart is ready with the current content.
@@ -79,6 +81,7 @@ impl Evidence {
         }
         if is_outdated {
             self.outdated_revisions.insert(revision.cloned());
+            self.has_running_outdated_pod |= status.phase.as_deref() != Some("Pending");
         }
         // A Pod whose init container fails stays Pending.
         let mut init_containers = status.init_container_statuses.iter().flatten();
@@ -99,6 +102,11 @@ impl Evidence {
     /// Whether the Pods were listed, and none is ready.
     pub(crate) fn is_down(&self) -> bool {
         self.ready == Some(0)
+    }
+
+    /// Whether some Pods are outdated, and all of those are still pending.
+    pub(crate) fn are_outdated_pods_pending(&self) -> bool {
+        !self.outdated_revisions.is_empty() && !self.has_running_outdated_pod
     }
 
     /// Whether a Pod of the workload's last restart is ready with the current content. The list may be older than that restart.

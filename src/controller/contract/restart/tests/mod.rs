@@ -8,6 +8,8 @@ mod deprecated;
 #[cfg(feature = "controller")]
 mod fault_times;
 mod identities;
+#[cfg(feature = "controller")]
+mod late_secret;
 mod managed;
 #[cfg(feature = "controller")]
 mod model;
@@ -189,6 +191,7 @@ fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
     assert_eq!(regular(json!({}), &ended, 200), (0, None));
     assert_eq!(counted(json!({}), "initContainerStatuses", &ended, 200).0, 1);
     assert_eq!(regular(json!({}), &waiting, 101), (1, Some(5)), "its start may not be reported yet");
+    assert_eq!(regular(json!({}), &waiting, 108), (1, Some(2)), "the count ends with that doubt");
     assert_eq!(regular(json!({}), &waiting, 200), (0, None));
     assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 200), (1, Some(5)));
     assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 830), (1, Some(120)));
