@@ -884,10 +884,10 @@ crds/postgresqldatabases.yaml: |
               oldSelf.spec.encoding))
           - fieldPath: .spec.reclaimPolicy
             message: >-
-              cannot be changed while the database is being released; to change it, wait
-              until the phase is Released and use covenant reopen first. To stop a drop, set the
-              annotation abandon, which keeps everything if set before the condition DropStarted
-              is True; see docs/postgresql-change.md#undo-a-deletion
+              cannot be changed once the Tenant is deleted, until the database is re-opened;
+              to drop the data of a Released database, use covenant drop pgdb/NAME. To stop a
+              drop, set the annotation abandon, which keeps everything if set before the
+              condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
             reason: FieldValueForbidden
             rule: >-
               (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)
@@ -4185,8 +4185,9 @@ policies/database-policy.yaml: |
         reason: Forbidden
       - expression: "!oldObject.?status.?release.hasValue()"
         message: >-
-          spec.reclaimPolicy is frozen, the policy was captured when the database was released (status.release.policy);
-          to change it, wait until the phase is Released and use covenant reopen first
+          spec.reclaimPolicy cannot be changed once the Tenant is deleted, until the database is re-opened; to drop the data of
+          a Released database, use covenant drop pgdb/NAME. To stop a drop, set the annotation abandon, which keeps
+          everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
         reason: Forbidden
 policies/database-reopen-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1

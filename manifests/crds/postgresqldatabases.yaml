@@ -733,10 +733,10 @@ spec:
             oldSelf.spec.encoding))
         - fieldPath: .spec.reclaimPolicy
           message: >-
-            cannot be changed while the database is being released; to change it, wait
-            until the phase is Released and use covenant reopen first. To stop a drop, set the
-            annotation abandon, which keeps everything if set before the condition DropStarted
-            is True; see docs/postgresql-change.md#undo-a-deletion
+            cannot be changed once the Tenant is deleted, until the database is re-opened;
+            to drop the data of a Released database, use covenant drop pgdb/NAME. To stop a
+            drop, set the annotation abandon, which keeps everything if set before the
+            condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
           reason: FieldValueForbidden
           rule: >-
             (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)

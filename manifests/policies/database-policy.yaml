@@ -29,6 +29,7 @@ spec:
       reason: Forbidden
     - expression: "!oldObject.?status.?release.hasValue()"
       message: >-
-        spec.reclaimPolicy is frozen, the policy was captured when the database was released (status.release.policy);
-        to change it, wait until the phase is Released and use covenant reopen first
+        spec.reclaimPolicy cannot be changed once the Tenant is deleted, until the database is re-opened; to drop the data of
+        a Released database, use covenant drop pgdb/NAME. To stop a drop, set the annotation abandon, which keeps
+        everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
       reason: Forbidden

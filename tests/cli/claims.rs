@@ -172,8 +172,9 @@ fn releasing_database_cannot_change_its_policy_or_role() {
         results[0].2,
         [
             "error spec.loginRole: Forbidden: cannot be changed once Covenant has seen the database on its server or bound it to a Tenant",
-            "error spec.reclaimPolicy: Forbidden: cannot be changed while the database is being released; to change it, wait until \
-             the phase is Released and use covenant reopen first. To stop a drop, set the annotation abandon, which keeps everything if set before the \
+            "error spec.reclaimPolicy: Forbidden: cannot be changed once the Tenant is deleted, until the database is re-opened; \
+             to drop the data of a Released database, use covenant drop pgdb/NAME. To stop a drop, set the annotation \
+             abandon, which keeps everything if set before the \
              condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion",
         ]
     );

@@ -6,6 +6,7 @@ mod caches;
 mod deletions;
 mod duplicates;
 mod hand_back;
+mod nightly;
 mod protocol;
 
 use std::ops::Deref;

@@ -210,8 +210,10 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
         &json!({"phase": "Released", "release": {"policy": "Retain", "tenantRef": tenant_ref()}}),
     );
     let answer = refusal(&admin, "policy-1", &to_delete);
-    // Check only the field name, because the CRD's CEL rule may reject the change before the admission policy does.
-    assert!(answer.contains("spec.reclaimPolicy"), "{answer}");
+    assert_contains(
+        &answer,
+        &["spec.reclaimPolicy", "to drop the data of a Released database, use covenant drop"],
+    );
     // A patch that changes the reclaim policy and removes `tenantRef` at the same time is denied too.
     let both = json!({"spec": {"reclaimPolicy": "Delete", "tenantRef": null}});
     patch(&admin, "policy-1", &both).failure();

@@ -158,7 +158,7 @@ pub fn edits() -> Vec<Case> {
             kind,
             bound(),
             json!({"reclaimPolicy": "Delete"}),
-            &[("spec.reclaimPolicy", "Forbidden: cannot be changed while the database is being released")],
+            &[("spec.reclaimPolicy", "Forbidden: cannot be changed once the Tenant is deleted")],
         )
         .with_status(json!({"release": {"policy": "Retain", "completed": true}})),
         edit("a re-open", kind, bound(), json!({"tenantRef": null}), &[])
