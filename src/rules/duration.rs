@@ -28,7 +28,9 @@ pub(super) fn validate(
     }
     let refuse = |detail: &str| Finding::invalid(rule, field(), Shown::text(text), detail);
     findings.push(match duration::parse(text).map(duration::GoDuration::nanoseconds) {
-        Err(error) => refuse("must be a Go duration (e.g. '720h')").found(error),
+        Err(error) => {
+            refuse(&format!("must be a Go duration (e.g. '{}h')", example_hours(text))).found(error)
+        }
         Ok(..=0) if zero == Zero::Refused => refuse("must be greater than 0"),
         Ok(..0) => refuse("must be greater than or equal to 0"),
         Ok(nanoseconds) if nanoseconds > limits::MAX_AGE_NANOSECONDS => {
@@ -36,4 +38,12 @@ pub(super) fn validate(
         }
         Ok(_) => return,
     });
+}
+
+/// The hours to show as an example. Go has no unit for days, so a number of days is converted if the result is allowed.
+fn example_hours(text: &str) -> u32 {
+    match text.strip_suffix('d').and_then(|days| days.parse::<u32>().ok()) {
+        Some(days @ 1..=3650) => days * 24,
+        _ => 720,
+    }
 }

@@ -52,7 +52,10 @@ mod tests {
         for (rotation, expected) in [
             (json!({}), None),
             (json!({"every": "1h", "minOverlap": "0s", "maxOverlap": "0"}), None),
-            (json!({"every": "30d"}), Some("must be a Go duration")),
+            (json!({"every": "90d"}), Some("must be a Go duration (e.g. '2160h')")),
+            (json!({"every": "3650d"}), Some("(e.g. '87600h')")),
+            (json!({"every": "3651d"}), Some("(e.g. '720h')")),
+            (json!({"every": "0d"}), Some("(e.g. '720h')")),
             (json!({"every": "0 3 * * *"}), Some("must be a Go duration")),
             (json!({"every": "0s"}), Some("greater than 0")),
             (json!({"every": "59m"}), Some("equal to 1h")),

@@ -17,5 +17,5 @@ expect:
   faults:
   - rule: contract/max-age
     field: spec.rotation.maxAge
-    message: 'Invalid value: "7d": must be a Go duration (e.g. ''720h''): time: unknown unit "d" in duration "7d"'
+    message: 'Invalid value: "7d": must be a Go duration (e.g. ''168h''): time: unknown unit "d" in duration "7d"'
   conditions: InvalidSpec
