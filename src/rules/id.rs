@@ -125,7 +125,7 @@ rules! {
     DatabaseDuplicate = "database/duplicate", [Webhook, Controller], "No other Database or Tenant uses the same database or role name on the same Instance.";
     DatabaseDuplicateCredential = "database/duplicate-credential", [Webhook], "No two Databases have the same credentialRef.";
     DatabaseInstanceExists = "database/instance-exists", [Webhook, Controller], "The Instance of a Database exists.";
-    DatabaseDeletion = "database/deletion", [Webhook, Controller], "A Database cannot be deleted while a Tenant uses it.";
+    DatabaseDeletion = "database/deletion", [Webhook, Controller], "A Database cannot be deleted while a Tenant uses it. A deletion that leaves the data on the server gets a warning.";
 
     InstanceOwnDatabase = "instance/own-database", [Webhook], "No Tenant or Database may use the database in the Instance's endpoint.database, which Covenant itself connects to.";
     InstanceDeletion = "instance/deletion", [Webhook, Controller], "An Instance cannot be deleted while a Database or an unbound Tenant refers to it.";

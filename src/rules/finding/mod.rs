@@ -302,8 +302,8 @@ impl Finding {
 
     /// The start of the message: the error type and the value, such as `Invalid value: "x"`.
     fn opening(&self) -> String {
-        // This rule tells the consequence of a valid value. An error type would read as a refusal.
-        if self.rule == RuleId::DatabasePolicyDelete {
+        // These rules tell the consequence of a valid request. An error type would read as a refusal.
+        if matches!(self.rule, RuleId::DatabasePolicyDelete | RuleId::DatabaseDeletion) {
             return String::new();
         }
         let words = self.fault.words();

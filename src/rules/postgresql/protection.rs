@@ -1,11 +1,20 @@
 //! Denies the deletion of a Database or Instance that is in use. Finalizers provide the real protection. This check gives
 //! the user an error before the object is marked for deletion, which cannot be undone.
+//!
+//! Also warns if deleting a Database leaves its data on the server.
 
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::stored;
-use crate::api::Kind;
 use crate::api::phases::TenantPhase;
+use crate::api::postgresql_database::deletion::Effect;
+use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
+use crate::api::postgresql_database::{FormerPassword, PostgreSQLDatabaseStatus};
+use crate::api::{Kind, Message, names, raw};
+use crate::go::quote::quote;
+use crate::rules::field::FieldPath;
+use crate::rules::finding::{Finding, Shown};
 use crate::rules::id::RuleId;
 use crate::rules::text::counted;
 use crate::rules::world::{Key, World};
@@ -16,7 +25,7 @@ const MAX_NAMES_SHOWN: usize = 3;
 /// The field selector that lists the Tenants bound to a Database.
 const RECORD: &str = "status.databaseRef.uid";
 
-/// Precedes each advice to delete something else first.
+/// Precedes the advice to delete something else first, if the policy is not known.
 const CHECK_POLICY: &str = "Check reclaimPolicy first: Retain keeps the data, and Delete drops it";
 
 /// The reason why a deletion is denied.
@@ -67,10 +76,70 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
     Some(Refusal {
         rule: RuleId::DatabaseDeletion,
         message: format!(
-            "PostgreSQLDatabase {:?} is bound and in use. {CHECK_POLICY}. Then delete {whom}, and this Database if it remains",
-            stored::name(object)
+            "PostgreSQLDatabase {:?} is bound and in use. {} {whom}, and then this Database if it remains",
+            stored::name(object),
+            policy_advice(object)
         ),
     })
+}
+
+/// Says what deleting the Tenant of `database` does to the data. Ends with the verb that asks for that deletion.
+fn policy_advice(database: &Value) -> String {
+    let drops = match EffectiveDatabase::of_object(database).reclaim_policy {
+        ReclaimPolicy::Retain => {
+            return "Its reclaimPolicy is Retain, which keeps the data. First delete".to_owned();
+        }
+        ReclaimPolicy::Unknown(_) => return format!("{CHECK_POLICY}. Next, delete"),
+        ReclaimPolicy::Delete if Effect::of_object(database) == Some(Effect::Drops) => "drops",
+        // The Database is abandoned, or has no data yet. Either can change before the Tenant is deleted.
+        ReclaimPolicy::Delete => "can drop",
+    };
+    format!(
+        "Its reclaimPolicy is Delete, so deleting its Tenant {drops} the data for good. To keep the data, set Retain first. \
+         To go ahead, delete"
+    )
+}
+
+/// Warns that deleting the stored Database `object` leaves its database on the server. Returns `None` if the data is dropped,
+/// or if Covenant knows that there is none.
+pub(crate) fn kept_data_warning(object: &Value) -> Option<Finding> {
+    // The drop of a Database that is being deleted may have started.
+    if stored::is_deleting(object) || Effect::of_object(object)? == Effect::Drops {
+        return None;
+    }
+    let status = match stored::status(object) {
+        Some(status) => PostgreSQLDatabaseStatus::deserialize(status).ok()?,
+        None => PostgreSQLDatabaseStatus::default(),
+    };
+    let database = EffectiveDatabase::of_object(object);
+    let is_import = database.source == Some(Source::Import);
+    // This annotation survives a restore that erases the status.
+    let has_stored_password =
+        raw::text(object.pointer("/metadata/annotations"), names::CREDENTIAL_UID_ANNOTATION).is_some();
+    if status.was_released_unprovisioned() && !is_import && !has_stored_password {
+        return None;
+    }
+    let password = if is_revoked(object, &status) { "" } else { ", and its password may still work" };
+    let summary =
+        format!("deleting this object does not drop the database {}{password}", quote(database.database?));
+    // The object is about to be gone, so no command that takes its name would help. An import has no marked role to take over.
+    let remedy = if is_import {
+        "to use or drop it later, import it again"
+    } else {
+        "to use or drop it later, see covenant explain former-uid"
+    };
+    let detail = Message { summary: summary.into(), remedy: remedy.into() };
+    let field = FieldPath::dotted("spec.database");
+    Some(Finding::invalid(RuleId::DatabaseDeletion, field, Shown::omitted(), detail).as_warning())
+}
+
+/// Whether a revocation is recorded since the last Tenant left. The record remains when another Tenant gets the new password.
+fn is_revoked(database: &Value, status: &PostgreSQLDatabaseStatus) -> bool {
+    let is_unused = match stored::tenant_uid(database) {
+        "" => status.tenant_ref.is_none() || status.release.is_some(),
+        uid => status.release_of(uid).is_some(),
+    };
+    is_unused && status.former_password.as_deref() == Some(FormerPassword::Revoked.as_str())
 }
 
 fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {

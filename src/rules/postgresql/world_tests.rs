@@ -1,6 +1,7 @@
 //! Tests the PostgreSQL rules that compare an object with other objects or with its stored version.
 
 mod bindings;
+mod deletions;
 
 use std::cell::Cell;
 

@@ -1,5 +1,6 @@
 //! Tests that the webhook rejects deleting a Database or Instance that is in use. The object then does not even start
-//! terminating. All other deletions are allowed. While the webhook is down, every deletion is allowed.
+//! terminating. All other deletions are allowed, with a warning if they leave data behind. While the webhook is down, every
+//! deletion is allowed.
 
 use covenant::controlplane::Signal;
 use harness::environment::Command;
@@ -47,8 +48,8 @@ const CHECK_POLICY: &str = "Check reclaimPolicy first: Retain keeps the data, an
 
 fn bound_text(database: &str) -> String {
     denied(&format!(
-        "PostgreSQLDatabase \"{database}\" is bound and in use. {CHECK_POLICY}. Then delete the PostgreSQLTenant that \
-         spec.tenantRef names, and this Database if it remains"
+        "PostgreSQLDatabase \"{database}\" is bound and in use. Its reclaimPolicy is Retain, which keeps the data. First \
+         delete the PostgreSQLTenant that spec.tenantRef names, and then this Database if it remains"
     ))
 }
 
@@ -109,7 +110,9 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
     covenant.create(&instance("main")).success();
     covenant.create(&instance("unused")).success();
     let uid = covenant.created(&held(database("legacy", "main", "old", "owner")));
-    covenant.create(&database("free", "main", "free", "free")).success();
+    let longest = "d".repeat(63);
+    let free = database("free", "main", &longest, "free");
+    covenant.create(&free).success();
     let user = existing(&shop, "legacy", "legacy");
     covenant.create(&user).success();
     covenant.create(&dynamic(&shop, "waiting", "main")).success();
@@ -135,7 +138,22 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
                 PostgreSQLTenant without a database yet. Check reclaimPolicy first: Retain keeps the data, and \
                 Delete drops it. Then delete them";
     assert_eq!(printed, denied(text));
-    covenant.delete(&["postgresqldatabase", "free"]).success();
+    covenant.set_status(&free, &json!({"attempt": {}}));
+    let set_policy =
+        |policy| covenant.patch(&free, &json!({"spec": {"reclaimPolicy": policy}}), &[]).success();
+    set_policy("Delete");
+    let dropped = covenant.delete(&["postgresqldatabase", "free", "--dry-run=server"]);
+    assert!(dropped.is_success() && dropped.stderr.is_empty(), "{dropped:?}");
+    set_policy("Retain");
+    let kept = covenant.delete(&["postgresqldatabase", "free"]);
+    let warning = format!(
+        "Warning: spec.database: deleting this object does not drop the database \"{longest}\", and its password may still \
+         work; to use or drop it later, see covenant explain former-uid\n"
+    );
+    assert!(kept.is_success() && kept.stderr == warning, "{kept:?}");
+    wait_until("the warning is logged with its rule", || {
+        covenant.logged_reviews("free").iter().any(|review| review["rules"] == "database/deletion")
+    });
     covenant.delete(&["postgresqlinstance", "unused"]).success();
     covenant.delete(&["postgresqltenant", "legacy", "waiting", "-n", &shop, "--dry-run=server"]).success();
 
