@@ -3,6 +3,7 @@
 //! A term, called a *word* in the code, is for example a condition's reason or a rule identifier. Terms are described by
 //! their doc comments, and fields by the CRD schemas.
 
+mod cases;
 mod field;
 mod glossary;
 mod reference;
@@ -39,6 +40,7 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let names = reference::names()
         .filter(|(name, ..)| is_meant(name) || name.rsplit('/').next().is_some_and(is_meant));
     texts.extend(names.map(|(name, category, meaning)| entry(name, category, &meaning)));
+    texts.extend(cases::text(topic, Style::of_output().width));
     texts.extend(field::named(topic));
     if texts.is_empty() {
         return field::with_value(topic).ok_or_else(|| unknown(topic, &known));

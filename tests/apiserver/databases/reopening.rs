@@ -79,8 +79,9 @@ fn the_advice_on_an_existing_role_leads_to_no_second_conflict() {
     world.sql("postgres", "CREATE ROLE shop LOGIN");
     let mut spec = new_database();
     world.lab.create(TENANT, "shop", &spec);
-    world.until_message(TENANT, "shop", "a resource administrator must delete this PostgreSQLDatabase");
+    world.until_message(TENANT, "shop", "see covenant explain Conflict");
 
+    // That explanation says to delete the Database in order to reuse one of its names.
     let database = world.release("shop");
     world.lab.delete(DATABASE, &database);
     spec["provision"]["loginRole"] = "shop_app".into();

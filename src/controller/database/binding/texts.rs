@@ -107,19 +107,15 @@ pub(super) fn superseded(unused: &str) -> String {
     )
 }
 
-/// The message for a Tenant that cannot be bound to the Database that it asks for. It is the same for every cause.
+/// The message for a Tenant that cannot be bound to the Database that it asks for. It is the same for every cause. One cause
+/// is a pending drop, so a team with the right name must not wait.
 pub(super) fn not_bindable(name: &str) -> String {
-    Conflict {
-        target: &database(name),
-        step: "bind",
-        sure: "it does not exist, is not verified, is not free, or its Instance is not Ready",
-        unsure: "which applies, because tenants are not shown the cause",
-        check: &format!(
-            "{IF_DELETED} Check that spec.databaseRef has the name of the Kubernetes object, not the database's name in \
-             PostgreSQL, or ask the platform team. The tenant is bound automatically as soon as that is possible"
-        ),
-    }
-    .text()
+    format!(
+        "Covenant cannot bind {}: it does not exist, or is not available. Check spec.databaseRef.name, which names the \
+         Kubernetes object, not the database in PostgreSQL. If the name is right, tell the platform team at once. For the \
+         possible causes, see covenant explain NotAvailable.",
+        database(name)
+    )
 }
 
 pub(super) fn instance_not_found(name: &str) -> String {

@@ -314,10 +314,8 @@ fn renamed_error(wanted: &str, found: &str) -> Blocker {
 
 fn lost_error(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
-        "the {what} {name:?} that was made for this PostgreSQLDatabase is not there any more: it was dropped, or the \
-         server was restored from an older backup. Covenant never puts an empty database in its place. Ask an \
+        "the {what} {name:?} is gone: it was dropped, or the server was restored from an older backup. Ask an \
          administrator of the PostgreSQL server to restore it under the same name and owner, from a backup or a dump. To \
-         start empty instead, which drops what is left, ask a resource administrator to set spec.reclaimPolicy of the \
-         PostgreSQLDatabase to Delete. Then delete the PostgreSQLTenant, and create it again"
+         start empty instead, which drops what is left, see covenant explain DatabaseLost"
     ))
 }

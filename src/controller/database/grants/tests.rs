@@ -204,6 +204,17 @@ fn each_situation_has_its_step_and_its_status() {
     }
 }
 
+#[test]
+fn a_grant_to_a_missing_tenant_has_a_short_message() {
+    let mut case = Case::active();
+    OUT(&mut case);
+    NO_GUEST(&mut case);
+    let (_, report) = case.decide();
+    let message = entries(&case.owner, &case.list(), Some(&report)).pop().unwrap().message;
+    assert!(message.contains("are prepared") && message.len() <= 310, "{message}");
+    assert!(message.ends_with("covenant explain NoConsent."), "{message}");
+}
+
 /// A session of the former team outlives a rotation, and can set the old password again.
 #[test]
 fn a_reopened_guest_is_admitted_after_a_revocation_but_not_after_a_rotation() {

@@ -14,8 +14,8 @@ use crate::rules::text::first_of;
 pub(super) const fn default_message(reason: GrantReason) -> &'static str {
     match reason {
         GrantReason::NoConsent => {
-            "The Tenant named in the grant does not exist, or its spec.delivery.database does not name this database. If \
-             it is in another namespace, set tenantRef.namespace in the grant."
+            "The Tenant named in the grant does not exist, or its spec.delivery.database does not name this database. \
+             Check the name and namespace in tenantRef, then ask that team to set the field."
         }
         GrantReason::GuestNotReady => {
             "The Tenant named in the grant has no role of its own on the server yet. Its Ready condition says why."
@@ -51,8 +51,7 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
 /// The message for a guest that has not named this database yet, once the group roles have their privileges.
 pub(super) fn no_consent_when_prepared(ownership: &Ownership) -> Obstacle {
     let message = format!(
-        "{} The group roles {} and {} are prepared, and that Tenant will get its access through one of them. To keep a \
-         table private, revoke their privileges on it before that Tenant sets spec.delivery.database.",
+        "{} The roles {} and {} are prepared; to withhold a table first, see covenant explain NoConsent.",
         default_message(GrantReason::NoConsent),
         identifier(&ownership.readers.name),
         identifier(&ownership.writers.name)

@@ -5,12 +5,19 @@ use crate::api::names::FORMER_UID_ANNOTATION;
 use crate::controller::database::server::{CatalogDatabase, marker};
 use crate::format::shell;
 use crate::format::sql::{identifier, literal};
+use crate::rules::text;
 
-/// Both names become immutable once the controller starts to bind a Tenant.
-const OTHER_NAMES: &str = "recreate the PostgreSQLTenant with other names to start empty";
+/// The advice for a role or database that Covenant did not create.
+const TAKE_OVER: &str = "Find out who uses it. If it is yours, take the database over, which keeps its data and allows \
+    rotation; see docs/postgresql-takeover.md. Otherwise, see covenant explain Conflict";
 /// Deleting the Tenant only releases its Database, which goes on reserving both names.
 const NAMES_STAY: &str = "To reuse or import the old database name or role name, a resource administrator must delete \
     this PostgreSQLDatabase";
+
+/// Shortens the name of a former or present owner, so that even the longest names leave room for the command after them.
+pub(crate) fn short_name(name: &str) -> String {
+    text::cut(name.to_owned(), 90)
+}
 
 impl Ownership {
     /// Builds the message for a `role` on the server that the PostgreSQLDatabase `claimant` wants, but cannot show to be its
@@ -45,24 +52,28 @@ impl Ownership {
                 missing_comment("was created again, without Covenant's ownership comment")
             }
             // Nobody has asked Covenant to take over the roles of `uid`.
-            UndecidedReason::NotRequested { uid, oids } => {
-                other_uid(uid, &format!("not this one; {}", oids.text()))
+            UndecidedReason::NotRequested { uid, oids: Comparison::NotRecorded } => {
+                other_uid(uid, ", such as a deleted one")
             }
+            UndecidedReason::NotRequested { uid, oids } => other_uid(uid, &format!("; {}", oids.text())),
             // The credential of `uid` was stored for a PostgreSQLDatabase with a different name.
             UndecidedReason::StoredForAnother { uid, name } => {
-                other_uid(uid, &format!("which was named {name}"))
+                other_uid(uid, &format!(", which was named {}", short_name(name)))
             }
             // Do not name the other Tenant, because the claimant's Tenant shows this message to its own team.
             UndecidedReason::ChangedHands { uid, .. } => match claimant.tenant_name() {
-                Some(own) => other_uid(uid, &format!("last used by another PostgreSQLTenant, not {own}")),
-                None => other_uid(uid, "which a PostgreSQLTenant has used"),
+                Some(own) => other_uid(
+                    uid,
+                    &format!(", and last used by another PostgreSQLTenant, not {}", short_name(&own)),
+                ),
+                None => other_uid(uid, ", which a PostgreSQLTenant has used"),
             },
             // The claimant was restored from a backup, and nothing proves that `uid` was its earlier UID.
             UndecidedReason::Unproven { uid, oids } => {
                 // With matching OIDs, the proof can only have failed at the password.
                 let refusal =
                     if *oids == Comparison::Same { ", but the backup's password fails" } else { "" };
-                other_uid(uid, &format!("which is not in the backup; {}{refusal}", oids.text()))
+                other_uid(uid, &format!(", which is not in the backup; {}{refusal}", oids.text()))
             }
         })
     }
@@ -78,24 +89,13 @@ impl Ownership {
     }
 
     /// Builds the message for a role whose comment holds the `uid` of a PostgreSQLDatabase other than `claimant`, with the
-    /// command that takes the role over. `finding` says what is known about that other PostgreSQLDatabase.
+    /// command that takes the role over. `finding` continues the sentence about that other PostgreSQLDatabase.
     fn other_uid_message(&self, role: &Role, uid: &str, finding: &str, claimant: &Claimant<'_>) -> String {
-        let name = identifier(&role.name);
-        // The alternatives suit only a claimant that has never had a database. They come after the command, because a long
-        // message may be truncated.
-        let otherwise = if claimant.has_existed() {
-            String::new()
-        } else {
-            format!(
-                ". After a restore, you can instead restore the former PostgreSQLDatabase and hand it back. If the data \
-                 is not yours, {OTHER_NAMES}. {NAMES_STAY}"
-            )
-        };
         format!(
-            "the comment on the role {name} names the PostgreSQLDatabase with UID {uid}, {finding}. Another team or \
-             cluster may use the role: check whose data the database has.{} If the data belongs here, ask a resource \
-             administrator to take over the roles (RBAC verb reopen): kubectl annotate --overwrite pgdb {} \
-             {FORMER_UID_ANNOTATION}={}{otherwise}",
+            "the role {} was made for another PostgreSQLDatabase{finding}. Check whose data it has: another team or \
+             cluster may use it. If the data is not yours, see covenant explain Conflict. If it is, ask a resource \
+             administrator to take it over; {}: kubectl annotate --overwrite pgdb {} {FORMER_UID_ANNOTATION}={}",
+            identifier(&role.name),
             self.password_warning(claimant),
             claimant.name,
             shell::quote(uid),
@@ -106,9 +106,9 @@ impl Ownership {
     /// any team to bind and has a twin (second login role).
     const fn password_warning(&self, claimant: &Claimant<'_>) -> &'static str {
         if claimant.is_free && self.twin.is_disputed() {
-            " A take-over revokes both old passwords and sets a new one, as any team may bind it next."
+            "that revokes both old passwords and sets a new one, as any team may bind it next"
         } else {
-            " After a take-over, the former team's password stays valid until it is revoked."
+            "the former team's password stays valid until it is revoked"
         }
     }
 
@@ -125,9 +125,8 @@ impl Ownership {
     /// The message for a database that has the wanted name and another owner.
     pub(crate) fn foreign_database(&self, found: &CatalogDatabase) -> String {
         format!(
-            "cannot create the database: a database {} exists on the server, belongs to the role {}, and was not made \
-             for this PostgreSQLDatabase. Find out who uses it. Then either {OTHER_NAMES}, or import that database. \
-             {NAMES_STAY}",
+            "the database {} exists already, belongs to the role {}, and was not made for this PostgreSQLDatabase. \
+             {TAKE_OVER}",
             identifier(&self.database.name),
             identifier(&found.owner)
         )
@@ -137,11 +136,7 @@ impl Ownership {
 /// Builds the message for a role that has the wanted name, but was not created for this PostgreSQLDatabase.
 fn foreign_role_message(role: &Role) -> String {
     let name = identifier(&role.name);
-    format!(
-        "cannot create the role: a role {name} exists on the server and was not made for this \
-         PostgreSQLDatabase. First find out who uses that role. Then either {OTHER_NAMES}, or import or take \
-         over the database. {NAMES_STAY}"
-    )
+    format!("the role {name} exists already, and was not made for this PostgreSQLDatabase. {TAKE_OVER}")
 }
 
 /// Builds the message for a role that the PostgreSQLDatabase `claimant` wants, but that belongs to the one named `other`.

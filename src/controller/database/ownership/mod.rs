@@ -30,6 +30,7 @@ pub(crate) use attribution::{Attribution, Comparison, Entry, Ownership, Role, Un
 pub(crate) use decide::decide;
 pub(crate) use evidence::{Claimant, Evidence, FormerCredential, Inquiry, Predecessor};
 pub use messages::reassigned;
+pub(crate) use messages::short_name;
 pub use queries::server_notes;
 pub(crate) use queries::{
     database_of_guest, is_same_database, is_unchanged, marked_uids, markers, markers_of,

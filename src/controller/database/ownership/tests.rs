@@ -1,6 +1,7 @@
 //! The attribution for every combination of evidence.
 
 mod identities;
+mod messages;
 
 use super::*;
 use crate::api::postgresql_database::ServerIdentity;
@@ -307,5 +308,5 @@ fn names_and_comments_stay_text_in_the_advice() {
         r#"COMMENT ON ROLE "a""\b" IS 'covenant:own'; COMMENT ON ROLE "_a""\b" IS 'covenant:own';"#
     );
     let odd = settle(orders(), &catalog("$(id) x"), &[predecessor("$(id) x", false, "none")], false);
-    assert!(odd.conflict(&odd.owner, &orders()).unwrap().contains("/former-uid='$(id) x'. "));
+    assert!(odd.conflict(&odd.owner, &orders()).unwrap().ends_with("/former-uid='$(id) x'"));
 }

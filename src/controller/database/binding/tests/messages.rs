@@ -7,13 +7,15 @@ use std::fmt::Write as _;
 
 use super::build::*;
 use super::world::{DatabaseWorld, TenantWorld, held, plan_database, plan_instance, plan_tenant, world};
-use crate::api::conditions::{ConditionStatus, DatabaseReason, InstanceReason, TenantReason};
+use crate::api::conditions::{
+    ConditionStatus, DatabaseReason, InstanceReason, MAX_MESSAGE_BYTES, TenantReason,
+};
 use crate::api::names;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::database::binding::{
-    Crds, Delivery, Graph, InstanceObservation, Observation, Operation, Step, Verification,
+    Crds, Delivery, Graph, InstanceObservation, Observation, Operation, Step, Verification, texts,
 };
 use crate::controller::database::objects::{Database, Tenant};
 
@@ -189,6 +191,16 @@ fn a_waiting_revocation_points_to_the_database_only_for_a_cause() {
         let text = message(&step);
         assert!(text.contains("the revocation is not done"), "{text}");
         assert_eq!(text.contains("PostgreSQLDatabase says why"), points, "{text}");
+    }
+}
+
+#[test]
+fn a_database_that_never_became_ready_is_freed_by_one_command() {
+    let usual = format!("tenant-{}", "u".repeat(36));
+    for (name, limit) in [(usual, 300), ("n".repeat(253), MAX_MESSAGE_BYTES / 2)] {
+        let message = texts::left_by_former_tenant(&name);
+        let advice = message.strip_suffix(&format!(": kubectl delete pgdb {name}")).unwrap();
+        assert!(advice.ends_with("drops nothing on the server") && advice.len() <= limit, "{message}");
     }
 }
 

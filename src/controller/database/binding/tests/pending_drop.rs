@@ -244,7 +244,7 @@ fn another_team_reads_the_same_in_every_state() {
         "sales".clone_into(&mut stranger.metadata.namespace);
         let read = |database: &Database| message(&tenant_plan(&stranger, database, &context));
         let first = read(&dropping);
-        assert!(first.contains("need its data, tell the platform team at once."), "{first}");
+        assert!(first.contains(", tell the platform team at once."), "{first}");
         assert_eq!(read(&kept), first);
         assert_eq!(read(&bound(ReclaimPolicy::Delete)), first);
     }

@@ -235,9 +235,11 @@ fn delivery_is_withdrawn_before_the_release() {
 fn unbindable_database_has_one_message_for_every_cause() {
     let text = |world: &TenantWorld| message(&plan_tenant(world, now()));
     let missing = text(&alone(tenant_for_legacy()));
-    assert!(missing.starts_with(
-        "Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, is not verified, is not free, or its Instance is not Ready"
-    ));
+    assert!(
+        missing
+            .starts_with("Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, or is not")
+    );
+    assert!(missing.ends_with("covenant explain NotAvailable.") && missing.len() <= 300, "{missing}");
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with(
         "covenant hand-back pgdb/legacy. To start empty instead, see docs/postgresql-change.md#start-empty."

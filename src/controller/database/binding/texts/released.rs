@@ -83,14 +83,11 @@ pub(crate) fn kept_with_other_settings(name: &str) -> String {
 }
 
 pub(crate) fn left_by_former_tenant(name: &str) -> String {
-    kept(
-        name,
-        ". It never became ready, but still reserves the database and role names",
-        "whether anyone still needs them",
-        &format!(
-            "Ask a resource administrator to check that and, if nobody does, to free the names, which drops nothing on the \
-             server: kubectl delete pgdb {name}"
-        ),
+    format!(
+        "A former tenant of this name left {}, which never became ready but still reserves the database and role names. \
+         If nobody else needs it, ask a resource administrator to delete it, which drops nothing on the server: kubectl \
+         delete pgdb {name}",
+        database(name)
     )
 }
 

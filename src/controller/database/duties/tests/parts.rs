@@ -125,6 +125,9 @@ fn verified_database_is_never_recreated() {
     }
     let elsewhere = Catalog { server: "s2".to_owned(), ..Catalog::default() };
     assert!(matches!(next(stored, &elsewhere), Err(Blocker::Lost(_))));
+    let Err(Blocker::Lost(message)) = next(stored, &Catalog { database: None, ..whole() }) else { panic!() };
+    assert!(message.starts_with("the database \"shop\" is gone") && message.len() <= 300, "{message}");
+    assert!(message.ends_with("which drops what is left, see covenant explain DatabaseLost"), "{message}");
 }
 
 #[test]
