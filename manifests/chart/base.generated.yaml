@@ -2138,8 +2138,9 @@ crds/secretcontracts.yaml: |
                         Whether a value that is almost certainly a mistake makes KeysValid False, which
                         also blocks restarts. Omitted: false, and such values only cause a note.
                         Covenant detects these mistakes: SOPS ciphertext; a placeholder such as `${NAME}` or
-                        `CHANGE_ME`; a single line that ends in a line break; a URL whose password is not
-                        percent-encoded; an expired or mismatched certificate in a TLS Secret. It checks
+                        `CHANGE_ME`; the error of a Go template; a single line that ends in a line break; a
+                        URL whose password is not percent-encoded; a `tls.crt` and `tls.key` that are
+                        swapped, cut off or mismatched; an expired certificate in a TLS Secret. It checks
                         the keys in `requiredKeys`, or all keys if that list is empty.
                       type: boolean
                     requireRotationPolicy:

@@ -38,12 +38,14 @@ fn certificate(year: i32) -> (String, String) {
 }
 
 #[test]
-fn final_line_break_matters_only_in_a_variable() {
-    let cache = || secret("cache", json!({"password": "CANARY\n", "user": "app"}));
-    assert_eq!(found(&[], &[cache(), web(taking("cache", &["password"]))]), WARNING);
-    assert_eq!(found(&[], &[cache(), taking_whole("cache")]), WARNING);
-    assert_eq!(found(&[], &[cache(), web(taking("cache", &["user"]))]), "");
-    assert_eq!(found(&[], &[cache(), mounting_whole("cache")]), "");
+fn a_final_line_break_quotes_and_spaces_matter_only_in_a_variable() {
+    for password in ["CANARY\n", "\"CANARY\"", "'https://CANARY'", "CANARY "] {
+        let cache = || secret("cache", json!({"password": password, "user": "app"}));
+        assert_eq!(found(&[], &[cache(), web(taking("cache", &["password"]))]), WARNING);
+        assert_eq!(found(&[], &[cache(), taking_whole("cache")]), WARNING);
+        assert_eq!(found(&[], &[cache(), web(taking("cache", &["user"]))]), "");
+        assert_eq!(found(&[], &[cache(), mounting_whole("cache")]), "");
+    }
 }
 
 #[test]
@@ -62,6 +64,8 @@ fn placeholders_and_double_encoding_are_warnings() {
     for (key, value, expected) in [
         ("password", "CHANGE_ME".to_owned(), WARNING),
         ("password", "${PASSWORD}".to_owned(), WARNING),
+        ("header", "CANARY <no value>".to_owned(), WARNING),
+        ("url", "postgresql://app:CANARY@db:%!s(float64=5432)/app".to_owned(), WARNING),
         ("url", twice("postgresql://app:CANARY@db/app"), WARNING),
         ("account.json", twice(r#"{"key": "CANARY"}"#), WARNING),
         ("tls.crt", twice(&certificate(4000).0), WARNING),
@@ -85,6 +89,10 @@ fn broken_expired_and_mismatched_certificates_are_warnings() {
         (json!({"ca.crt": format!("{expired}{valid}")}), None),
         (json!({"tls.crt": expired, "tls.key": old_key}), Some("has expired")),
         (json!({"tls.crt": valid, "tls.key": old_key}), Some("does not belong")),
+        (json!({"tls.crt": format!("{expired}{valid}"), "tls.key": key}), None),
+        (json!({"tls.crt": key, "tls.key": ""}), Some("but no certificate")),
+        (json!({"tls.crt": valid, "tls.key": valid}), Some("but no private key")),
+        (json!({"tls.crt": valid, "tls.key": key.split_at(93).0}), Some("is cut off")),
         (json!({"ca.crt": truncated}), Some("cannot be parsed")),
         (json!({"tls.crt": valid.replace('\n', " ")}), Some("cannot be parsed")),
     ] {
@@ -136,6 +144,39 @@ fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() 
 
     let run = scan(&["--contracts"], &[objects[0].clone(), web(taking("cache", &["user"]))]);
     assert!(run.out.contains("requirePlausibleValues: true") && run.err.is_empty(), "{}", run.err);
+}
+
+#[test]
+fn a_generated_contract_keeps_the_form_of_urls_and_json_objects() {
+    let url = json!({"pattern": "^[A-Za-z][A-Za-z0-9+.:-]*://"});
+    let object = json!({"format": "JSON"});
+    let pem = certificate(4000).0;
+    for (value, mut rule, has_policy) in [
+        ("postgresql://app:a^b@CANARY/app", url.clone(), true),
+        ("jdbc:postgresql://CANARY/app", url.clone(), true),
+        ("https://CANARY\n", url, false),
+        (r#"{"a": "CANARY"}"#, object.clone(), true),
+        ("{\"a\": \"CANARY\"}\n", object.clone(), true),
+        (r#"{"CANARY": "<no value>"}"#, object, false),
+        ("\"https://CANARY\"", json!({}), true),
+        ("https://CANARY\nhttps://CANARY\n", json!({}), true),
+        ("{CANARY}", json!({}), true),
+        (r#"["CANARY"]"#, json!({}), true),
+        ("12345678", json!({}), true),
+        (&pem, json!({}), true),
+    ] {
+        let objects = |value: &str| [secret("app", json!({"a": value})), taking_whole("app")];
+        let written = scan(&["--contracts"], &objects(value)).out;
+        let spec = &yaml::documents(&written).next().unwrap().root.ok().unwrap().value["spec"];
+        let has_form = rule != json!({});
+        rule["name"] = json!("a");
+        assert_eq!(spec["requiredKeys"], json!([rule]), "{value}");
+        assert_eq!(spec["policy"]["requirePlausibleValues"] == true, has_policy, "{value}");
+
+        let checked = |value: &str| check_input(&["-q", "-"], &(text(&objects(value)) + &written));
+        assert!(checked(value).out.contains("1 Ready"), "{value}");
+        assert_eq!(checked("Error: permission denied").code, i32::from(has_form), "{value}");
+    }
 }
 
 #[test]

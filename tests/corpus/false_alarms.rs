@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use covenant::api::conditions::{ConditionStatus, ContractCondition};
 use covenant::api::secret_contract::EffectiveContract;
 use covenant::rules::facts::{ContractFacts, Lookup, SecretBytes, SecretFacts};
 use covenant::rules::secret_contract::state::{Report, Settings};
@@ -16,8 +17,10 @@ use serde_json::json;
 /// The number of samples for each of passwords, tokens, scripts and certificates.
 const EACH: usize = 2_500;
 
-fn assert_no_note(type_: &str, data: &[(&str, &str)]) {
-    let bytes = |(key, text): &(&str, &str)| ((*key).to_owned(), SecretBytes::new(text.as_bytes().to_vec()));
+/// Evaluates a contract with `policy.requirePlausibleValues`.
+fn evaluate(type_: &str, data: &[(&str, impl AsRef<[u8]>)]) -> Report {
+    let bytes =
+        data.iter().map(|(key, value)| ((*key).to_owned(), SecretBytes::new(value.as_ref().to_vec())));
     let secret = SecretFacts {
         name: "web".into(),
         uid: String::new(),
@@ -27,14 +30,35 @@ fn assert_no_note(type_: &str, data: &[(&str, &str)]) {
         terminating: false,
         immutable: false,
         owner_references: Vec::new(),
-        data: data.iter().map(bytes).collect(),
+        data: bytes.collect(),
     };
-    let spec = json!({"secretRef": {"name": "web"}});
+    let spec = json!({"secretRef": {"name": "web"}, "policy": {"requirePlausibleValues": true}});
     let (contract, facts) =
         (EffectiveContract::of_spec(Some(&spec)), ContractFacts::of_secret(Lookup::Found(secret)));
-    let report =
-        Report::judge(&contract, &facts, &Settings::default(), "2026-10-10T08:30:00Z".parse().unwrap());
-    assert_eq!(report.notes, [], "{data:?}");
+    Report::judge(&contract, &facts, &Settings::default(), "2026-10-10T08:30:00Z".parse().unwrap())
+}
+
+/// Asserts that the contract is Ready, and has no note.
+pub fn assert_no_note(type_: &str, data: &[(&str, impl AsRef<[u8]>)], case: &str) {
+    let report = evaluate(type_, data);
+    let ready = report.verdict(ContractCondition::Ready).unwrap();
+    assert_eq!(ready.status, ConditionStatus::True, "{case}: {:?}", report.violations);
+    assert_eq!(report.notes, [], "{case}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn passwords_that_resemble_a_mistake_get_no_error() {
+    let passwords = prop_oneof![
+        "[ \"'][ -~]{8,40}[ \"']",
+        "\"[A-Za-z0-9]{8,40}\"",
+        "[!-~]{4,20}%!([a-z]?\\()?[!-~]{4,20}",
+    ];
+    let mut runner = TestRunner::deterministic();
+    for _ in 0..EACH {
+        let password = passwords.new_tree(&mut runner).unwrap().current();
+        assert_eq!(evaluate("Opaque", &[("value", &password)]).violations, [], "{password}");
+    }
 }
 
 #[test]
@@ -61,7 +85,8 @@ fn passwords_tokens_and_scripts_get_no_note() {
     let mut runner = TestRunner::deterministic();
     for kind in [passwords.boxed(), tokens.boxed(), scripts.boxed()] {
         for _ in 0..EACH {
-            assert_no_note("Opaque", &[("value", &kind.new_tree(&mut runner).unwrap().current())]);
+            let value = kind.new_tree(&mut runner).unwrap().current();
+            assert_no_note("Opaque", &[("value", &value)], &value);
         }
     }
 }
@@ -75,9 +100,7 @@ fn certificates_with_their_own_keys_get_no_note() {
     for algorithm in algorithms.take(EACH) {
         let key = rcgen::KeyPair::generate_for(algorithm).unwrap();
         let certificate = rcgen::CertificateParams::default().self_signed(&key).unwrap();
-        assert_no_note(
-            "kubernetes.io/tls",
-            &[("tls.crt", &certificate.pem()), ("tls.key", &key.serialize_pem())],
-        );
+        let data = [("tls.crt", certificate.pem()), ("tls.key", key.serialize_pem())];
+        assert_no_note("kubernetes.io/tls", &data, &format!("{data:?}"));
     }
 }

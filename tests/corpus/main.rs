@@ -8,5 +8,6 @@
 mod command_line;
 mod coverage;
 mod false_alarms;
+mod openssl_pairs;
 mod rules;
 mod webhook;

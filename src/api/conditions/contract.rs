@@ -209,9 +209,9 @@ closed_words! {
         PatternForbidden,
         /// A certificate in the value expires within `minValidity`, or the value has no readable certificate.
         ValidityTooShort => "renew the certificate",
-        /// The value is almost certainly a mistake: SOPS ciphertext, a placeholder, a single line that ends in a line break,
-        /// a URL whose password is not percent-encoded, or an expired or mismatched certificate. This is a violation only if
-        /// `policy.requirePlausibleValues` is true.
+        /// The value is almost certainly a mistake: SOPS ciphertext, a placeholder, the error of a Go template, a single line
+        /// that ends in a line break, a URL whose password is not percent-encoded, an expired certificate, or a certificate and
+        /// key that are swapped, cut off or mismatched. This is a violation only if `policy.requirePlausibleValues` is true.
         Implausible => "correct the value at the Secret's source",
     }
 }

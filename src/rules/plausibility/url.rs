@@ -3,6 +3,9 @@
 //! Such a URL often still parses, but means something else: `postgresql://app:1234#x@db/app` has the host `app` and the port
 //! 1234. A correct URL with a port and an `@` in its path or query looks very similar, so ambiguous cases are not reported.
 
+/// The rule of [`has_scheme`], as the `pattern` of a contract.
+pub(crate) const SCHEME_PATTERN: &str = "^[A-Za-z][A-Za-z0-9+.:-]*://";
+
 /// Whether the text is one URL whose password has `#`, `/`, `?`, `@`, a space or a stray `%`.
 pub(super) fn has_unescaped_password(text: &str) -> bool {
     let Some((scheme, rest)) = text.split_once("://") else { return false };
@@ -60,6 +63,11 @@ fn split_at_later_host(tail: &str) -> Option<(&str, &str)> {
     let (before, after) = tail.rsplit_once('@')?;
     let (host, _) = split_authority(after);
     is_host(host).then_some((before, host))
+}
+
+/// Whether the text begins like a URL, so that it matches [`SCHEME_PATTERN`].
+pub(crate) fn has_scheme(text: &str) -> bool {
+    text.split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme))
 }
 
 /// Whether the text is a URL scheme, including compound ones such as `postgresql+asyncpg` and `jdbc:postgresql`.

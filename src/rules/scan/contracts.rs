@@ -8,16 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use super::collect::form::Form;
+use super::collect::values::Suspicion;
 use super::makers::Maker;
 use super::{ObjectRef, Row, SecretName, Use, User, Way};
 use crate::api::Kind;
-use crate::api::secret_contract::effective::{Consumption, WorkloadKind};
+use crate::api::secret_contract::effective::{Consumption, Format, WorkloadKind};
 use crate::api::secret_contract::{
     EffectiveContract, ExternalSecretRef, Policy, RequiredKey, SecretContractSpec, SecretRef, WorkloadRef,
     limits,
 };
 use crate::format::{env_name, secret_key};
 use crate::rules::facts::{Container, ContractFacts, EnvSource, Lookup, WorkloadFacts};
+use crate::rules::plausibility::Implausible;
+use crate::rules::plausibility::url::SCHEME_PATTERN;
 use crate::rules::secret_contract::state::{Report, Settings};
 use crate::rules::{self, Installation};
 
@@ -187,24 +191,37 @@ fn all_keys<'a>(row: &'a Row<'_>) -> impl Iterator<Item = (&'a str, bool)> {
     row.keys.iter().flatten().map(move |key| (key.as_str(), is_certain))
 }
 
-/// The Secret's keys that would fail `policy.requirePlausibleValues`. Only the keys in `rules` and the `tls.*` keys are
-/// checked. If `rules` is empty, all keys are checked.
+/// The Secret's keys that would fail `policy.requirePlausibleValues`. Only the keys in `rules` and the `tls.*` keys of a TLS
+/// Secret are checked. If `rules` is empty, all keys are checked.
 fn implausible_keys(row: &Row<'_>, rules: &[RequiredKey]) -> Vec<String> {
-    let is_inspected = |key: &&String| {
-        rules.is_empty() || key.starts_with("tls.") || rules.iter().any(|rule| rule.name == **key)
+    let Some(content) = row.content else { return Vec::new() };
+    let has_line_break = |key: &str| {
+        let mut suspicions = content.suspicions.iter();
+        suspicions
+            .any(|(name, it)| name == key && matches!(it, Suspicion::Implausible(Implausible::LineBreak)))
     };
-    row.content.into_iter().flat_map(|content| &content.implausible).filter(is_inspected).cloned().collect()
+    let would_fail = |key: &&String| match rules.iter().find(|rule| rule.name == **key) {
+        // A format allows a final line break.
+        Some(rule) => rule.format.is_none() || !has_line_break(key),
+        None => rules.is_empty() || (key.starts_with("tls.") && content.type_ == "kubernetes.io/tls"),
+    };
+    content.implausible.iter().filter(would_fail).cloned().collect()
 }
 
-/// Builds a contract's spec without `workloadRefs`. It does not guess lengths or patterns for the keys.
+/// Builds a contract's spec without `workloadRefs`. It keeps the form of URLs and JSON objects, and guesses no other rule.
 fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     // One empty value among others is probably meant. If all are empty, the contract must not approve that.
     let content = row.content.filter(|content| content.empty != content.keys);
-    let rule = |(key, required): (&&str, &bool)| RequiredKey {
-        name: (*key).to_owned(),
-        required: if *required { None } else { Some(false) },
-        non_empty: content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
-        ..RequiredKey::default()
+    let rule = |(key, required): (&&str, &bool)| {
+        let form = content.and_then(|content| content.forms.get(*key)).copied();
+        RequiredKey {
+            name: (*key).to_owned(),
+            required: if *required { None } else { Some(false) },
+            non_empty: content.is_some_and(|content| content.empty.contains(*key)).then_some(false),
+            pattern: (form == Some(Form::Url)).then(|| SCHEME_PATTERN.to_owned()),
+            format: (form == Some(Form::JsonObject)).then(|| Format::Json.as_str().to_owned()),
+            ..RequiredKey::default()
+        }
     };
     let versions = Installation::default().external_secret_api_versions;
     let is_copy = row.makers.iter().any(|maker| maker.object.namespace != row.secret.namespace);

@@ -36,10 +36,11 @@ closed_words! {
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
         ContainerCannotStart,
-        /// A value is almost certainly a mistake. This covers placeholders, variables that end in a line break, URL
-        /// passwords that are not percent-encoded, and base64 applied twice. It also covers certificates that are malformed,
-        /// have expired or do not match their private key, and values in the cluster that SOPS has not decrypted. Further
-        /// cases are null values, variables that are not UTF-8, pull Secrets without a login, and truncated OpenSSH keys.
+        /// A value is almost certainly a mistake. This covers placeholders, errors of Go templates, variables that end in
+        /// a line break or have quotes or spaces around them, URL passwords that are not percent-encoded, and base64 applied
+        /// twice. It also covers certificates and private keys that are malformed, swapped, expired or mismatched, and
+        /// values in the cluster that SOPS has not decrypted. Further cases are null values, variables that are not UTF-8,
+        /// pull Secrets without a login, and truncated OpenSSH keys.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.

@@ -382,15 +382,22 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     app.kubectl(&format!("patch sctr/web --type=merge -p {spec}")).success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    for value in ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n"] {
+    for value in
+        ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n", "db:%!s(float64=5432)"]
+    {
         app.set_key("password", value);
         app.touch_secret(value);
         let status = app.until_pods_current("False", "RestartBlocked")["status"].take();
         assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
     }
     assert_eq!(app.generation(), 1);
+    // The upgrade notes advise this check.
+    let contracts = app.kubectl("get sctr -o yaml").success();
+    let checked = covenant(cluster().kubeconfig(), &["check", "--server", "-"], &contracts);
+    assert_contains(&unwrapped(&checked.out), &["\"password\" contains the error that a Go template prints"]);
 
-    app.set_key("password", "second");
+    // Quotes get only a note, so they block nothing.
+    app.set_key("password", "'second'");
     app.kubectl("wait deployment/web --for=jsonpath={.metadata.generation}=2 --timeout=2m").success();
     assert_eq!(get(&["cronjob", &app.namespace, "web"])["metadata"]["generation"], 1);
     controller.kill();

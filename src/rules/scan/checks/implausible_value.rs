@@ -82,8 +82,13 @@ fn confirm(
     let implausible = match suspicion {
         // A value that cannot be a variable at all has an error already.
         Suspicion::Implausible(Implausible::NotText) if row?.content?.unfit.contains_key(key) => return None,
-        // These matter only in a variable. A file may be binary, and programs that read one usually trim the line break.
-        Suspicion::Implausible(implausible @ (Implausible::LineBreak | Implausible::NotText)) => {
+        // These matter only in a variable. A file may be binary, and programs that read one often trim or parse it.
+        Suspicion::Implausible(
+            implausible @ (Implausible::LineBreak
+            | Implausible::NotText
+            | Implausible::Quoted
+            | Implausible::Padded),
+        ) => {
             let user = user_of(row?, key, &[Way::Variable])?;
             return Some((implausible, format!(", and {} takes it as a variable", user.object)));
         }

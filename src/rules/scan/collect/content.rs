@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde_json::json;
 
+use super::form::Form;
 use super::registry::Registry;
 use super::values::{self, Suspicion};
 use crate::api::secret_contract::EffectiveContract;
@@ -24,6 +25,8 @@ pub(crate) struct Content {
     pub unfit: BTreeMap<String, &'static str>,
     /// The keys that would fail `policy.requirePlausibleValues`.
     pub implausible: BTreeSet<String>,
+    /// The keys whose values have a form that a generated contract keeps.
+    pub forms: BTreeMap<String, Form>,
     /// Suspicious values that the scan may warn about, by key.
     pub suspicions: Vec<(String, Suspicion)>,
     /// The DNS names of the certificate in `tls.crt`, if there is one.
@@ -36,7 +39,7 @@ pub(crate) struct Content {
 
 impl Content {
     /// Summarizes `secret`. Pass the current time as `plausible_at` to also find the keys that would fail
-    /// `policy.requirePlausibleValues`. Only a scan that generates contracts needs those keys.
+    /// `policy.requirePlausibleValues`, and the forms of the values. Only a scan that generates contracts needs those.
     pub fn of_secret(secret: SecretFacts, plausible_at: Option<Timestamp>) -> Self {
         let entries = || secret.data.iter().map(|(key, value)| (key, value.expose()));
         Self {
@@ -55,9 +58,14 @@ impl Content {
             certificate_names: tls::dns_names(&secret),
             registries: Registry::of_secret(&secret),
             suspicions: values::inspect(&secret),
+            forms: if plausible_at.is_some() { forms(&secret) } else { BTreeMap::new() },
             implausible: plausible_at.map(|now| implausible_keys(secret, now)).unwrap_or_default(),
         }
     }
+}
+
+fn forms(secret: &SecretFacts) -> BTreeMap<String, Form> {
+    secret.data.iter().filter_map(|(key, value)| Some((key.clone(), Form::of(value.expose())?))).collect()
 }
 
 fn implausible_keys(secret: SecretFacts, now: Timestamp) -> BTreeSet<String> {

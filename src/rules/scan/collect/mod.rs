@@ -6,6 +6,7 @@ pub(super) mod content;
 pub(super) mod context;
 pub(crate) mod definitions;
 pub(super) mod environment;
+pub(super) mod form;
 pub(super) mod injection;
 pub(super) mod invalid;
 pub(super) mod links;

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::registry;
 use crate::rules::facts::SecretFacts;
-use crate::rules::plausibility::{self, Implausible, tls};
+use crate::rules::plausibility::{self, Implausible, frame, tls, wrapping};
 
 /// The annotation prefix of argocd-vault-plugin, which replaces a Secret's placeholders at deploy time.
 const VAULT_PLUGIN: &str = "avp.kubernetes.io/";
@@ -23,7 +23,9 @@ pub(crate) enum Suspicion {
 /// Inspects each value of a Secret, and returns (key, possible problem) pairs.
 pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     let is_filled_in_later = secret.annotations.keys().any(|name| name.starts_with(VAULT_PLUGIN));
-    let of_value = |key: &str, value: &[u8]| match plausibility::inspect(key, value) {
+    let inspect =
+        |key: &str, value: &[u8]| frame::defect(secret, key).or_else(|| plausibility::inspect(key, value));
+    let of_value = |key: &str, value: &[u8]| match inspect(key, value) {
         Some(Implausible::Placeholder) if is_filled_in_later => None,
         Some(Implausible::Placeholder) if value.starts_with(b"${") => Some(Suspicion::Variable),
         Some(Implausible::Encrypted) => Some(Suspicion::Implausible(Implausible::Encrypted)),
@@ -31,13 +33,17 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
             Some(Suspicion::Implausible(Implausible::EncodedTwice))
         }
         Some(implausible) => Some(Suspicion::Implausible(implausible)),
+        None if frame::has_lost_line_breaks(secret, key) => {
+            Some(Suspicion::Implausible(Implausible::OneLinePem))
+        }
         None if value.ends_with(b"\n-----END OPENSSH PRIVATE KEY-----") => {
             Some(Suspicion::Implausible(Implausible::TruncatedSshKey))
         }
         None if key != "tls.crt" && str::from_utf8(value).is_err() => {
             Some(Suspicion::Implausible(Implausible::NotText))
         }
-        None if is_filled_in_later || !is_certificate(key, value) => None,
+        None if !is_certificate(key, value) => wrapping::inspect(key, value).map(Suspicion::Implausible),
+        None if is_filled_in_later => None,
         None => Some(match tls::latest_expiry(value) {
             Some(expiry) => Suspicion::Expires(expiry),
             None => Suspicion::Implausible(Implausible::Unparsable),
@@ -50,7 +56,7 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
     } else if let Some(key) = registry::key_without_login(secret) {
         suspicions.push((key.to_owned(), Suspicion::Implausible(Implausible::NoLogin)));
     }
-    if tls::has_mismatched_key(secret) {
+    if tls::has_mismatched_key(secret) && frame::defect(secret, "tls.key").is_none() {
         suspicions.push(("tls.key".to_owned(), Suspicion::Implausible(Implausible::Mismatched)));
     }
     suspicions

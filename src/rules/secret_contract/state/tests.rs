@@ -2,6 +2,10 @@
 
 #[cfg(feature = "cluster")]
 mod expired;
+#[cfg(feature = "cluster")]
+mod fuzz_tests;
+#[cfg(feature = "cluster")]
+mod implausible;
 
 use std::collections::BTreeMap;
 

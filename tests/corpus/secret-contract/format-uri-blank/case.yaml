@@ -14,6 +14,6 @@ facts:
     stringData: {KEY: "https://example.com/a b"}
 expect:
   conditions:
-    KeysValid: False KeysInvalid
+    KeysValid: {is: False KeysInvalid, says: [its path or query has a character]}
     Ready: False KeysInvalid
   violations: [{key: KEY, rule: format}]

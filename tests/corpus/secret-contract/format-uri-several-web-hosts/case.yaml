@@ -14,6 +14,6 @@ facts:
     stringData: {KEY: "https://a.example.com:443,b.example.com:443/"}
 expect:
   conditions:
-    KeysValid: False KeysInvalid
+    KeysValid: {is: False KeysInvalid, says: [its host or port is invalid]}
     Ready: False KeysInvalid
   violations: [{key: KEY, rule: format}]

@@ -1,0 +1,109 @@
+//! Applies the checks for implausible values to the keys that a contract covers.
+
+use std::collections::BTreeMap;
+
+use jiff::SignedDuration;
+
+use super::{Keys, NAMES_IN_MESSAGE};
+use crate::api::conditions::ViolationRule;
+use crate::api::secret_contract::EffectiveContract;
+use crate::api::secret_contract::effective::{EffectiveKey, Format};
+use crate::rules::facts::SecretFacts;
+use crate::rules::plausibility::{self, Implausible, frame, tls, without_line_break, wrapping};
+
+impl Keys<'_> {
+    /// Looks for values that are probably mistakes, such as placeholders. If `policy.requirePlausibleValues` is set, those
+    /// that no program could use are violations. The others are notes.
+    pub(super) fn plausibility(&mut self, contract: &EffectiveContract<'_>, secret: &SecretFacts) {
+        let certificate = tls::evaluate(secret, self.now);
+        self.changes_at(certificate.next_change);
+        let mut found: BTreeMap<&str, Implausible> = certificate.implausible.into_iter().collect();
+        let mut noted = self.expired_certificates(contract, secret);
+
+        let rule_for = |name: &str| contract.keys.iter().find(|key| key.name == Some(name));
+        let is_covered = |name: &str| contract.keys.is_empty() || rule_for(name).is_some();
+        // In a Secret of another type, only the contract shows that the application uses these keys as a pair.
+        let is_tls = frame::is_tls(secret);
+        let is_pair = is_tls || (is_covered("tls.crt") && is_covered("tls.key"));
+        if is_pair && !is_tls && tls::has_mismatched_key(secret) {
+            found.insert("tls.key", Implausible::Mismatched);
+        }
+        for (name, value) in secret.data.iter().filter(|(name, _)| is_covered(name)) {
+            let rule = rule_for(name);
+            if is_pair && let Some(defect) = frame::defect(secret, name) {
+                found.insert(name, defect);
+            } else if let Some(mistake) = self.mistake(name, rule, value.expose()) {
+                found.insert(name, mistake);
+            } else if frame::has_lost_line_breaks(secret, name) {
+                noted.insert(name, Implausible::OneLinePem);
+            } else if let Some(wrapping) = wrapping::inspect(name, value.expose())
+                && !rule.is_some_and(|rule| self.has_rule_for_wrapping(rule, value.expose()))
+            {
+                noted.insert(name, wrapping);
+            }
+        }
+        if contract.policy.require_plausible_values {
+            noted.retain(|name, _| !found.contains_key(name));
+            for (name, implausible) in found {
+                self.advise(name, ViolationRule::Plausibility, implausible.error(), implausible.remedy());
+            }
+        } else {
+            noted.extend(found);
+        }
+        self.notes = plausibility::notes(&noted, NAMES_IN_MESSAGE);
+    }
+
+    /// The mistake in a text value, except for a line break that the key's rule decides about.
+    fn mistake(&mut self, name: &str, rule: Option<&EffectiveKey<'_>>, value: &[u8]) -> Option<Implausible> {
+        let mistake = plausibility::inspect(name, value)?;
+        if mistake == Implausible::LineBreak
+            && rule.is_some_and(|rule| self.has_rule_for_line_break(rule, value))
+        {
+            return None;
+        }
+        Some(mistake)
+    }
+
+    /// The keys without `minValidity` whose certificates have all expired. That is never a violation, because the application
+    /// may not read them.
+    fn expired_certificates<'s>(
+        &mut self,
+        contract: &EffectiveContract<'_>,
+        secret: &'s SecretFacts,
+    ) -> BTreeMap<&'s str, Implausible> {
+        let mut expired = BTreeMap::new();
+        for (name, value) in &secret.data {
+            let is_inspected = match contract.keys.iter().find(|key| key.name == Some(name)) {
+                Some(rule) => rule.min_validity.is_none(),
+                None => contract.keys.is_empty() || (name == "ca.crt" && secret.type_ == "kubernetes.io/tls"),
+            };
+            if is_inspected && let Some(end) = tls::latest_expiry(value.expose()) {
+                if self.now > end {
+                    expired.insert(name.as_str(), Implausible::Expired);
+                } else {
+                    self.changes_at(end.checked_add(SignedDuration::from_nanos(1)).ok());
+                }
+            }
+        }
+        expired
+    }
+
+    /// Whether the contract already has a rule about a trailing line break in this value, which makes a warning redundant.
+    /// Any `format` counts as such a rule. A `pattern` counts if the line break changes whether it matches.
+    fn has_rule_for_line_break(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
+        let line = without_line_break(value).unwrap_or(value);
+        key.format != Format::None
+            || key.pattern.is_some_and(|pattern| self.matches(pattern, value) != self.matches(pattern, line))
+    }
+
+    /// Whether the key has a `format`, which decides about quotes and spaces itself, or a `pattern` that asks for them. If a
+    /// pattern refuses them, the note stays, because it explains the violation.
+    fn has_rule_for_wrapping(&mut self, key: &EffectiveKey<'_>, value: &[u8]) -> bool {
+        if key.format != Format::None {
+            return true;
+        }
+        let Some(pattern) = key.pattern else { return false };
+        self.matches(pattern, value) == Some(true)
+            && self.matches(pattern, wrapping::strip(value)) == Some(false)
+    }
+}
