@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::{ContextKind, ContextValue};
-use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use clap::{ArgMatches, Args, CommandFactory, FromArgMatches as _, Parser, Subcommand};
 
 pub use super::flags::{ClusterFlags, input_paths, namespace};
 use super::{check, crds, request, scan, status};
@@ -23,11 +23,47 @@ const REQUEST_EXIT_CODES: &str = "Exit code: 0 when the request is complete, 1 w
 #[derive(Debug, Parser)]
 #[command(name = "covenant", version = VERSION)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
+struct CommandLine {
+    #[command(subcommand)]
+    command: AnyCommand,
+}
+
+/// All subcommands. The public [`Command`] cannot gain a variant, so the newer ones are here.
+#[derive(Debug, Subcommand)]
+pub(super) enum AnyCommand {
+    #[command(flatten)]
+    Public(Command),
+    /// Drop the data of a Released or Available Database for good, and delete the object.
+    ///
+    /// Checks that no Tenant wants the Database, and asks for confirmation. Then re-opens it, sets its reclaimPolicy to
+    /// Delete, deletes it, and waits for the drop. If the command stops halfway, run it again. You need the ClusterRole
+    /// covenant-resource-admin, or its permissions.
+    ///
+    /// Example: covenant drop pgdb/NAME --dry-run
+    // The help lists it after `hand-back`.
+    #[command(after_long_help = REQUEST_EXIT_CODES, display_order = 7)]
+    Drop(request::DropFlags),
+}
+
+/// A command line with a [`Command`]. `Arguments::command()` describes all subcommands, for help and completions.
+#[derive(Debug, Args)]
 pub struct Arguments {
     /// The subcommand to run.
     #[command(subcommand)]
     pub command: Command,
 }
+
+impl CommandFactory for Arguments {
+    fn command() -> clap::Command {
+        CommandLine::command()
+    }
+
+    fn command_for_update() -> clap::Command {
+        CommandLine::command_for_update()
+    }
+}
+
+impl Parser for Arguments {}
 
 /// The subcommands. Their doc comments are their help text.
 #[derive(Debug, Subcommand)]
@@ -150,16 +186,25 @@ pub enum Command {
     Demo(super::demo::Flags),
 }
 
-/// Parses a command line that starts with the program name. Help and version are returned as errors.
+/// Parses a command line that starts with the program name. Help and version are returned as errors, and so is a
+/// subcommand that [`Command`] does not have.
 pub fn read(arguments: impl IntoIterator<Item = OsString>) -> Result<Command, clap::Error> {
+    Ok(Arguments::from_arg_matches(&matches(arguments)?)?.command)
+}
+
+/// Like [`read`], for all subcommands.
+pub(super) fn read_any(arguments: impl IntoIterator<Item = OsString>) -> Result<AnyCommand, clap::Error> {
+    Ok(CommandLine::from_arg_matches(&matches(arguments)?)?.command)
+}
+
+fn matches(arguments: impl IntoIterator<Item = OsString>) -> Result<ArgMatches, clap::Error> {
     let arguments = command_first(without_separator(arguments));
     let name = command_name(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
     let is_status = arguments.get(1).is_some_and(|command| command == "status");
     match command.try_get_matches_from(arguments) {
-        Ok(matches) => Ok(Arguments::from_arg_matches(&matches)?.command),
         Err(error) if is_status => Err(suggest_wait(error)),
-        Err(error) => Err(error),
+        result => result,
     }
 }
 
@@ -248,6 +293,19 @@ mod tests {
             assert!(line(&[command, "pgdb", "--yes", "orders"]).is_ok());
             assert!(line(&[command]).is_err());
         }
+    }
+
+    #[test]
+    fn drop_is_parsed_beside_the_public_commands() {
+        let any = |words: &str| read_any(words.split(' ').map(OsString::from));
+        assert!(matches!(any("covenant --context b drop pgdb orders -y"), Ok(AnyCommand::Drop(_))));
+        assert!(matches!(any("covenant reopen orders"), Ok(AnyCommand::Public(Command::Reopen(_)))));
+        assert!(any("covenant drop").is_err() && any("covenant drop --all").is_err());
+        assert!(line(&["drop", "pgdb/orders"]).is_err());
+        let help = text(&["covenant", "--help"], ErrorKind::DisplayHelp);
+        assert!(help.starts_with("Keeps the contracts"), "{help}");
+        let places = ["\n  hand-back ", "\n  drop ", "\n  explain "].map(|name| help.find(name).unwrap());
+        assert!(places.is_sorted(), "{help}");
     }
 
     #[test]

@@ -37,7 +37,7 @@ use std::process::ExitCode;
 
 use clap::error::ErrorKind;
 
-use args::Command;
+use args::{AnyCommand, Command};
 use exit::{Code, Failure};
 use stdout::print;
 
@@ -45,8 +45,9 @@ use crate::api::postgresql_tenant::requests::Request;
 
 /// Parses the command line, which starts with the program name, and runs the command.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let done = match args::read(arguments) {
-        Ok(command) => run(command),
+    let done = match args::read_any(arguments) {
+        Ok(AnyCommand::Public(command)) => run(command),
+        Ok(AnyCommand::Drop(flags)) => request::drop_database(&flags),
         Err(error) => match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => print(&error.to_string()),
             ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {

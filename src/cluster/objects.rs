@@ -187,6 +187,16 @@ pub async fn delete(
         .map(drop)
 }
 
+/// Sends the deletion of the object `name` as a dry run.
+#[cfg(feature = "cli")]
+pub(crate) async fn rehearse_delete(client: &Client, path: &str, name: &str) -> Result<(), RequestError> {
+    // The API server ignores the query of a deletion that has a body, so the option must be in the body.
+    let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "dryRun": ["All"]});
+    long_write::json::<IgnoredAny>(client, Method::DELETE, &object_path(path, name)?, OBJECT, &options)
+        .await
+        .map(drop)
+}
+
 /// Whether `name` is safe to use as a URL path segment without escaping.
 pub fn is_segment(name: &str) -> bool {
     let is_safe = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));

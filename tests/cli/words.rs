@@ -6,10 +6,11 @@ use std::process::Output;
 use harness::environment::Command;
 use serde_json::Value;
 
-const COMMANDS: [&str; 11] = [
+const COMMANDS: [&str; 12] = [
     "check",
     "completions",
     "crds",
+    "drop",
     "explain",
     "hand-back",
     "man",

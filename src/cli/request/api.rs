@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use kube::Client;
 use serde_json::Value;
 
-use super::plan::objects::{Objects, Peer, Target};
-use super::plan::request::Plan;
+use super::plan::drop::checks::{Surroundings, instance_of};
+use super::plan::objects::{Objects, Peer, Target, uid};
 use super::plan::waiting::require_alone;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
@@ -33,7 +33,8 @@ pub(super) async fn read(client: &Client, target: &Target) -> Result<Option<Obje
     Ok(Some(objects))
 }
 
-async fn get(client: &Client, target: &Target) -> Result<Option<Value>, ReadFailure> {
+/// Returns `None` if `target` does not exist.
+pub(super) async fn get(client: &Client, target: &Target) -> Result<Option<Value>, ReadFailure> {
     match objects::get(client, &collection(target), &target.name).await {
         Err(error) if error.code() == Some(404) && error.object.is_some() => Ok(None),
         read => read.map(Some).map_err(|error| error.failure),
@@ -55,7 +56,7 @@ pub(super) fn existing(server: &Server, verb: &str, target: &Target) -> Result<O
 
 /// The error for a `target` that does not exist. Unlike `covenant status`, a request does not accept a database's name on its
 /// server, which anyone can choose. It only suggests the object.
-fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
+pub(super) fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
     if target.kind == Kind::PostgreSQLDatabase {
         let mut databases = server.list(target.kind, None).unwrap_or_default();
         databases.retain(|database| text_at(database, "/spec/database") == target.name);
@@ -102,6 +103,24 @@ pub(super) async fn all_tenants(client: &Client, database: &Target) -> Result<Ve
     })
 }
 
+/// Reads what the drop of `database` depends on.
+pub(super) async fn surroundings(client: &Client, database: &Value) -> Result<Surroundings, Failure> {
+    let kind = Kind::PostgreSQLTenant;
+    let tenants = objects::list(client, &objects::collection(kind, None), &[]).await;
+    let tenants = tenants.map_err(|failure| unreadable(kind, "list", None, failure))?;
+    let target = instance_of(database);
+    let instance =
+        get(client, &target).await.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
+    Ok(Surroundings { tenants, instance })
+}
+
+/// Lists the Events of every Database that has had this name.
+pub(super) async fn events(client: &Client, database: &Target) -> Result<Vec<Value>, ReadFailure> {
+    let fields =
+        [("involvedObject.kind", database.kind.as_str()), ("involvedObject.name", database.name.as_str())];
+    objects::list(client, "/api/v1/namespaces/default/events", &fields).await
+}
+
 /// Fails unless `recipient` is still the only Tenant that waits for `database`.
 pub(super) async fn check_recipient(
     client: &Client,
@@ -131,18 +150,43 @@ pub(super) async fn patch(
     {
         metadata.insert("resourceVersion".to_owned(), text_at(object, "/metadata/resourceVersion").into());
     }
-    objects::merge_as(client, FIELD_MANAGER, &collection(target), &target.name, &patch, dry_run).await
+    merge(client, target, &patch, dry_run).await
 }
 
-/// The error for a patch that the API server did not accept.
-pub(super) fn rejection(plan: &impl Plan, objects: &Objects, error: &RequestError) -> Failure {
-    let target = &objects.target;
+/// Like [`patch`], with only those preconditions that `patch` has.
+pub(super) async fn merge(
+    client: &Client,
+    target: &Target,
+    patch: &Value,
+    dry_run: bool,
+) -> Result<Value, RequestError> {
+    objects::merge_as(client, FIELD_MANAGER, &collection(target), &target.name, patch, dry_run).await
+}
+
+/// Deletes the object. Fails with a conflict if it has changed since it was read.
+pub(super) async fn delete(
+    client: &Client,
+    Objects { target, object, .. }: &Objects,
+) -> Result<(), RequestError> {
+    let version = text_at(object, "/metadata/resourceVersion");
+    objects::delete(client, &collection(target), &target.name, uid(object), version).await
+}
+
+/// Checks that the cluster would accept the deletion of the object.
+pub(super) async fn rehearse_delete(
+    client: &Client,
+    Objects { target, .. }: &Objects,
+) -> Result<(), RequestError> {
+    objects::rehearse_delete(client, &collection(target), &target.name).await
+}
+
+/// The error for a write that the API server did not accept. `alternative` is what a user without the permission can do.
+pub(super) fn rejection(target: &Target, alternative: Option<String>, error: &RequestError) -> Failure {
     let what = format!("{target} was not changed: {error}");
     let role = if target.kind.namespaced() { "covenant-tenant-editor" } else { "covenant-resource-admin" };
     match error.code() {
         Some(403) => {
-            let alternative =
-                plan.alternative(objects).map(|step| format!(". Or {step}")).unwrap_or_default();
+            let alternative = alternative.map(|step| format!(". Or {step}")).unwrap_or_default();
             Failure::new(
                 what,
                 format!(

@@ -1,4 +1,4 @@
-//! The flags of `covenant rotate`, `revoke`, `reopen` and `hand-back`.
+//! The flags of `covenant rotate`, `revoke`, `reopen`, `hand-back` and `drop`.
 
 use std::time::Duration;
 
@@ -63,6 +63,21 @@ pub struct HandBackFlags {
     /// Hand back every Database of the cluster that a recreated Tenant waits for.
     #[arg(long, conflicts_with = "target")]
     pub(super) all: bool,
+
+    #[command(flatten)]
+    pub(super) common: CommonFlags,
+}
+
+/// Flags of `covenant drop`.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct DropFlags {
+    /// The Released or Available Database, by the name of the object.
+    #[arg(value_name = "pgdb/NAME", required = true)]
+    pub(super) target: Option<String>,
+
+    /// The rest of `KIND NAME`. As part of `target`, it would make the help suggest that several objects are allowed.
+    #[arg(hide = true)]
+    pub(super) rest: Vec<String>,
 
     #[command(flatten)]
     pub(super) common: CommonFlags,

@@ -1,16 +1,20 @@
-//! `covenant rotate`, `revoke`, `reopen` and `hand-back`, the only commands that write to the cluster.
+//! `covenant rotate`, `revoke`, `reopen`, `hand-back` and `drop`, the only commands that write to the cluster.
 //!
 //! Each makes a *request*: one patch of a Tenant or Database, which the controller then carries out. `plan` decides, without
-//! I/O, whether a request can apply and whether it is complete. `wait` writes it and polls, through `api`.
+//! I/O, whether a request can apply and whether it is complete. `wait` writes it and polls, through `api`. `drop` needs
+//! three writes, and has its own module for them.
 
+mod announce;
 mod api;
+mod confirm;
+mod drop;
 mod flags;
 mod plan;
 mod unconfirmed;
 mod wait;
 
-use std::io::{self, IsTerminal as _, Write as _};
-
+use self::confirm::confirm;
+pub(super) use self::flags::DropFlags;
 use self::flags::{CommonFlags, target, words};
 pub use self::flags::{HandBackFlags, PasswordFlags, ReopenFlags};
 use self::plan::hand_back::{self, HandBack, Selection};
@@ -65,6 +69,13 @@ pub(super) fn hand_back(flags: &HandBackFlags) -> Result<Code, Failure> {
     run_one(&server, "hand-back", &target, &flags.common, |objects| HandBack::plan(objects, &tenants))
 }
 
+/// Runs `covenant drop`.
+pub(super) fn drop_database(flags: &DropFlags) -> Result<Code, Failure> {
+    let target = database(&words(flags.target.as_ref(), &flags.rest))?;
+    let server = Server::connect_for_writing(&flags.common.cluster)?;
+    drop::run(&server, &target, &flags.common)
+}
+
 fn database(words: &[String]) -> Result<Target, Failure> {
     target(words, &[Kind::PostgreSQLDatabase]).map(|(kind, name)| Target::new(kind, "", name))
 }
@@ -111,7 +122,7 @@ fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Re
         // Nobody should be asked to confirm a request that the cluster would deny.
         if flags.dry_run || asks {
             let dry_run = server.wait(api::patch(server.client(), objects, plan.patch(), true));
-            dry_run.map_err(|error| api::rejection(plan, objects, &error))?;
+            dry_run.map_err(|error| api::rejection(&objects.target, plan.alternative(objects), &error))?;
         }
         let effect = format!("{}: {}", objects.target, plan.effect(objects));
         if flags.dry_run {
@@ -129,18 +140,4 @@ fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Re
         confirm()?;
     }
     server.wait(wait::complete(server.client(), tasks, flags.timeout))
-}
-
-fn confirm() -> Result<(), Failure> {
-    if !io::stdin().is_terminal() {
-        let what = "nothing was changed, because there is no terminal to ask for confirmation";
-        return Err(Failure::new(what, "add --yes to go ahead"));
-    }
-    let _ = write!(io::stderr(), "Continue? [y/N] ");
-    let answer = io::stdin().lines().next().and_then(Result::ok).unwrap_or_default();
-    if matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
-        Ok(())
-    } else {
-        Err(Failure::stopped("nothing was changed"))
-    }
 }

@@ -11,7 +11,7 @@ use crate::cluster::heartbeat::{self, Heartbeat};
 const LONGEST_SILENCE: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns a message if the controller's Lease shows that it has stopped.
-pub(super) fn outage(server: &Server) -> Option<String> {
+pub(crate) fn outage(server: &Server) -> Option<String> {
     let Heartbeat { namespace, renewed, now } = server.wait(heartbeat::read(server.client()))?;
     if now.duration_since(renewed) < LONGEST_SILENCE {
         return None;

@@ -3,7 +3,7 @@
 
 mod advice;
 mod commands;
-mod controller;
+pub(super) mod controller;
 mod details;
 mod drop_warnings;
 mod events;

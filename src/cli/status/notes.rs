@@ -154,7 +154,7 @@ fn of_database(database: &Value) -> Vec<String> {
     notes
 }
 
-/// The steps that drop a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.
+/// The command that drops a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.
 fn how_to_drop(database: &Value) -> Option<String> {
     let status: PostgreSQLDatabaseStatus = stored(database);
     if status.phase.as_deref() != Some(DatabasePhase::Released.as_str())
@@ -165,12 +165,7 @@ fn how_to_drop(database: &Value) -> Option<String> {
         return None;
     }
     let name = quote(text_at(database, "/metadata/name"));
-    let patch = r#"{"spec":{"reclaimPolicy":"Delete"}}"#;
-    Some(format!(
-        "to drop its data, re-open it first, so that its reclaim policy can be changed: covenant reopen pgdb/{name}. Any \
-         Tenant can then take it. If it is still Available: kubectl patch pgdb {name} --type merge -p '{patch}'. Then: \
-         kubectl delete pgdb {name}"
-    ))
+    Some(format!("to drop its data for good: covenant drop pgdb/{name}"))
 }
 
 /// Returns the notes for a Tenant, including those of its Database. `database` is `None` if it could not be read.

@@ -12,8 +12,10 @@ fn flags() {
         "`--help` shows the same texts. The webhook and the controller also read each flag from a variable:\n\
          `--watch-namespace` is `COVENANT_WATCH_NAMESPACE`.",
     );
-    for command in cli::args::Arguments::command().get_subcommands().filter(|command| !command.is_hide_set())
-    {
+    let tool = cli::args::Arguments::command();
+    let mut commands: Vec<_> = tool.get_subcommands().filter(|command| !command.is_hide_set()).collect();
+    commands.sort_by_key(|command| (command.get_display_order(), command.get_name()));
+    for command in commands {
         describe(&mut page, &format!("covenant {}", command.get_name()), command);
     }
     describe(&mut page, "covenant-webhook", &webhook::Arguments::command());

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, Peer, Target, has_hand_back_request, phase, readiness_note, require_released, tenant_uid, uid,
-    unmet, with_cause,
+    Objects, Peer, Target, delete_policy_warning, has_hand_back_request, phase, readiness_note,
+    require_released, tenant_uid, uid, unmet, with_cause,
 };
 use super::request::{Plan, Progress};
 use super::waiting::{titles, waiting_for};
@@ -129,8 +129,9 @@ impl Plan for HandBack {
     fn effect(&self, objects: &Objects) -> String {
         let name = text_at(&objects.object, "/spec/database");
         let effect = format!(
-            "this gives the database {name:?}, with its data and password, to the new {}.",
-            objects.peer_title()
+            "this gives the database {name:?}, with its data and password, to the new {}.{}",
+            objects.peer_title(),
+            delete_policy_warning(&objects.object)
         );
         if self.passed_over.is_empty() {
             return effect;
@@ -186,7 +187,7 @@ fn has_secret(tenant: &Value) -> bool {
 }
 
 /// Whether the Tenant's spec describes this Database.
-fn asks_for(tenant: &Value, database: &Value) -> bool {
+pub(super) fn asks_for(tenant: &Value, database: &Value) -> bool {
     let tenant = EffectiveTenant::of_object(tenant);
     let at = |pointer| database.pointer(pointer).and_then(Value::as_str);
     let Some(new) = tenant.source.provision() else {

@@ -1,5 +1,6 @@
 //! Decides whether a request can apply, and whether it is complete. These decisions use only the objects that were read.
 
+pub(super) mod drop;
 pub(super) mod hand_back;
 pub(super) mod objects;
 pub(super) mod password;

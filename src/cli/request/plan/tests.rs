@@ -14,7 +14,7 @@ const RELEASED: &str = "pgdb.status.phase=Released pgt.metadata.uid=new pgt.stat
 
 /// A bound Tenant and Database after `edits`, such as `pgt.status.phase=Lost`. `pgt.@revoke` is an annotation, and
 /// `pgt.ready` the reason of a False Ready.
-fn objects(kind: Kind, edits: &str) -> Objects {
+pub(super) fn objects(kind: Kind, edits: &str) -> Objects {
     let conditions = json!([{"type": "Ready", "status": "True"}]);
     let mut both = json!({
         "pgt": {
@@ -277,5 +277,54 @@ fn a_hand_back_promises_a_login_only_if_the_tenant_is_ready() {
         let progress = format!("{:?}", plan.observe(&objects(Database, &format!("{bound} {edits}"))));
         assert!(progress.starts_with("Complete"), "{progress}");
         assert_eq!(progress.contains("Pods can log in"), promises, "{progress}");
+    }
+}
+
+#[test]
+fn the_questions_name_the_policy_delete() {
+    for (edits, expected) in [
+        ("pgdb.spec.reclaimPolicy=Retain", None),
+        ("pgdb.spec.reclaimPolicy=Delete", Some("deleting its next Tenant will drop the data")),
+        ("pgdb.spec.reclaimPolicy=Delete pgdb.@abandon=yes", Some("only its annotation abandon keeps")),
+    ] {
+        let released = objects(Database, &format!("{RELEASED} {edits}"));
+        let reopen = Reopen::plan(&released, None, None).unwrap().effect(&released);
+        let hand_back = HandBack::plan(&released, &[]).unwrap().effect(&released);
+        for effect in [reopen, hand_back] {
+            assert_eq!(effect.contains("the policy Delete"), expected.is_some(), "{effect}");
+            assert!(effect.contains(expected.unwrap_or_default()), "{effect}");
+        }
+    }
+}
+
+#[test]
+fn a_reopening_for_the_recreated_tenant_leads_to_a_hand_back() {
+    for (name, edits, expected) in [
+        ("shop", "", "run: covenant hand-back pgdb/tenant-t"),
+        ("shop", "pgt.spec.provision=null pgt.spec.databaseRef.name=tenant-t", "applies"),
+        ("shop", "pgt.spec.provision.database=other", "no spec.databaseRef"),
+        ("other", "", "there is no"),
+    ] {
+        let released = objects(Database, &format!("{RELEASED} {edits}"));
+        let tenants = [released.found_peer().unwrap().clone()];
+        let verdict =
+            verdict(Reopen::plan(&released, Some(Target::new(Tenant, "team", name)), Some(&tenants)));
+        assert!(verdict.contains(expected), "{edits}: {verdict}");
+    }
+}
+
+#[test]
+fn a_rotation_during_an_overlap_says_at_once_that_it_is_queued() {
+    let overlap = "pgt.status.login.previousUsername=shop";
+    for (request, edits, is_queued) in [
+        (Rotate, format!("{overlap} pgt.@rotate=own"), true),
+        (Rotate, format!("{overlap} pgt.status.pendingRequests.rotate=own"), true),
+        (Rotate, "pgt.@rotate=own".to_owned(), false),
+        (Revoke, format!("{overlap} pgt.@revoke=own"), false),
+    ] {
+        let mut plan = NewPassword::plan(request, "own".to_owned(), &objects(Tenant, "")).unwrap();
+        let progress = format!("{:?}", plan.observe(&objects(Tenant, &edits)));
+        assert!(progress.starts_with("Pending"), "{progress}");
+        assert_eq!(progress.contains("queued behind the previous one"), is_queued, "{progress}");
     }
 }

@@ -1,8 +1,10 @@
-//! Tests `covenant status`, `rotate`, `revoke`, `reopen` and `hand-back`, run by users who have one of the shipped roles.
+//! Tests `covenant status`, `rotate`, `revoke`, `reopen`, `hand-back` and `drop`, run by users who have one of the shipped roles.
 //! What a command promises is checked right after its exit, without waiting.
 
 mod advice;
 mod cautions;
+mod drop;
+mod drop_races;
 mod nightly;
 mod passwords;
 mod refused_reads;

@@ -131,3 +131,18 @@ fn revoke_refuses_an_imported_database_even_if_the_team_can_read_only_its_tenant
     team.run(&format!("revoke pgt/shop -n {} --yes", world.lab.namespace), 1, "imported");
     assert_eq!(world.lab.get(TENANT, "shop")["metadata"]["annotations"], Value::Null);
 }
+
+mod nightly {
+    use super::{TENANT, User, json, world_with_shop};
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_second_rotation_says_at_once_that_it_is_queued() {
+        let (world, tenant, _) = world_with_shop("commands-queued");
+        let team = User::new(&world, "covenant-tenant-editor");
+        world.patch_spec(TENANT, "shop", &json!({"rotation": {"minOverlap": "1h"}}));
+        team.run(&format!("rotate {tenant}"), 0, "the new login works");
+
+        team.run(&format!("rotate {tenant} --timeout 0s"), 1, "queued behind the previous one");
+    }
+}

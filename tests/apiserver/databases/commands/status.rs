@@ -79,9 +79,7 @@ fn status_describes_a_database_until_it_is_dropped() {
     let released = admin.output(&format!("status pgdb/{database}"));
     assert_says(&released, 1, &["User: shop or _shop\n  Reclaim policy: Retain\n"]);
     let (_, advice) = released.out.split_once("to drop its data").unwrap();
-    for command in advice.lines().filter(|line| line.contains(" pgdb")).take(3) {
-        lab.run_command(command);
-    }
+    lab.run_command(advice.lines().find(|line| line.contains("covenant drop")).unwrap());
     assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::{Child, ChildStderr, Stdio};
 
 use harness::environment::Command;
+use harness::fault::Proxy;
 use harness::program::{Run, run};
 use harness::world::World;
 use harness::{binary, wait_until};
@@ -29,6 +30,11 @@ impl User {
         let read = json!({"group": GROUP, "resource": "postgresqltenants", "verb": "get"});
         wait_until("the role applies", || cluster.allows(&name, &read));
         Self(cluster.kubeconfig_of(namespace, role))
+    }
+
+    /// The user whose requests go through `proxy`.
+    pub fn behind(proxy: &Proxy) -> Self {
+        Self(proxy.kubeconfig.clone())
     }
 
     /// Runs a command without a terminal, and checks its exit code and a part of its output.
@@ -106,14 +112,20 @@ impl Started {
         self
     }
 
-    #[track_caller]
+    /// Returns the output, and the exit code unless a signal has killed the command.
     #[expect(clippy::print_stdout, reason = "shown when it fails")]
-    pub fn finish(mut self, code: i32, part: &str) {
+    pub fn wait(mut self) -> (String, Option<i32>) {
         self.stderr.read_to_string(&mut self.output).unwrap();
         self.child.stdout.take().unwrap().read_to_string(&mut self.output).unwrap();
         println!("{}", self.output);
-        assert_eq!(self.child.wait().unwrap().code(), Some(code));
-        assert!(self.output.contains(part), "no {part:?} in the output");
+        (self.output.clone(), self.child.wait().unwrap().code())
+    }
+
+    #[track_caller]
+    pub fn finish(self, code: i32, part: &str) {
+        let (output, exit) = self.wait();
+        assert_eq!(exit, Some(code));
+        assert!(output.contains(part), "no {part:?} in the output");
     }
 }
 

@@ -1,0 +1,97 @@
+//! Says what became of the data: from the Events of a deleted Database, or from a Database that the command gives up on.
+
+use serde_json::Value;
+
+use super::checks::{holder_of, target_of};
+use super::steps::policy_to_replace;
+use crate::api::events::{ChangeKind, EventReason};
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::api::texts::STOP_A_DROP;
+use crate::cli::json::{is_deleting, text_at};
+use crate::cli::request::plan::objects::{phase, tenant_uid};
+use crate::format::shell::quote;
+use crate::status::stored;
+
+/// What the Events of a deleted Database show. That the object is gone proves nothing: a duplicate is spared, for example.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    /// `remains` is the controller's word on what it has left on the server.
+    Dropped {
+        message: String,
+        time: String,
+        remains: Option<String>,
+    },
+    /// The controller's last word, without a drop before it.
+    NotDropped(String),
+    Missing,
+}
+
+/// Events that were created within one second are ordered by the controller's clock.
+fn time_of(event: &Value) -> (&str, &str) {
+    (text_at(event, "/metadata/creationTimestamp"), text_at(event, "/eventTime"))
+}
+
+/// The UID of the last of the objects that have had the same name.
+pub(crate) fn latest_uid(events: &[Value]) -> Option<&str> {
+    let latest = events.iter().max_by_key(|event| time_of(event))?;
+    Some(text_at(latest, "/involvedObject/uid"))
+}
+
+/// Reads the `events` of the Database with this UID, and ignores the others.
+pub(crate) fn evidence(uid: &str, events: &[Value]) -> Evidence {
+    let mut own: Vec<&Value> =
+        events.iter().filter(|event| text_at(event, "/involvedObject/uid") == uid).collect();
+    own.sort_by_key(|event| time_of(event));
+    let last_word = |reason: &str| {
+        let last = own.last().filter(|event| text_at(event, "/reason") == reason)?;
+        Some(text_at(last, "/message").to_owned())
+    };
+    let remains = last_word(EventReason::DatabaseRetained.as_str());
+    if let Some(dropped) =
+        own.iter().find(|event| text_at(event, "/reason") == ChangeKind::DatabaseDropped.as_str())
+    {
+        let message = text_at(dropped, "/message").to_owned();
+        let time = text_at(dropped, "/metadata/creationTimestamp").to_owned();
+        return Evidence::Dropped { message, time, remains };
+    }
+    remains
+        .or_else(|| last_word(EventReason::Conflict.as_str()))
+        .map_or(Evidence::Missing, Evidence::NotDropped)
+}
+
+/// The state in which the command leaves a Database, and what to do about it.
+pub(crate) fn state(database: &Value) -> String {
+    let target = target_of(database);
+    let status: PostgreSQLDatabaseStatus = stored(database);
+    let release = status.release_of(tenant_uid(database));
+    let is_released_for_drop =
+        release.is_some_and(|release| release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str()));
+    if is_deleting(database) || is_released_for_drop {
+        return format!(
+            "Its deletion goes on; {STOP_A_DROP}. To see what becomes of the data: {}",
+            target.command("status")
+        );
+    }
+    let again = format!("To try again: {}", target.command("drop"));
+    if release.is_some() {
+        return format!("It is {}, and nothing was dropped. {again}", phase(database));
+    }
+    let (state, next_step) = if database.pointer("/spec/tenantRef").is_some() {
+        let advice = "If that Tenant must not have the data, see docs/postgresql-change.md#if-another-tenant-got-the-database";
+        (format!("It belongs to {}", holder_of(database)), advice.to_owned())
+    } else if phase(database) == DatabasePhase::Available.as_str() {
+        ("It is Available, so any Tenant can take it with its data".to_owned(), again)
+    } else {
+        ("It is open, so any Tenant can take it with its data once it is Available".to_owned(), again)
+    };
+    match policy_to_replace(database) {
+        Some(policy) => format!("Nothing was dropped. {state}. Its policy is {policy}. {next_step}"),
+        None => format!(
+            "Nothing was dropped. {state}. Its policy is Delete, so deleting it or its Tenant drops the data. To prevent \
+             that: kubectl patch pgdb {} --type merge -p '{{\"spec\":{{\"reclaimPolicy\":\"Retain\"}}}}'",
+            quote(&target.name)
+        ),
+    }
+}
