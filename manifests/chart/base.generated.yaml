@@ -199,6 +199,14 @@ crds/postgresqldatabases.yaml: |
         name: Reason
         priority: 1
         type: string
+      - jsonPath: .status.conditions[?(@.type=="GrantsEnding")].reason
+        name: Grants-Ending
+        priority: 1
+        type: string
+      - jsonPath: .status.conditions[?(@.type=="PasswordChangePending")].reason
+        name: Password-Change
+        priority: 1
+        type: string
       name: v1alpha1
       schema:
         openAPIV3Schema:
@@ -1308,6 +1316,10 @@ crds/postgresqltenants.yaml: |
       - jsonPath: .metadata.creationTimestamp
         name: Age
         type: date
+      - jsonPath: .status.conditions[?(@.type=="PasswordChangePending")].reason
+        name: Password-Change
+        priority: 1
+        type: string
       name: v1alpha1
       schema:
         openAPIV3Schema:

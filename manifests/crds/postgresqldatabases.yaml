@@ -48,6 +48,14 @@ spec:
       name: Reason
       priority: 1
       type: string
+    - jsonPath: .status.conditions[?(@.type=="GrantsEnding")].reason
+      name: Grants-Ending
+      priority: 1
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="PasswordChangePending")].reason
+      name: Password-Change
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:

@@ -43,6 +43,10 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="PasswordChangePending")].reason
+      name: Password-Change
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:

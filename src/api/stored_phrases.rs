@@ -8,6 +8,10 @@ pub(crate) const NOTE_SEPARATOR: &str = " Note: ";
 
 /// The start of the message for a revocation that has ended all access, but could not set a new password.
 pub(crate) const LOGINS_CLOSED: &str = "The revocation has closed the logins and ended their sessions.";
+/// Ends the first clause of a note about a revocation that the server has not confirmed.
+pub(crate) const MAY_STILL_WORK: &str = "the old password may still work";
+/// The message of PasswordChangePending on a Tenant whose revocation the server has confirmed.
+pub(crate) const AWAITS_DELIVERY: &str = "the revocation is complete once the new password is delivered.";
 /// Says that closed roles wait for logins that are under way. That passes by itself, whatever the reason beside it suggests.
 pub(crate) const AWAITS_LOGINS: &str = "Covenant waits for the logins that began earlier, which may be any client's. That takes \
     up to the server's authentication_timeout, one minute by default.";
@@ -55,6 +59,8 @@ mod tests {
     fn phrases_keep_their_stored_text() {
         assert_eq!(NOTE_SEPARATOR, " Note: ");
         assert_eq!(LOGINS_CLOSED, "The revocation has closed the logins and ended their sessions.");
+        assert_eq!(MAY_STILL_WORK, "the old password may still work");
+        assert_eq!(AWAITS_DELIVERY, "the revocation is complete once the new password is delivered.");
         assert_eq!(
             AWAITS_LOGINS,
             "Covenant waits for the logins that began earlier, which may be any client's. That takes \

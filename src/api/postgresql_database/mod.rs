@@ -97,6 +97,18 @@ pub const ENCODINGS: &[&str] = &[
         type_ = "string",
         json_path = ".status.conditions[?(@.type==\"Ready\")].reason",
         priority = 1
+    ),
+    printcolumn(
+        name = "Grants-Ending",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"GrantsEnding\")].reason",
+        priority = 1
+    ),
+    printcolumn(
+        name = "Password-Change",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"PasswordChangePending\")].reason",
+        priority = 1
     )
 )]
 #[x_kube(

@@ -59,7 +59,13 @@ const EXTENSIONS: usize = 64;
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].status"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].reason"),
     printcolumn(name = "Policy", type_ = "string", json_path = ".status.reclaimPolicy"),
-    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp")
+    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    printcolumn(
+        name = "Password-Change",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"PasswordChangePending\")].reason",
+        priority = 1
+    )
 )]
 #[x_kube(validation = rules::not_both_sources(), validation = rules::one_source())]
 pub struct PostgreSQLTenantSpec {

@@ -8,7 +8,7 @@ use super::stop::Stop;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::Credential;
-use crate::controller::database::duties::{Action, Users};
+use crate::controller::database::duties::{Action, Users, is_revocation_requested};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::rotation::Rotation;
 
@@ -58,8 +58,10 @@ impl Worker<'_> {
                 if relocates {
                     self.relocate(state).await?;
                 }
+                let is_revocation = is_revocation_requested(&self.cluster(), &state.server(ownership));
+                let stored = state.require_stored()?;
                 state.set_stored(
-                    self.set_password(connection, state.require_stored()?, ownership, opens_owner).await?,
+                    self.set_password(connection, stored, ownership, opens_owner, is_revocation).await?,
                 );
             }
             Action::PrepareSwitch => self.prepare_switch_and_record(connection, state, ownership).await?,
@@ -138,7 +140,9 @@ impl Worker<'_> {
         roles: &[String],
         was_open: bool,
     ) -> Result<(), Stop> {
-        self.disable_for_revocation(connection, state.stored(), ownership, roles, was_open).await?;
+        let is_requested = is_revocation_requested(&self.cluster(), &state.server(ownership));
+        self.disable_for_revocation(connection, state.stored(), ownership, roles, was_open, is_requested)
+            .await?;
         self.await_revoked_logins(connection, ownership, roles).await?;
         state.results.safeguards.record_access_ended();
         Ok(())

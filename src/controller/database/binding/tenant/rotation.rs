@@ -11,6 +11,7 @@ use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
+use crate::api::stored_phrases::AWAITS_DELIVERY;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
@@ -26,7 +27,11 @@ const IMPORT: &str = "Covenant never changes an imported database's password. As
 
 const NOT_ROTATED: &str = "the requested rotation is not done.";
 
-const NOT_DELIVERED: &str = "the revocation is complete once the new password is delivered.";
+const REVOKED: &str = "The old credentials are revoked, and the new ones are not in the Secret yet. Covenant retries \
+    automatically; if this persists, check the Ready condition.";
+
+const REPLACED: &str = "The old credentials no longer work, and the new ones are not in the Secret yet. Covenant retries \
+    automatically; if this persists, check the Ready condition.";
 
 const NOT_CONFIRMED: &str = "the requested revocation cannot be confirmed until the Secret is delivered. After a restore, \
     the request may be old and already done. To end access now, ask a resource administrator to revoke the \
@@ -130,7 +135,7 @@ fn pending_change(
         }
         // The server has carried out this revocation, but the new password is not in the Secret yet.
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
-            PendingChange::new(NewPasswordPending, NOT_DELIVERED.to_owned())
+            PendingChange::new(NewPasswordPending, AWAITS_DELIVERY.to_owned())
         }
         _ => PendingChange::new(RevocationPending, pending_revocation_note(database)),
     })
@@ -188,6 +193,9 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     if database.is_import() {
         return Some((RotationReason::RotationBlocked, format!("{IMPORT} Remove spec.rotation.")));
     }
+    if let Some(progress) = progress_of_reset(planner, database, status) {
+        return Some(progress);
+    }
     if let Some(verification) = planner.context.observation.verification()
         && let Some(waiting) = &verification.rotation_waits
     {
@@ -204,6 +212,51 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     }
 }
 
+/// The reason and message for RotationComplete from the request for a revocation until its password is delivered, and while
+/// the Secret lacks the password of a `rotate` on the Database. `None` at any other time.
+///
+/// Both end an overlap at once, so what the stored condition or an earlier check says about the old role no longer holds.
+fn progress_of_reset(
+    planner: &Planner<'_>,
+    database: &Database,
+    status: &PostgreSQLTenantStatus,
+) -> Option<Progress> {
+    // Without a Secret, there are no old credentials.
+    status.binding.as_ref()?;
+    let tenant = planner.tenant;
+    let observation = &planner.context.observation;
+    let in_secret = status.answered_of_database();
+    let own = tenant.requests.unanswered(&status.answered()).revoke;
+    let is_confirmed = observation.verification().is_some_and(|found| found.tenant_revocation == own);
+    let database_waits =
+        database.awaits_revocation() && database.pending_requests().wants_revocation(&in_secret);
+    if (own.is_some() && !is_confirmed) || (database_waits && is_unfinished(tenant, status)) {
+        let undelivered = (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned());
+        return Some(blocked_by_check(observation, "revocation").unwrap_or(undelivered));
+    }
+    if own.is_some() {
+        return Some((RotationReason::DeliveryPending, REVOKED.to_owned()));
+    }
+    // While the Database has a request left, the Secret may be ahead of its status.
+    if !database.pending_requests().is_empty() {
+        return None;
+    }
+    let done = database.status.answered();
+    if !done.is_pending(&in_secret) {
+        return None;
+    }
+    let message = if done.wants_revocation(&in_secret) { REVOKED } else { REPLACED };
+    Some((RotationReason::DeliveryPending, message.to_owned()))
+}
+
+/// The reason and message for RotationComplete if the last check of the server has failed, and so holds up the `request`.
+fn blocked_by_check(observation: &Observation, request: &str) -> Option<Progress> {
+    let (Observation::Unreachable { message } | Observation::Failed { message, .. }) = observation else {
+        return None;
+    };
+    Some((RotationReason::RotationBlocked, format!("The {request} waits: {}", texts::from_server(message))))
+}
+
 /// Whether a rotation or revocation is still in progress, for a Tenant that gets the condition RotationComplete. This goes
 /// by `status`, which describes the Secret that applications read. The last check of the server may be older or newer.
 fn is_unfinished(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> bool {
@@ -216,12 +269,10 @@ fn is_unfinished(tenant: &Tenant, status: &PostgreSQLTenantStatus) -> bool {
 /// The reason and message for RotationComplete during a rotation or revocation. It is blocked if the last check of the
 /// server failed. Otherwise, a stored condition that is already False is kept, by returning `None`.
 fn progress_while_unfinished(planner: &Planner<'_>, status: &PostgreSQLTenantStatus) -> Option<Progress> {
-    let observation = &planner.context.observation;
-    if let Observation::Unreachable { message } | Observation::Failed { message, .. } = observation {
-        let is_revocation = planner.tenant.requests.wants_revocation(&status.answered());
-        let request = if is_revocation { "revocation" } else { "rotation" };
-        let message = format!("The {request} waits: {}", texts::from_server(message));
-        return Some((RotationReason::RotationBlocked, message));
+    let is_revocation = planner.tenant.requests.wants_revocation(&status.answered());
+    let request = if is_revocation { "revocation" } else { "rotation" };
+    if let Some(blocked) = blocked_by_check(&planner.context.observation, request) {
+        return Some(blocked);
     }
     let is_reported = status
         .conditions

@@ -3,12 +3,14 @@
 use super::build::*;
 use super::world::{TenantWorld, held, plan_tenant, world};
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason, RotationReason};
+use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, RotationPolicy};
+use crate::api::stored_phrases::{AWAITS_DELIVERY, MAY_STILL_WORK};
 use crate::controller::database::binding::{
     Delivery, LoginResult, Observation, Operation, Status, Step, Verification,
 };
-use crate::controller::database::objects::Tenant;
+use crate::controller::database::objects::{Database, Tenant};
 use crate::controller::database::rotation::Waiting;
 
 const TYPE: &str = "RotationComplete";
@@ -16,6 +18,8 @@ const COMPLETE: &str = "Complete: Of this tenant's roles, only the one in the Se
 const OVERLAP: &str = "OverlapRunning: The Secret has the new credentials. The old credentials still work.";
 const UNDELIVERED: &str = "DeliveryPending: The new credentials are not in the Secret yet. The old ones stay valid \
     unless they are revoked. Covenant retries automatically; if this persists, check the Ready condition.";
+const REVOKED: &str =
+    "DeliveryPending: The old credentials are revoked, and the new ones are not in the Secret yet.";
 /// The condition that `reporting_a_wait` stores.
 const STORED: &str = "PodsOutdated: m";
 
@@ -158,4 +162,73 @@ fn a_rotation_is_complete_only_after_a_check_without_a_wait() {
         outcome(&bound(at_rest(), failed(DatabaseReason::CredentialRefused))),
         "RotationBlocked: The roles are not verified: why"
     );
+}
+
+/// A check after the server has carried out the Tenant's revocation `request`.
+fn revoked(request: &str) -> Observation {
+    let verification =
+        Verification { tenant_revocation: Some(request.to_owned()), ..Verification::default() };
+    Observation::Verified { generation: 1, instance_uid: "i1".to_owned(), verification }
+}
+
+#[test]
+fn a_revocation_replaces_what_was_said_about_the_overlap() {
+    for tenant in [in_overlap(), reporting_a_wait(in_overlap())] {
+        let after = |observation| outcome(&bound(asking_to_revoke(tenant.clone()), observation));
+        let unconfirmed = [
+            verified(),
+            revoked("earlier"),
+            waiting(RotationReason::SessionsOpen),
+            waiting(RotationReason::DeliveryPending),
+        ];
+        for observation in unconfirmed {
+            assert_eq!(after(observation), UNDELIVERED);
+        }
+        assert_eq!(after(outage()), "RotationBlocked: The revocation waits: why");
+        assert!(after(revoked("1")).starts_with(REVOKED), "{}", after(revoked("1")));
+    }
+}
+
+#[test]
+fn a_request_on_the_database_replaces_what_was_said_about_the_overlap() {
+    let after = |tenant: Tenant, change: fn(&mut Database)| {
+        let mut database = made().on_record("t1");
+        database.status.identity = Some(ServerIdentity::default());
+        change(&mut database);
+        outcome(&TenantWorld { databases: vec![database.seen()], ..bound(tenant, verified()) })
+    };
+    let overlapping = || reporting_a_wait(in_overlap());
+    assert_eq!(after(overlapping(), |it| it.requests.revoke = Some("1".to_owned())), UNDELIVERED);
+    assert!(after(overlapping(), |it| it.status.revocation = Some("1".to_owned())).starts_with(REVOKED));
+    let rotated = after(overlapping(), |it| it.status.rotation = Some("1".to_owned()));
+    assert!(rotated.contains("no longer work") && !rotated.contains("revoked"), "{rotated}");
+
+    // The Secret has the password of a request that the Database's status does not show as done yet.
+    let mut ahead = at_rest();
+    ahead.status.revocation = Some("2".to_owned());
+    let found = after(ahead, |database| {
+        database.requests.revoke = Some("2".to_owned());
+        database.status.revocation = Some("1".to_owned());
+    });
+    assert_eq!(found, COMPLETE);
+}
+
+/// `covenant status` takes `AWAITS_DELIVERY` as the server's confirmation of the recorded request.
+#[test]
+fn only_the_confirmed_revocation_awaits_its_delivery() {
+    let write_status = |tenant: &mut Tenant, observation| {
+        let step = plan_tenant(&bound(tenant.clone(), observation), now());
+        let Operation::ReplaceStatus { status: Status::Tenant(status), .. } = &write(&step).operation else {
+            panic!("{step:?}")
+        };
+        tenant.status = (**status).clone();
+        let pending = status.conditions.iter().find(|condition| condition.type_ == "PasswordChangePending");
+        pending.map(|condition| condition.message.clone())
+    };
+    let mut tenant = asking_to_revoke(in_overlap());
+    assert_eq!(write_status(&mut tenant, revoked("1")).unwrap(), AWAITS_DELIVERY);
+    tenant.requests.revoke = Some("2".to_owned());
+    assert_eq!(write_status(&mut tenant, revoked("1")), None);
+    assert_eq!(tenant.status.pending_requests, tenant.requests);
+    assert!(write_status(&mut tenant, revoked("1")).unwrap().contains(MAY_STILL_WORK));
 }

@@ -138,6 +138,10 @@ impl Case {
     }
 
     fn duties(&self) -> Duties {
+        self.decide(|cluster, server| list(cluster, Server::Seen(server)))
+    }
+
+    fn decide<T>(&self, decide: impl FnOnce(&ClusterView<'_>, &ServerView<'_>) -> T) -> T {
         let now = Timestamp::UNIX_EPOCH + SignedDuration::from_hours(3);
         let login = StoredLogin {
             username: self.username,
@@ -154,14 +158,9 @@ impl Case {
         let cluster = ClusterView::new(&self.database, self.tenant.as_ref(), self.scope, now);
         let claimant = cluster.claimant(stored.ok().flatten());
         let ownership = &ownership::decide(&Evidence { claimant, catalog: &self.catalog, predecessors: &[] });
-        list(
+        decide(
             &cluster,
-            Server::Seen(&ServerView {
-                ownership,
-                stored,
-                guests: &GuestList::default(),
-                results: &self.results,
-            }),
+            &ServerView { ownership, stored, guests: &GuestList::default(), results: &self.results },
         )
     }
 

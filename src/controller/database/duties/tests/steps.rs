@@ -272,3 +272,34 @@ fn undoing_a_creation_spares_a_replaced_database_and_says_why() {
     let message = duties.cause(Duty::Drop).unwrap().message();
     assert!(message.contains("has been replaced"), "{message}");
 }
+
+#[test]
+#[cfg(feature = "controller")]
+fn only_a_revoke_request_is_called_a_revocation() {
+    let is_revocation = |case: &Case| case.decide(is_revocation_requested);
+    let request = || Some("1".to_owned());
+    for is_on_tenant in [false, true] {
+        let mut case = Case::new();
+        let tenant = case.tenant.as_mut().unwrap();
+        let requests = if is_on_tenant { &mut tenant.requests } else { &mut case.database.requests };
+        requests.revoke = request();
+        assert!(is_revocation(&case));
+        store_next(&mut case);
+        assert!(is_revocation(&case));
+
+        // The server has done it, and the statuses do not say so yet.
+        (case.rotation, case.has_next) = (case.rotation.after_reset(), false);
+        case.database.requests.rotate = request();
+        assert!(!is_revocation(&case));
+    }
+
+    // Without a Tenant, a rotation closes the logins too, and records that as a revocation does.
+    let mut case = Case::new();
+    release(&mut case.database, "Retain");
+    (case.tenant, case.scope) = (None, Scope::Access);
+    case.database.requests.rotate = request();
+    store_next(&mut case);
+    assert!(matches!(case.next(), Some(Action::CloseLogins { .. })) && !is_revocation(&case));
+    case.database.status.login_was_open = true;
+    assert!(!is_revocation(&case));
+}
