@@ -16,7 +16,15 @@ use crate::rules::restart_advice;
 pub(super) const NEED_RESTART: [PodsReason; 3] =
     [PodsReason::PodsOutdated, PodsReason::RestartReverted, PodsReason::NoRecord];
 
-/// A condition that is not True, with its error messages and remedy.
+/// The warning for a deleted Tenant whose Database the user may not read.
+pub(super) const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it \
+    has become Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy \
+    before the controller continues the deletion";
+
+/// Opens the warning for a Database whose deleted Tenant may not be bound to it.
+pub(super) const MAY_BE_DROPPED: &str = "The data may be dropped.";
+
+/// A condition that reports something wrong, with its error messages and remedy.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Problem {

@@ -1,4 +1,4 @@
-//! Describes a Tenant or Database, from those of its objects that the user may read. No value of a Secret is used.
+//! Describes a Tenant, Database or Instance, from those of its objects that the user may read. No value of a Secret is used.
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -12,12 +12,15 @@ use crate::cli::json::{annotation, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::rules::facts::Lookup;
 
-/// The facts about one database. `None` stands for unknown or absent.
+/// The facts about one database or server. `None` stands for unknown or absent.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Details {
     pub(super) instance: Option<String>,
     address: Option<String>,
+    /// The server's version. Only an Instance has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
     pub(super) database: Option<String>,
     pub(super) tenant: Option<String>,
     user: Option<String>,
@@ -76,20 +79,27 @@ impl Details {
         }
     }
 
-    /// Collects all facts. Returns `None` for other kinds, and for a Tenant that is not bound.
+    fn of_instance(instance: &Value) -> Self {
+        Self {
+            instance: field(instance, "/metadata/name"),
+            address: address(instance),
+            version: field(instance, "/status/postgresqlVersion"),
+            ..Self::default()
+        }
+    }
+
+    /// Collects all facts. Returns `None` for a contract, and for a Tenant that is not bound.
     pub(super) fn read(server: &Server, kind: Kind, object: &Value) -> Option<Self> {
         let mut details = match kind {
             Kind::PostgreSQLTenant => Self::read_for_tenant(server, object)?,
             Kind::PostgreSQLDatabase => Self::read_for_database(server, object),
-            Kind::SecretContract | Kind::PostgreSQLInstance => return None,
+            Kind::PostgreSQLInstance => return Some(Self::of_instance(object)),
+            Kind::SecretContract => return None,
         };
         if let Some(name) = &details.instance
             && let Ok(Some(instance)) = server.get(Kind::PostgreSQLInstance, None, name)
-            && let Some(port) = instance.pointer("/spec/endpoint/port")
         {
-            let host = text_at(&instance, "/spec/endpoint/host");
-            details.address =
-                Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") });
+            details.address = address(&instance);
         }
         Some(details)
     }
@@ -144,6 +154,9 @@ impl Details {
     /// The labels and texts for the report on an object of `kind`.
     pub(super) fn lines(&self, kind: Kind, now: Timestamp) -> Vec<(&'static str, String)> {
         let known = |fact: &Option<String>| fact.as_deref().unwrap_or("unknown").to_owned();
+        if kind == Kind::PostgreSQLInstance {
+            return vec![("Address", known(&self.address)), ("PostgreSQL version", known(&self.version))];
+        }
         let server = match &self.address {
             Some(address) => format!("{} ({address})", known(&self.instance)),
             None => known(&self.instance),
@@ -193,6 +206,12 @@ pub(super) fn are_bound(tenant: &Value, database: &Value) -> bool {
         && text_at(tenant, "/status/databaseRef/uid") == text_at(database, "/metadata/uid")
 }
 
+fn address(instance: &Value) -> Option<String> {
+    let port = instance.pointer("/spec/endpoint/port")?;
+    let host = text_at(instance, "/spec/endpoint/host");
+    Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+}
+
 fn qualified_name(reference: &Value) -> String {
     format!("{}/{}", text_at(reference, "/namespace"), text_at(reference, "/name"))
 }
@@ -206,6 +225,19 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn an_instance_has_its_address_and_version() {
+        for (host, status, expected) in [
+            ("db.example.com", json!({"postgresqlVersion": "17.5"}), ["db.example.com:5432", "17.5"]),
+            ("fd00::1", json!({}), ["[fd00::1]:5432", "unknown"]),
+        ] {
+            let instance = json!({"spec": {"endpoint": {"host": host, "port": 5432}}, "status": status});
+            let lines =
+                Details::of_instance(&instance).lines(Kind::PostgreSQLInstance, Timestamp::UNIX_EPOCH);
+            assert_eq!(lines.iter().map(|(_, text)| text).collect::<Vec<_>>(), expected);
+        }
+    }
 
     #[test]
     fn a_frozen_policy_says_when_delete_returns() {

@@ -7,7 +7,7 @@ use std::cell::LazyCell;
 
 use serde_json::Value;
 
-use super::advice::{self, Problem};
+use super::advice::{self, MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
 use super::details::are_bound;
 use super::subject::Subject;
 use crate::api::Kind;
@@ -16,10 +16,6 @@ use crate::api::stored_phrases::DROP_PENDING;
 use crate::cli::json::{conditions, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
-
-const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the reclaim policy may be outdated; if it has become \
-    Delete, this deletion drops the data. If you need the data, ask the platform team to check the policy before the \
-    controller continues the deletion";
 
 /// Adds missing warnings and removes outdated ones.
 pub(super) fn correct(server: &Server, subjects: &mut [Subject]) {
@@ -80,7 +76,7 @@ fn tenant_of(server: &Server, database: &Value, listed: Option<&[Value]>) -> Opt
 /// The Tenant's finalizers do not matter: the controller also drops the data if only a foreign one holds the Tenant.
 fn warn_of_deleted_tenant(database: &mut Subject, tenant: &Value) {
     // If the binding is unfinished or in doubt, the controller may keep the data.
-    let verdict = if are_bound(tenant, &database.object) { DROP_PENDING } else { "The data may be dropped." };
+    let verdict = if are_bound(tenant, &database.object) { DROP_PENDING } else { MAY_BE_DROPPED };
     let warning = advice::pending(format!("{verdict} Its Tenant is being deleted."));
     database.report.problems.insert(0, warning);
     if database.report.is_ready() {

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use jiff::Timestamp;
 use serde_json::Value;
 
+use super::resolved;
 use crate::api::Kind;
 use crate::cli::exit::printable;
 use crate::cli::json::{conditions, text_at};
@@ -17,7 +18,7 @@ use crate::rules::facts::ReadFailure;
 const SHOWN: usize = 5;
 
 /// The Events for all objects of one kind, or a message that explains why they could not be read.
-pub(super) struct Events(Result<Vec<Value>, String>);
+pub(super) struct Events(pub(super) Result<Vec<Value>, String>);
 
 impl Events {
     /// Lists the Events for objects of `kind`. Events for a cluster-scoped kind are in the namespace `default`.
@@ -31,48 +32,86 @@ impl Events {
         }))
     }
 
-    /// Whether listing the Events succeeded.
-    pub(super) const fn are_known(&self) -> bool {
-        self.0.is_ok()
+    /// The line that says why the Events are not shown. `None` if they were listed.
+    pub(super) fn notice(&self) -> Option<String> {
+        self.0.as_ref().err().map(|why| format!("  Events: {}\n", printable(why)))
     }
 
     /// Formats an object's latest Events, oldest first, under a heading. Empty if there are none.
-    pub(super) fn of(&self, object: &Value, now: Timestamp) -> String {
-        let events = match &self.0 {
-            Ok(events) => events,
-            Err(why) => return format!("  Events: {}\n", printable(why)),
-        };
-        let uid = text_at(object, "/metadata/uid");
-        let about = |event: &&Value| text_at(event, "/involvedObject/uid") == uid && !uid.is_empty();
-        let mut about: Vec<&Value> = events.iter().filter(about).collect();
-        about.sort_by_key(|event| last(event));
-        let all = about.len();
-        let shown = about.split_off(all.saturating_sub(SHOWN));
-        if shown.is_empty() {
-            return String::new();
-        }
-        let mut output = if all > SHOWN {
-            format!("  Events (the last {SHOWN} of {all}):\n")
-        } else {
-            String::from("  Events:\n")
-        };
-        let conditions = conditions(object);
-        let condition_messages: Vec<&str> =
-            conditions.iter().map(|condition| condition.message.as_str()).collect();
-        for event in shown {
-            output.push_str(&fault(
-                &printable(&line(event, &condition_messages, now)),
-                4,
-                Style::of_output().width,
-            ));
-        }
-        output
+    pub(super) fn of(&self, kind: Kind, object: &Value, style: Style, now: Timestamp) -> String {
+        section("Events", &lines(kind, object, &self.about(object), now), style)
     }
+
+    /// Like [`Self::of`], but only with the Warnings that are neither resolved nor shown by a condition.
+    pub(super) fn warnings_of(&self, kind: Kind, object: &Value, style: Style, now: Timestamp) -> String {
+        let conditions = conditions(object);
+        let events = self.about(object);
+        let mut lines = Vec::new();
+        for (event, is_resolved) in events.iter().zip(resolved::among(kind, object, &events)) {
+            let is_shown = conditions.iter().any(|condition| condition.reason == text_at(event, "/reason"));
+            if text_at(event, "/type") == "Warning" && !is_resolved && !is_shown {
+                lines.push(line(event, &[], now));
+            }
+        }
+        section("Warnings", &lines, style)
+    }
+
+    /// The Events about `object`, oldest first.
+    fn about(&self, object: &Value) -> Vec<&Value> {
+        let uid = text_at(object, "/metadata/uid");
+        let is_about = |event: &&Value| text_at(event, "/involvedObject/uid") == uid && !uid.is_empty();
+        let mut about: Vec<&Value> = self.0.iter().flatten().filter(is_about).collect();
+        about.sort_by_key(|event| last(event));
+        about
+    }
+}
+
+/// Formats each of an object's `events`. One whose problem is over loses its message, because that advice may now do harm.
+fn lines(kind: Kind, object: &Value, events: &[&Value], now: Timestamp) -> Vec<String> {
+    let conditions = conditions(object);
+    let messages: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
+    let mut lines = Vec::new();
+    for (event, is_resolved) in events.iter().zip(resolved::among(kind, object, events)) {
+        if is_resolved {
+            lines.push(format!("{} (resolved)", summary(event, now)));
+        } else {
+            lines.push(line(event, &messages, now));
+        }
+    }
+    lines
+}
+
+/// Formats the last of `lines` under a heading. Empty if there are none.
+fn section(heading: &str, lines: &[String], style: Style) -> String {
+    let all = lines.len();
+    if all == 0 {
+        return String::new();
+    }
+    let mut output = if all > SHOWN {
+        format!("  {heading} (the last {SHOWN} of {all}):\n")
+    } else {
+        format!("  {heading}:\n")
+    };
+    for line in lines.iter().skip(all.saturating_sub(SHOWN)) {
+        output.push_str(&fault(&printable(line), 4, style.width));
+    }
+    output
 }
 
 /// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. Omits the Event's message if it repeats one of
 /// `condition_messages`.
 fn line(event: &Value, condition_messages: &[&str], now: Timestamp) -> String {
+    let summary = summary(event, now);
+    let message = text_at(event, "/message");
+    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(message));
+    if condition_messages.iter().any(is_repeat) {
+        return summary;
+    }
+    format!("{summary}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+/// Formats an Event without its message.
+fn summary(event: &Value, now: Timestamp) -> String {
     let mut line = format!("{} {}", text_at(event, "/type"), text_at(event, "/reason"));
     if let Some(last) = last(event) {
         let _ = write!(line, ", {} ago", age(last, now));
@@ -81,12 +120,7 @@ fn line(event: &Value, condition_messages: &[&str], now: Timestamp) -> String {
     if let Some(count) = count.into_iter().flatten().next().filter(|count| *count > 1) {
         let _ = write!(line, ", {count} times");
     }
-    let message = text_at(event, "/message");
-    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(message));
-    if condition_messages.iter().any(is_repeat) {
-        return line;
-    }
-    format!("{line}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
+    line
 }
 
 /// When an Event was last seen. The core and events.k8s.io APIs use different fields for it.
@@ -112,6 +146,9 @@ mod tests {
 
     use super::*;
 
+    const KIND: Kind = Kind::SecretContract;
+    const STYLE: Style = Style { colour: false, width: 100 };
+
     fn event(number: u32, uid: &str) -> Value {
         json!({"involvedObject": {"uid": uid}, "type": "Warning", "reason": format!("Reason{number}"),
             "message": format!("what\nhappened \u{1b}[31m{number}"), "eventTime": format!("2026-10-10T08:{number:02}:00.000000Z")})
@@ -126,7 +163,7 @@ mod tests {
         let mut events: Vec<Value> = (20..27).rev().map(|number| event(number, "1")).collect();
         events.push(event(28, "2"));
         events[0]["series"] = json!({"count": 3, "lastObservedTime": "2026-10-10T08:29:30.000000Z"});
-        let output = Events(Ok(events)).of(&json!({"metadata": {"uid": "1"}}), now());
+        let output = Events(Ok(events)).of(KIND, &json!({"metadata": {"uid": "1"}}), STYLE, now());
         assert_eq!(
             output,
             "  Events (the last 5 of 7):\n\
@@ -141,10 +178,10 @@ mod tests {
     #[test]
     fn no_events_print_nothing_and_forbidden_events_one_line() {
         let object = json!({"metadata": {"uid": "1"}});
-        assert_eq!(Events(Ok(vec![event(1, "2")])).of(&object, now()), "");
+        assert_eq!(Events(Ok(vec![event(1, "2")])).of(KIND, &object, STYLE, now()), "");
         let forbidden = Events(Err("not shown: you may not list events in namespace shop".to_owned()));
         assert_eq!(
-            forbidden.of(&object, now()),
+            forbidden.notice().unwrap(),
             "  Events: not shown: you may not list events in namespace shop\n"
         );
     }

@@ -13,6 +13,9 @@ use crate::status::stored;
 pub(super) fn add(subjects: &mut [Subject]) {
     for subject in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
         subject.report.notes.extend(notes(&subject.object));
+        if awaited(subject).is_some() {
+            subject.report.caveat = Some("a grant is not in effect");
+        }
     }
 }
 

@@ -2,24 +2,30 @@
 //! status and Events that the controller has written, and changes nothing.
 
 mod advice;
+mod alarm;
 mod commands;
 pub(super) mod controller;
 mod details;
 mod drop_warnings;
 mod events;
 mod grants;
+mod headline;
+mod list;
 mod managed_secrets;
 mod namespace;
 mod notes;
 mod report;
 mod requests;
+mod resolved;
 mod restarts;
+mod revocation;
 mod subject;
 pub(super) mod sync_guard;
+#[cfg(test)]
+mod tests;
 mod text;
 mod wait;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use details::Details;
@@ -178,7 +184,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
             let readable = if is_complete { "" } else { "readable " };
             print(&format!("no {readable}{what}{}\n", place(is_namespaced, namespace)))?
         }
-        Output::Text => print(&text_with_events(&server, namespace, &subjects))?,
+        Output::Text => {
+            let events = |kind| Events::read(&server, kind, namespace);
+            print(&list::text(&mut subjects, events, Style::of_output(), now()))?
+        }
     };
     if let Some(outage) = controller::outage(&server) {
         tell(outage);
@@ -186,55 +195,6 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     }
     let are_ready = subjects.iter().all(|subject| !subject.counts || subject.report.is_ready());
     Ok(if is_complete && are_ready { Code::Good } else { Code::Found })
-}
-
-/// Formats the reports as text, with the Events of each object that was named or is not Ready. Events are listed at most
-/// once per kind.
-///
-/// Of several objects, those that are fine come first with one line each, so that the problems stay on the screen.
-fn text_with_events(server: &Server, namespace: Option<&str>, subjects: &[Subject]) -> String {
-    let style = Style::of_output();
-    let are_several = subjects.len() > 1;
-    let mut brief = String::new();
-    let mut databases = Vec::new();
-    let mut detailed = Vec::new();
-    for subject in subjects {
-        let is_row = subject.kind == Kind::PostgreSQLDatabase && !subject.is_named;
-        if is_row {
-            databases.push(&subject.report);
-        }
-        if subject.is_named || !subject.report.is_fine() || !(are_several || is_row) {
-            detailed.push(subject);
-        } else if !is_row {
-            brief += &text::brief(&subject.report, style);
-        }
-    }
-    let mut events = BTreeMap::new();
-    let mut texts: Vec<String> = Vec::new();
-    if !brief.is_empty() {
-        texts.push(brief);
-    }
-    if !databases.is_empty() {
-        texts.push(text::inventory(&databases));
-    }
-    for Subject { kind, object, report, is_named, .. } in detailed {
-        let details = match &report.details {
-            Some(details) if *is_named => details.lines(*kind, now()),
-            _ => Vec::new(),
-        };
-        let mut text = text::of(report, &details, style);
-        // If a kind's Events cannot be listed, print that error once, under the first object.
-        if (*is_named || !report.is_ready()) && events.get(kind).is_none_or(Events::are_known) {
-            let events = events.entry(*kind).or_insert_with(|| Events::read(server, *kind, namespace));
-            text += &events.of(object, now());
-        }
-        texts.push(text);
-    }
-    if are_several {
-        let reports: Vec<_> = subjects.iter().map(|subject| &subject.report).collect();
-        texts.push(style.line(&text::counts(&reports)));
-    }
-    texts.join("\n")
 }
 
 /// Reads the named object, or lists all objects of the kind if the target has no name.
@@ -266,34 +226,4 @@ fn find_database(server: &Server, name: &str) -> Result<Value, Failure> {
         return Err(Failure::new(what, "give the object's name, which covenant status pgdb lists"));
     }
     found.pop().ok_or_else(|| not_found(kind, None, name))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_target_is_written_as_for_kubectl() {
-        let read = |words: &[&str]| targets(&words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>());
-        let expected = |kind, names: &[Option<&str>]| {
-            Ok(names.iter().map(|name| Target { kind, name: name.map(str::to_owned) }).collect::<Vec<_>>())
-        };
-        for web in [&["sctr/web"][..], &["sctr", "web"], &["secretcontract.secrets.codepop.tech/web"]] {
-            assert_eq!(read(web), expected(Kind::SecretContract, &[Some("web")]));
-        }
-        for both in [&["pgt/a", "pgt/b"], &["pgt", "a", "b"][..]] {
-            assert_eq!(read(both), expected(Kind::PostgreSQLTenant, &[Some("a"), Some("b")]));
-        }
-        assert_eq!(read(&["PostgreSQLTenant"]), expected(Kind::PostgreSQLTenant, &[None]));
-        assert_eq!(read(&["sctr,pgt", "a"]), read(&["sctr/a", "pgt/a"]));
-        assert_eq!(read(&[]), Ok(Vec::new()));
-        for wrong in [&["secret/web"][..], &["sctr/"], &["sctr", "pgt/web"]] {
-            assert!(read(wrong).is_err(), "{wrong:?}");
-        }
-        let error = read(&["web"]).unwrap_err();
-        assert!(
-            error.starts_with("web: write KIND or KIND/NAME; KIND must be one of SecretContract, "),
-            "{error}"
-        );
-    }
 }

@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::revocation;
 use super::subject::Subject;
-use crate::api::conditions::PasswordChangeReason;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::api::{Kind, names};
-use crate::cli::json::{annotation, conditions, is_deleting, text_at};
+use crate::cli::json::{annotation, is_deleting, text_at};
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::facts::{Lookup, SecretFacts};
@@ -21,7 +20,7 @@ use crate::rules::scan::SecretName;
 use crate::rules::suggestion::nearest;
 use crate::status::stored;
 
-const NOT_REVOKED: &str = "is not done, and the old password may still work";
+const IGNORED_REQUEST: &str = "a request for a new password has no effect";
 
 /// The annotations that ask for a new password, without their prefix.
 const REQUESTS: [&str; 2] = ["revoke", "rotate"];
@@ -91,16 +90,36 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
         // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
         listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
     };
-    let notes_of = |Subject { kind, object, .. }: &Subject| match kind {
-        Kind::PostgreSQLTenant => of_tenant(object, database_of(object).as_ref()),
-        Kind::PostgreSQLDatabase => of_database(object).into_iter().chain(how_to_drop(object)).collect(),
-        Kind::SecretContract | Kind::PostgreSQLInstance => Vec::new(),
-    };
-    let notes: Vec<_> = subjects.iter().map(notes_of).collect();
-    for (subject, notes) in subjects.iter_mut().zip(notes) {
-        subject.report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
+    let databases: Vec<_> = subjects
+        .iter()
+        .map(
+            |subject| {
+                if subject.kind == Kind::PostgreSQLTenant { database_of(&subject.object) } else { None }
+            },
+        )
+        .collect();
+    for (subject, database) in subjects.iter_mut().zip(databases) {
+        add_to(subject, database.as_ref());
     }
     add_for_secrets(server, subjects);
+}
+
+/// Adds the notes of one object. `database` is a Tenant's Database, if it could be read.
+fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&Value>) {
+    let notes = match kind {
+        Kind::PostgreSQLTenant => of_tenant(object, database),
+        Kind::PostgreSQLDatabase => of_database(object).into_iter().chain(how_to_drop(object)).collect(),
+        Kind::SecretContract | Kind::PostgreSQLInstance => return,
+    };
+    report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
+    if mistakes(*kind, object).iter().any(|mistake| mistake.is_request) {
+        report.caveat = Some(IGNORED_REQUEST);
+    }
+    if let Some(warning) =
+        database.and_then(|database| revocation::warning(Kind::PostgreSQLDatabase, database))
+    {
+        report.warn_of_revocation(warning);
+    }
 }
 
 /// Notes the requests that were set on a Tenant's Secret. Skips Secrets that the user may not read.
@@ -116,7 +135,10 @@ fn add_for_secrets(server: &Server, subjects: &mut [Subject]) {
     }
     server.read_secrets(tenants.keys().cloned().collect(), |name, secret| {
         if let (Some(tenant), Lookup::Found(secret)) = (tenants.get_mut(&name), secret) {
-            tenant.report.notes.extend(of_secret(&secret, &tenant.object));
+            for note in of_secret(&secret, &tenant.object) {
+                tenant.report.notes.push(note);
+                tenant.report.caveat = Some(IGNORED_REQUEST);
+            }
         }
         true
     });
@@ -138,12 +160,7 @@ fn of_secret(secret: &SecretFacts, tenant: &Value) -> Vec<String> {
 fn of_database(database: &Value) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLDatabase, database).into_iter().map(|found| found.text).collect();
-    let status: PostgreSQLDatabaseStatus = stored(database);
-    let is_closed = status.conditions.iter().any(|condition| condition.message.contains(LOGINS_CLOSED));
     let name = text_at(database, "/metadata/name");
-    if !is_closed && let Some(value) = status.requests(database).unanswered(&status.answered()).revoke {
-        notes.push(format!("the revocation {value:?} on PostgreSQLDatabase {name} {NOT_REVOKED}"));
-    }
     let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
     if is_abandoned && !is_deleting(database) {
         notes.push(format!(
@@ -174,16 +191,9 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
     let status: PostgreSQLTenantStatus = stored(tenant);
     let pending = status.requests(tenant).unanswered(&status.answered());
-    let is_reported = conditions(tenant)
-        .iter()
-        .any(|condition| condition.reason == PasswordChangeReason::RevocationPending.as_str());
     let previous = status.login.and_then(|login| login.previous_username);
-    if let Some(value) = pending.revoke {
-        // Warn only if the Tenant has a Database. Without one, it has no old password to revoke.
-        if !is_reported && status.binding.is_some() {
-            notes.push(format!("the revocation {value:?} {NOT_REVOKED}"));
-        }
-    } else if let Some(value) = pending.rotate
+    if pending.revoke.is_none()
+        && let Some(value) = pending.rotate
         && let Some(previous) = previous
         && tenant.pointer("/spec/rotation").is_some()
     {
@@ -202,6 +212,7 @@ mod tests {
 
     use super::*;
     use crate::api::names::{ABANDON_ANNOTATION, HAND_BACK_ANNOTATION, REVOKE_ANNOTATION, ROTATE_ANNOTATION};
+    use crate::cli::status::alarm::Alarm;
 
     fn found(kind: Kind, field: &str, key: &str, value: &str) -> Vec<Mistake> {
         mistakes(kind, &json!({"metadata": {"name": "orders", field: {key: value}}}))
@@ -250,16 +261,28 @@ mod tests {
     }
 
     #[test]
-    fn pending_revocation_of_a_database_is_noted_on_its_tenant_too() {
+    fn pending_revocation_of_a_database_is_an_alarm_on_its_tenant_too() {
+        let report = |database: &Value| {
+            let mut tenant = Subject::new(Kind::PostgreSQLTenant, json!({}));
+            add_to(&mut tenant, Some(database));
+            tenant.report
+        };
         let mut database = json!({"metadata": {"name": "db", "annotations": {REVOKE_ANNOTATION: "leak"}}});
-        let expected = [format!("the revocation \"leak\" on PostgreSQLDatabase db {NOT_REVOKED}")];
-        assert_eq!(of_database(&database), expected);
-        assert_eq!(of_tenant(&json!({}), Some(&database)), expected);
-        database["status"] =
-            json!({"conditions": [{"type": "Ready", "status": "False", "message": LOGINS_CLOSED}]});
-        assert!(of_database(&database).is_empty());
+        let pending = report(&database);
+        assert_eq!(pending.alarm(), Some(Alarm::NotRevoked));
+        assert!(pending.notes[0].contains("\"leak\" on PostgreSQLDatabase db is not done"), "{pending:?}");
         database["status"] = json!({"revocation": "leak"});
-        assert!(of_tenant(&json!({}), Some(&database)).is_empty());
+        assert_eq!(report(&database).alarm(), None);
+    }
+
+    #[test]
+    fn mistaken_request_reaches_the_first_line() {
+        for (key, caveat) in [("revoke", Some(IGNORED_REQUEST)), ("abandon", None)] {
+            let mut tenant =
+                Subject::new(Kind::PostgreSQLTenant, json!({"metadata": {"annotations": {key: "1"}}}));
+            add_to(&mut tenant, None);
+            assert_eq!((tenant.report.caveat, tenant.report.notes.len()), (caveat, 1));
+        }
     }
 
     #[test]
@@ -272,15 +295,6 @@ mod tests {
         );
         database["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
         assert!(of_database(&database).is_empty());
-    }
-
-    #[test]
-    fn revocation_that_the_controller_reports_is_not_noted_again() {
-        let mut tenant = json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "1"}}, "status": {"binding": {"name": "db"}}});
-        assert_eq!(of_tenant(&tenant, None).len(), 1);
-        tenant["status"]["conditions"] =
-            json!([{"type": "PasswordChangePending", "status": "True", "reason": "RevocationPending"}]);
-        assert!(of_tenant(&tenant, None).is_empty());
     }
 
     #[test]

@@ -1,38 +1,34 @@
-//! The text output of `covenant status`: whether the object is Ready, each problem, and its remedy.
+//! The text output of `covenant status` below an object's first line: each problem, and its remedy.
 
 use std::fmt::Write as _;
 
 use super::advice::{Remedy, check_controller};
+use super::headline;
 use super::report::Report;
-use crate::api::conditions::{ConditionStatus, READY};
+use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 use crate::cli::exit::printable;
-use crate::cli::layout::{Paint, Style, fault, remedy};
+use crate::cli::layout::{Style, fault, remedy};
+use crate::rules::secret_contract::state::has_note;
 use crate::rules::text::counted;
 
 /// The indentation of a condition's line, and of the errors and the remedy below it.
 const CONDITION_INDENT: usize = 2;
 const ERROR_INDENT: usize = 4;
 
-/// Formats the report of one object. `details` are the labels and texts that describe it.
-pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> String {
-    let title = style.paint(Paint::Bold, &printable(&report.title()));
-    let notes: String =
-        report.notes.iter().map(|note| message_lines(note, CONDITION_INDENT, style)).collect();
-    let Some(reason) = report.reason.as_deref().map(printable) else {
-        // The problems of such an object are about its deletion, and may warn of a drop.
+/// Formats what follows the first line of an object. `details` are the labels and texts that describe it.
+pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) -> String {
+    let notes = note_lines(report, style);
+    let mut text = String::new();
+    if report.alarm().is_some() {
+        let _ = writeln!(text, "  It {}", headline::readiness(report, style));
+    }
+    if report.reason.is_none() {
+        // The problems of such an object are about its deletion or a revocation, and may warn of a drop.
         let faults = report.problems.iter().flat_map(|problem| &problem.faults);
-        let faults: String = faults.map(|found| message_lines(found, CONDITION_INDENT, style)).collect();
-        return format!(
-            "{}{faults}{}{notes}",
-            style.line(&format!("{title} has not been evaluated yet")),
-            remedy_lines(&check_controller(), CONDITION_INDENT, style)
-        );
-    };
-    let mut text = style.line(&match report.stored {
-        ConditionStatus::True => format!("{title} is Ready"),
-        ConditionStatus::False => format!("{title} is {}: {reason}", style.paint(Paint::Red, "not Ready")),
-        ConditionStatus::Unknown => format!("{title}: Ready is Unknown: {reason}"),
-    });
+        text.extend(faults.map(|found| message_lines(found, CONDITION_INDENT, style)));
+        return format!("{text}{}{notes}", remedy_lines(&check_controller(), CONDITION_INDENT, style));
+    }
     if report.is_deleted {
         text.push_str("  It is being deleted.\n");
     } else if report.is_outdated {
@@ -47,7 +43,7 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
     }
     for problem in &report.problems {
         let mut indentation = CONDITION_INDENT;
-        // Print no heading for the Ready condition: the first line of the report already shows it.
+        // Print no heading for the Ready condition: the start of the report already shows it.
         if problem.condition != READY {
             let beside = if problem.counts_for_ready { "" } else { "; it does not affect Ready" };
             let condition = printable(&problem.condition);
@@ -57,6 +53,7 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
             indentation = ERROR_INDENT;
         }
         for found in &problem.faults {
+            let found = if problem.condition == READY { without_pending_note(found, report) } else { found };
             text.push_str(&message_lines(found, indentation, style));
         }
         text.extend(problem.remedy.iter().map(|step| remedy_lines(step, indentation, style)));
@@ -65,9 +62,33 @@ pub(super) fn of(report: &Report, details: &[(&str, String)], style: Style) -> S
     text
 }
 
-/// Formats the single line of an object about which there is nothing more to say.
-pub(super) fn brief(report: &Report, style: Style) -> String {
-    style.line(&format!("{} is Ready", printable(&report.title())))
+/// Formats the notes, except for those that a problem shows already.
+fn note_lines(report: &Report, style: Style) -> String {
+    let mut text = String::new();
+    for note in &report.notes {
+        let rest = without_pending_note(note, report);
+        let is_shown = rest.len() < note.len() && !has_note(rest);
+        if !is_shown && !pending_changes(report).any(|fault| fault == note) {
+            text.push_str(&message_lines(rest, CONDITION_INDENT, style));
+        }
+    }
+    text
+}
+
+/// Removes the last note from `message` if it repeats the condition PasswordChangePending, as that of Ready does.
+fn without_pending_note<'a>(message: &'a str, report: &Report) -> &'a str {
+    let mut stripped = pending_changes(report)
+        .filter_map(|fault| message.strip_suffix(fault.as_str())?.strip_suffix(NOTE_SEPARATOR.trim_start()));
+    stripped.next().map_or(message, str::trim_end)
+}
+
+fn pending_changes(report: &Report) -> impl Iterator<Item = &String> {
+    let condition = DatabaseCondition::PasswordChangePending.as_str();
+    report
+        .problems
+        .iter()
+        .filter(move |problem| problem.condition == condition)
+        .flat_map(|problem| &problem.faults)
 }
 
 /// Formats Databases as a table. Like kubectl's, its rows are never wrapped.
@@ -75,12 +96,11 @@ pub(super) fn inventory(databases: &[&Report]) -> String {
     let mut rows = Vec::new();
     for report in databases {
         let Some(details) = &report.details else { continue };
-        let reason = if report.is_outdated { None } else { report.reason.as_deref() };
         let cells = [
             details.database.as_deref(),
             details.instance.as_deref(),
             details.tenant.as_deref(),
-            reason.or(Some("Unknown")),
+            Some(headline::word(report)),
             Some(report.name.as_str()),
         ];
         rows.push(cells.map(|cell| printable(cell.unwrap_or("-"))));
@@ -145,6 +165,10 @@ mod tests {
     use crate::rules::finding::Finding;
     use crate::rules::secret_contract::state;
     use crate::rules::{Installation, shape};
+
+    fn of(report: &Report, details: &[(&str, String)], style: Style) -> String {
+        headline::of(report, style) + &body(report, details, style)
+    }
 
     fn contract(conditions: &Value, rest: &Value) -> Value {
         let mut status = json!({"observedGeneration": 2, "conditions": conditions});
@@ -266,6 +290,7 @@ mod tests {
         object["metadata"]["generation"] = json!(3);
         let (text, ready) = of_contract(&object, 100);
         assert!(!ready && text.contains("older version of the spec"), "{text}");
+        assert!(text.starts_with("SecretContract shop/web was Ready before its last change\n"), "{text}");
         object["status"] = json!({});
         let (text, ready) = of_contract(&object, 100);
         assert!(!ready && text.contains("covenant-controller"), "{text}");

@@ -4,12 +4,14 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::advice::{self, Problem, Remedy};
+use super::alarm::Alarm;
 use super::commands::command;
 use super::details::Details;
+use super::revocation;
 use crate::api::Kind;
 use crate::api::conditions::{
-    Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseReason, InstanceReason,
-    PodsCondition, READY, TenantReason, WorkloadFindingReason,
+    Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseCondition, DatabaseReason,
+    InstanceReason, PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::api::stored_phrases::DROP_PENDING;
@@ -21,6 +23,13 @@ use crate::rules::{Installation, shape, spec_of};
 
 /// The maximum number of errors to list under one condition.
 const SHOWN: usize = 20;
+
+/// The conditions that are True when something is wrong, most urgent first.
+const TRUE_WHEN_WRONG: [DatabaseCondition; 3] = [
+    DatabaseCondition::PasswordChangePending,
+    DatabaseCondition::DropStarted,
+    DatabaseCondition::GrantsEnding,
+];
 
 /// The status report for one object. `covenant status -o json` prints it with these field names.
 #[derive(Debug, Serialize)]
@@ -46,6 +55,12 @@ pub(super) struct Report {
     pub(super) is_outdated: bool,
     #[serde(skip)]
     pub(super) is_deleted: bool,
+    /// The alarms about access. Those about a drop follow from `problems`, which are corrected later.
+    #[serde(skip)]
+    pub(super) alarms: Vec<Alarm>,
+    /// What the first line of a Ready object says about a note that needs attention.
+    #[serde(skip)]
+    pub(super) caveat: Option<&'static str>,
 }
 
 impl Report {
@@ -67,7 +82,7 @@ impl Report {
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
             problems.extend(advice::waiting_deletion(object));
         }
-        Self {
+        let mut report = Self {
             kind: kind.as_str(),
             namespace: text_at("/metadata/namespace"),
             name: text_at("/metadata/name").unwrap_or_default(),
@@ -84,7 +99,25 @@ impl Report {
             stored,
             is_outdated,
             is_deleted: is_deleting(object),
+            alarms: Alarm::of_status(kind, object),
+            caveat: None,
+        };
+        if let Some(warning) = revocation::unreported(kind, object) {
+            report.warn_of_revocation(warning);
         }
+        report
+    }
+
+    /// Reports a revocation that the object's conditions do not show.
+    pub(super) fn warn_of_revocation(&mut self, warning: String) {
+        self.alarms.push(Alarm::NotRevoked);
+        self.notes.push(format!("Note: {warning}"));
+        self.problems.push(revocation::problem(warning));
+    }
+
+    /// The worst thing about the object that matters more than whether it is Ready.
+    pub(super) fn alarm(&self) -> Option<Alarm> {
+        self.problems.iter().filter_map(Alarm::of_drop).chain(self.alarms.iter().copied()).min()
     }
 
     /// Formats the object's kind, namespace and name, as in `SecretContract shop/web`.
@@ -95,7 +128,11 @@ impl Report {
 
     /// Whether the object is Ready and the report has nothing else to say.
     pub(super) fn is_fine(&self) -> bool {
-        self.is_ready() && !self.is_deleted && self.problems.is_empty() && self.notes.is_empty()
+        self.is_ready()
+            && !self.is_deleted
+            && self.problems.is_empty()
+            && self.notes.is_empty()
+            && self.alarms.is_empty()
     }
 
     pub(super) fn is_ready(&self) -> bool {
@@ -118,6 +155,21 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
         });
     }
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
+    for type_ in TRUE_WHEN_WRONG {
+        let Some(condition) = conditions.iter().find(|condition| condition.type_ == type_.as_str()) else {
+            continue;
+        };
+        if condition.status == ConditionStatus::True {
+            problems.push(Problem {
+                condition: condition.type_.clone(),
+                status: condition.status,
+                reason: condition.reason.clone(),
+                counts_for_ready: false,
+                faults: vec![condition.message.clone()],
+                remedy: None,
+            });
+        }
+    }
     problems.extend(advice::of_pods(namespace, &status.workloads));
     problems
 }
@@ -244,7 +296,10 @@ fn failing<'a>(
             return vec![(ready, true)];
         }
         // The object is Ready, but another condition, such as ServerReachable, can still be False.
-        let others = conditions.iter().filter(|condition| condition.status == ConditionStatus::False);
+        let others = conditions.iter().filter(|condition| {
+            condition.status == ConditionStatus::False
+                && !TRUE_WHEN_WRONG.iter().any(|type_| condition.type_ == type_.as_str())
+        });
         return others.map(|condition| (condition, false)).collect();
     }
     let policy = EffectiveContract::of_object(object).policy;

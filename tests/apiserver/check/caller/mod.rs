@@ -85,7 +85,10 @@ fn status_and_check_agree_with_the_controller() {
     until(&object, "Ready", "True", "ContractSatisfied");
     let ready = covenant(admin, &target, "");
     assert_eq!(ready.code, 0, "{}", ready.out);
-    assert!(ready.out.starts_with(&format!("SecretContract {namespace}/web is Ready\n")), "{}", ready.out);
+    let first = format!(
+        "SecretContract {namespace}/web is Ready, but WorkloadsConfigured is False (WorkloadNotFound)\n"
+    );
+    assert!(ready.out.starts_with(&first), "{}", ready.out);
     wait_until("status shows the Event ContractSatisfied", || {
         covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ")
     });

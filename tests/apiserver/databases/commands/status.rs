@@ -60,6 +60,8 @@ fn status_describes_a_database_until_it_is_dropped() {
         0,
         &[&database, &server, login, "age: unknown", "Normal "],
     );
+    let address = format!("  Address: localhost:{}\n  PostgreSQL version: 1", world.server.port);
+    admin.run("status pgi/main", 0, &address);
     admin.run("status -A", 0, &format!("\nshop      main    {namespace}/shop  Bound   {database}\n"));
     admin.run(
         "revoke pgdb/shop --yes",

@@ -1,0 +1,79 @@
+//! The *alarms*: the dangers to access or data that matter more than whether an object is Ready.
+
+use serde_json::Value;
+
+use super::advice::{MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
+use super::revocation::{self, Stage};
+use crate::api::Kind;
+use crate::api::conditions::{ConditionStatus, DatabaseCondition};
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::grants::GrantState;
+use crate::api::stored_phrases::{DROP_PENDING, LOGIN_MAY_SURVIVE};
+use crate::cli::json::conditions;
+use crate::status::stored;
+
+/// The alarms, most urgent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Alarm {
+    NotRevoked,
+    Drop,
+    PossibleDrop,
+    SurvivingLogin,
+    RemainingAccess,
+    LoginsClosed,
+    Undelivered,
+}
+
+impl Alarm {
+    /// The alarms about access that an object's own status raises.
+    pub(super) fn of_status(kind: Kind, object: &Value) -> Vec<Self> {
+        let mut alarms = Vec::new();
+        alarms.extend(revocation::reported(kind, object).map(|stage| match stage {
+            Stage::Requested => Self::NotRevoked,
+            Stage::LoginsClosed => Self::LoginsClosed,
+            Stage::Undelivered => Self::Undelivered,
+        }));
+        for condition in conditions(object) {
+            if condition.type_ == DatabaseCondition::GrantsEnding.as_str()
+                && condition.status == ConditionStatus::True
+            {
+                alarms.push(Self::RemainingAccess);
+            }
+            if condition.message.contains(LOGIN_MAY_SURVIVE) {
+                alarms.push(Self::SurvivingLogin);
+            }
+        }
+        if kind == Kind::PostgreSQLTenant {
+            let status: PostgreSQLTenantStatus = stored(object);
+            if status.grants.iter().any(|grant| grant.state == GrantState::Ending.as_str()) {
+                alarms.push(Self::RemainingAccess);
+            }
+        }
+        alarms
+    }
+
+    /// The alarm for a problem that warns of a drop.
+    pub(super) fn of_drop(problem: &Problem) -> Option<Self> {
+        let opens_with = |phrase: &str| problem.faults.iter().any(|fault| fault.starts_with(phrase));
+        if opens_with(DROP_PENDING) {
+            Some(Self::Drop)
+        } else if opens_with(MAY_BE_DROPPED) || opens_with(UNCONFIRMED_POLICY) {
+            Some(Self::PossibleDrop)
+        } else {
+            None
+        }
+    }
+
+    /// What follows the object's name in its first line.
+    pub(super) const fn text(self) -> &'static str {
+        match self {
+            Self::NotRevoked => "its revocation is not done, and the old password may still work",
+            Self::Drop => "its data will be dropped",
+            Self::PossibleDrop => "its data may be dropped",
+            Self::SurvivingLogin => "a login attempt with an old password may have survived",
+            Self::RemainingAccess => "a grant has not ended yet, so its access may remain",
+            Self::LoginsClosed => "its revocation has disabled login, but has set no new password yet",
+            Self::Undelivered => "its password is revoked, but the new one is not in the Secret yet",
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Decides which Events report a problem that is over. That needs proof, because some Warnings report something lasting that
+//! no condition repeats, such as ChangeUnconfirmed.
+
+use serde_json::Value;
+
+use super::revocation;
+use crate::api::Kind;
+use crate::api::conditions::{
+    Condition, ConditionStatus, ContractReason, DatabaseCondition, DatabaseReason, Health, InstanceReason,
+    PasswordChangeReason, PodsCondition, PodsReason, READY, RotationReason, TenantReason,
+};
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::postgresql_tenant::grants::GrantReason;
+use crate::cli::json::{conditions, text_at};
+use crate::status::stored;
+
+/// Whether the problem of each of an object's `events` is over. They are ordered from the oldest to the newest.
+pub(super) fn among(kind: Kind, object: &Value, events: &[&Value]) -> Vec<bool> {
+    let status = Status { kind, object, conditions: conditions(object) };
+    let last_recovery = events.iter().rposition(|event| is_recovery(kind, event));
+    let mut resolved = Vec::new();
+    for (position, event) in events.iter().enumerate() {
+        let was_ready_since = last_recovery.is_some_and(|recovery| position < recovery);
+        resolved.push(status.shows_end_of(text_at(event, "/reason"), was_ready_since));
+    }
+    resolved
+}
+
+/// Whether the Event says that its object has become Ready again.
+fn is_recovery(kind: Kind, event: &Value) -> bool {
+    let reason = text_at(event, "/reason");
+    // A Database also gets the Event Bound before it is verified.
+    health(kind, reason) == Some(Health::Healthy) && reason != DatabaseReason::Bound.as_str()
+}
+
+/// The health that a reason of Ready stands for. `None` for any other word.
+fn health(kind: Kind, reason: &str) -> Option<Health> {
+    match kind {
+        Kind::SecretContract => ContractReason::from_word(reason).map(ContractReason::health),
+        Kind::PostgreSQLInstance => InstanceReason::from_word(reason).map(InstanceReason::health),
+        Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::health),
+        Kind::PostgreSQLTenant => TenantReason::from_word(reason).map(TenantReason::health),
+    }
+}
+
+struct Status<'a> {
+    kind: Kind,
+    object: &'a Value,
+    conditions: Vec<Condition>,
+}
+
+impl Status<'_> {
+    /// Whether each part of the status that can have `reason` is in order now. False if no part can have it.
+    fn shows_end_of(&self, reason: &str, was_ready_since: bool) -> bool {
+        if self.conditions.iter().any(|condition| condition.reason == reason) {
+            return false;
+        }
+        let mut proofs = Vec::new();
+        if health(self.kind, reason).is_some_and(|health| health != Health::Healthy) {
+            proofs.push(was_ready_since || self.holds(READY));
+        }
+        if self.kind == Kind::SecretContract {
+            // Nodes keep a replaced immutable Secret in their caches, whatever the condition says.
+            let is_lasting = reason == PodsReason::ImmutableSecretReplaced.as_str();
+            if PodsReason::from_word(reason).is_some_and(|it| it.status() != ConditionStatus::True) {
+                proofs.push(!is_lasting && self.holds(PodsCondition::PodsCurrent.as_str()));
+            }
+        } else {
+            proofs.extend(self.proves_end_of_rotation_problem(reason));
+            if PasswordChangeReason::from_word(reason).is_some() {
+                let is_requested = revocation::warning(self.kind, self.object).is_some();
+                proofs.push(self.lacks(DatabaseCondition::PasswordChangePending) && !is_requested);
+            }
+            if GrantReason::from_word(reason).is_some_and(|it| it != GrantReason::Granted) {
+                proofs.push(self.are_grants_in_order());
+            }
+        }
+        !proofs.is_empty() && proofs.iter().all(|proof| *proof)
+    }
+
+    /// Whether RotationComplete is in order. `None` if `reason` is no problem of that condition.
+    fn proves_end_of_rotation_problem(&self, reason: &str) -> Option<bool> {
+        let normal = [RotationReason::Complete, RotationReason::OverlapRunning];
+        if normal.contains(&RotationReason::from_word(reason)?) {
+            return None;
+        }
+        let type_ = DatabaseCondition::RotationComplete;
+        let reason = self.current(type_.as_str()).and_then(|it| RotationReason::from_word(&it.reason));
+        Some(self.lacks(type_) || reason.is_some_and(|reason| normal.contains(&reason)))
+    }
+
+    fn are_grants_in_order(&self) -> bool {
+        // During an outage, a Database with grants stays Ready, and leaves the report to its Tenant.
+        let has_grants = self.object.pointer("/status/hasGrants") == Some(&Value::Bool(true));
+        if has_grants || !self.holds(READY) || !self.lacks(DatabaseCondition::GrantsEnding) {
+            return false;
+        }
+        let status: PostgreSQLTenantStatus = stored(self.object);
+        status.grants.iter().all(|grant| grant.reason == GrantReason::Granted.as_str())
+    }
+
+    /// The condition `type_`, if it is about the object's present generation.
+    fn current(&self, type_: &str) -> Option<&Condition> {
+        let generation = self.object.pointer("/metadata/generation").and_then(Value::as_i64);
+        self.conditions.iter().find(|it| it.type_ == type_ && it.observed_generation >= generation)
+    }
+
+    fn holds(&self, type_: &str) -> bool {
+        self.current(type_).is_some_and(|condition| condition.status == ConditionStatus::True)
+    }
+
+    /// Whether the controller has left the condition out. An empty or outdated status is no evidence of that.
+    fn lacks(&self, type_: DatabaseCondition) -> bool {
+        self.current(READY).is_some() && !self.conditions.iter().any(|it| it.type_ == type_.as_str())
+    }
+}

@@ -1,0 +1,88 @@
+//! Tells how far a revocation has come. The old password counts as working until the status shows that the server has ended it.
+
+use serde_json::Value;
+
+use super::advice::Problem;
+use crate::api::Kind;
+use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, PasswordChangeReason, READY};
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
+use crate::api::stored_phrases::{AWAITS_DELIVERY, LOGINS_CLOSED, MAY_STILL_WORK};
+use crate::cli::json::{conditions, text_at};
+use crate::status::stored;
+
+const PENDING: &str = DatabaseCondition::PasswordChangePending.as_str();
+
+/// The stage of an unfinished revocation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// The old password may still work.
+    Requested,
+    /// The roles are disabled, and there is no new password.
+    LoginsClosed,
+    /// The password is replaced, and the Secret does not have the new one.
+    Undelivered,
+}
+
+/// The stage that the conditions report, which may be that of an earlier request.
+pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
+    // A new or restored Tenant has no password yet, and its annotation may be long done.
+    if kind == Kind::PostgreSQLTenant && object.pointer("/status/binding").is_none() {
+        return None;
+    }
+    let conditions = conditions(object);
+    let pending = conditions.iter().find(|it| it.type_ == PENDING && it.status == ConditionStatus::True)?;
+    let is_closed =
+        |it: &Condition| [READY, PENDING].contains(&it.type_.as_str()) && it.message.contains(LOGINS_CLOSED);
+    if pending.message == AWAITS_DELIVERY {
+        Some(Stage::Undelivered)
+    } else if conditions.iter().any(is_closed) && !pending.message.contains(MAY_STILL_WORK) {
+        Some(Stage::LoginsClosed)
+    } else if pending.reason == PasswordChangeReason::RevocationPending.as_str() {
+        Some(Stage::Requested)
+    } else {
+        None
+    }
+}
+
+/// The warning for the object's own `revoke` request, until the server has confirmed it.
+pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
+    let (requested, recorded, place) = match kind {
+        Kind::PostgreSQLTenant => {
+            let status: PostgreSQLTenantStatus = stored(object);
+            // Without a Secret, the Tenant has no old password to revoke.
+            status.binding.as_ref()?;
+            (status.requests(object).unanswered(&status.answered()), status.pending_requests, String::new())
+        }
+        Kind::PostgreSQLDatabase => {
+            let status: PostgreSQLDatabaseStatus = stored(object);
+            let place = format!(" on {kind} {}", text_at(object, "/metadata/name"));
+            (status.requests(object).unanswered(&status.answered()), status.pending_requests, place)
+        }
+        Kind::SecretContract | Kind::PostgreSQLInstance => return None,
+    };
+    let value = requested.revoke?;
+    // The conditions are about this request only if the controller has recorded it.
+    let is_recorded = recorded.revoke.as_ref() == Some(&value);
+    if is_recorded && matches!(reported(kind, object), Some(Stage::LoginsClosed | Stage::Undelivered)) {
+        return None;
+    }
+    Some(format!("the revocation {value:?}{place} is not done, and {MAY_STILL_WORK}."))
+}
+
+/// The [`warning`], unless a condition gives it already.
+pub(super) fn unreported(kind: Kind, object: &Value) -> Option<String> {
+    if reported(kind, object) == Some(Stage::Requested) { None } else { warning(kind, object) }
+}
+
+/// The problem for a `warning` that no condition gives.
+pub(super) fn problem(warning: String) -> Problem {
+    Problem {
+        condition: PENDING.to_owned(),
+        status: ConditionStatus::Unknown,
+        reason: PasswordChangeReason::RevocationPending.to_string(),
+        counts_for_ready: false,
+        faults: vec![warning],
+        remedy: None,
+    }
+}
