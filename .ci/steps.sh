@@ -39,6 +39,27 @@ stop_background() {
     cat "$records/background"
 }
 
+# Prints the free memory in KiB. In a container, /proc/meminfo describes the host, so the container's limit counts too.
+free_memory() {
+    local free file limit
+    free=$(awk '$1 == "MemAvailable:" { print $2 }' /proc/meminfo)
+    for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
+        limit=$(cat "$file" 2>/dev/null) || continue
+        if [[ $limit =~ ^[0-9]{1,18}$ ]] && ((limit / 1024 < free)); then
+            free=$((limit / 1024))
+        fi
+    done
+    echo "$free"
+}
+
+# slow_test_threads CORES FREE_KIB: prints how many slow tests run at a time. They often wait, so three fill a core. Each has a
+# cluster of its own, and needs about 0.7 GiB.
+slow_test_threads() {
+    local for_cores=$(($1 * 3)) for_memory=$(($2 * 10 / (7 * 1024 * 1024)))
+    local threads=$((for_memory < for_cores ? for_memory : for_cores))
+    echo $((threads > 1 ? threads : 1))
+}
+
 # list_tests CARGO_ARGUMENT... -- TEST_ARGUMENT...: prints the sorted names of the tests that would run.
 list_tests() {
     cargo test --locked --quiet "$@" --list | sed -n 's/: test$//p' | sort
