@@ -1,4 +1,4 @@
-//! Lists and signals the logins that are under way. `backend::closing` decides when.
+//! Lists and signals the logins that are under way. `backend::logins::await_attempts` decides when.
 
 use std::time::Duration;
 

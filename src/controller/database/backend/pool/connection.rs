@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Pool, PoolPermit, Priority};
-use crate::controller::database::backend::access::Access;
-use crate::controller::database::backend::locked::check_unlocked;
-use crate::controller::database::backend::sessions::{IfRefused, PooledSession, Refusal};
+use crate::controller::database::backend::pool::admin_login::Access;
+use crate::controller::database::backend::pool::lock_waiters::check_unlocked;
+use crate::controller::database::backend::pool::sessions::{IfRefused, PooledSession, Refusal};
 use crate::controller::database::postgres::{Login, PgError, PgErrorKind, Session};
 
 /// How long a connection is kept during a write to the credential store.

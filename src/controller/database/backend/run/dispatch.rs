@@ -3,8 +3,8 @@
 use super::Run;
 use super::log::ActionLog;
 use crate::controller::database::backend::pool::Connection;
-use crate::controller::database::backend::state::RunState;
-use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::backend::worker::state::RunState;
+use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::duties::{Action, Creation, DropCause, Duty, GrantAction};
 
 /// How far a call has got in ending the login in the Tenant's Secret.

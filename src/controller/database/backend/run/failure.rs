@@ -2,7 +2,7 @@
 
 use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
-use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::duties::{Action, ActionResults, Cause, Duty};
 use crate::controller::database::grants::Obstacle;
 use crate::controller::database::rotation::Waiting;

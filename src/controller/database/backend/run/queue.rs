@@ -16,8 +16,8 @@ use tokio::time::timeout;
 
 use super::Run;
 use crate::controller::database::backend::pool::{Connection, Priority};
-use crate::controller::database::backend::state::RunState;
-use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::backend::worker::state::RunState;
+use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::duties::{self, Effect, Scope};
 use crate::process::clock;
 

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::Run;
 use crate::controller::database::backend::pool::Connection;
-use crate::controller::database::backend::state::RunState;
-use crate::controller::database::backend::stop::Stop;
+use crate::controller::database::backend::worker::state::RunState;
+use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::Stored;
 use crate::controller::database::duties::{DropCause, Scope};
 use crate::controller::database::ownership::Ownership;

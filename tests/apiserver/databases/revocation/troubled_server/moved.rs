@@ -1,5 +1,5 @@
 //! A proxy leads to a promoted copy, while Covenant still has a session on the former server. The unit tests of
-//! `backend::sessions` cover a copy with another address.
+//! `backend::pool::sessions` cover a copy with another address.
 
 use covenant::controlplane::postgresql::{MAJORS, Options, PostgreSql};
 use harness::fault::Gate;

@@ -1,0 +1,180 @@
+//! Carries out a *reset*, which replaces the owner role's password immediately. Users request one with the `rotate`
+//! annotation on a Database, or with the `revoke` annotation.
+
+use crate::api::conditions::DatabaseReason;
+use crate::api::postgresql_tenant::requests::Request;
+use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::controller::database::backend::ChangeKind;
+use crate::controller::database::backend::logins::await_attempts::{LOGIN_WAIT, Progress};
+use crate::controller::database::backend::logins::disable::{
+    Record, disabled_message, with_permission_advice,
+};
+use crate::controller::database::backend::pool::Connection;
+use crate::controller::database::backend::worker::Worker;
+use crate::controller::database::backend::worker::stop::Stop;
+use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::duties::login_advice;
+use crate::controller::database::ownership::Ownership;
+use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
+use crate::controller::database::rotation::Rotation;
+use crate::controller::database::server::twin_name;
+use crate::process::clock;
+
+impl Worker<'_> {
+    /// Generates a new password, and stores it as pending (`next`), together with `rotation`. If the credential was lost,
+    /// creates one in which the new password is both the current and the pending one.
+    pub(in super::super) async fn store_next(
+        &self,
+        stored: Option<&Stored>,
+        rotation: Rotation,
+    ) -> Result<Stored, Stop> {
+        let Some(stored) = stored else {
+            let lost = self.new_credential(self.database.status.identity.clone())?;
+            let credential = Credential { next: Some(lost.password.clone()), rotation, ..lost };
+            return Ok(self.backend.credentials.create(&self.credential_owner(), &credential).await?);
+        };
+        self.update_credential(
+            stored,
+            Credential { next: Some(Password::random()?), rotation, ..stored.credential.clone() },
+        )
+        .await
+    }
+
+    /// Disables login for `roles` and terminates their sessions, unless an earlier call has done so and is still waiting for
+    /// login attempts. This works even if the credential store is down. `is_requested` is false if a former team is locked
+    /// out without a `revoke` request.
+    pub(in super::super) async fn disable_for_revocation(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: Option<&Stored>,
+        ownership: &Ownership,
+        roles: &[String],
+        was_open: bool,
+        is_requested: bool,
+    ) -> Result<(), Stop> {
+        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
+        if self.is_closing(&roles) {
+            return Ok(());
+        }
+        // With `was_open`, persist that login was enabled before the revocation, so that Covenant enables it again with the
+        // new password. Without such a record, a NOLOGIN that an administrator has set stays in place.
+        let record = if was_open { Record::RevokedLogin } else { Record::Nothing };
+        self.disable_roles(connection, &roles, stored, ownership, record).await?;
+        // This is repeated until the new password can be set. Report the change only once.
+        if ownership.has_open_login() {
+            let advice = pooler_advice(&self.database.database, self.shared_database());
+            let mut what = disabled_message(&roles);
+            if is_requested {
+                what.push_str(" to revoke the password");
+            }
+            self.report_change_with_advice(ChangeKind::LoginClosed, &what, &advice);
+        }
+        Ok(())
+    }
+
+    /// Waits briefly for the login attempts that were in progress when a revocation disabled `roles`. Fails with
+    /// `AwaitsLogins` while some are left, so that a later call continues. Keeps a warning for the status if any could not be
+    /// terminated.
+    pub(in super::super) async fn await_revoked_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        ownership: &Ownership,
+        roles: &[String],
+    ) -> Result<(), Stop> {
+        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
+        if let Progress::Finished { warning } = self.await_logins(connection, &roles, LOGIN_WAIT).await? {
+            let mut survivors = self.backend.survivors.lock();
+            match warning {
+                Some(warning) => survivors.insert(self.uid().to_owned(), warning),
+                None => survivors.remove(self.uid()),
+            };
+            return Ok(());
+        }
+        // Claim that login is disabled only if that is true of every role. A role that is not known to be Covenant's is
+        // left alone, and may still accept a delivered password.
+        if !ownership.owner.is_ours() || ownership.disputed_logins().next().is_some() {
+            return Err(Stop::AwaitsLogins(DatabaseReason::Provisioning, AWAITS_LOGINS.to_owned()));
+        }
+        Err(Stop::AwaitsLogins(DatabaseReason::CredentialRefused, login_advice::revocation_awaits_logins()))
+    }
+
+    /// Gives the owner role the stored new password, and disables the twin (second login role), in one transaction. With
+    /// `opens_owner`, also gives the owner LOGIN. Then stores the new password as the current one.
+    pub(in super::super) async fn set_password(
+        &self,
+        connection: &mut Connection<'_>,
+        stored: &Stored,
+        ownership: &Ownership,
+        opens_owner: bool,
+        is_revocation: bool,
+    ) -> Result<Stored, Stop> {
+        let owner = self.database.login_role.as_str();
+        let before = stored.credential.clone();
+        let twin = ownership.twin.ours().map(|_| twin_name(owner));
+        let password = before.next.clone().ok_or(Stop::Outdated)?;
+        let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
+        if opens_owner {
+            // The end of a rotation may have disabled the owner. Login attempts with its old password must be over before
+            // it gets LOGIN again.
+            if before.rotation.overlap.as_ref().is_some_and(|overlap| overlap.previous == owner) {
+                self.await_retired_logins(connection, owner).await?;
+            }
+            changes.push(LoginChange::Open(owner));
+        }
+        changes.extend(twin.as_deref().map(LoginChange::Close));
+        let result = self.change_logins(connection, stored, &changes).await?;
+        if let Err(error) =
+            self.confirm_on_primary(connection, result, format!("the new password of {owner:?}")).await
+        {
+            if let Some(error) = self.with_prepared_transaction(connection, &error).await {
+                return Err(error.into());
+            }
+            let error = self.with_open_transaction(connection, error).await;
+            let is_open = ownership.has_open_login();
+            return Err(self.with_lock_advice(with_permission_advice(error, ownership), is_open).into());
+        }
+        // New login attempts may begin now, so an earlier wait for the owner's attempts no longer counts.
+        self.backend.closings.forget_role(self.uid(), owner);
+        self.record_test(owner, &password);
+        let what =
+            if is_revocation { "Revoked the old password, and set a new one" } else { "Set a new password" };
+        self.report_change(ChangeKind::PasswordRotated, format!("{what} for role {owner:?}"));
+        // Store the new password as the current one without testing it first: the old password no longer works, so there is
+        // nothing to fall back to. The login is verified in the next step.
+        let rotation = before.rotation.after_reset();
+        let username = owner.to_owned();
+        let changed_at = clock::now();
+        let write = self.update_credential(
+            stored,
+            Credential { username, password, next: None, rotation, changed_at, ..before },
+        );
+        connection.release_if_slow(write).await
+    }
+
+    /// Appends advice to a lock timeout of a password change, if login is still enabled (`is_open`).
+    fn with_lock_advice(&self, mut error: PgError, is_open: bool) -> PgError {
+        if is_open && error.kind == PgErrorKind::Locked {
+            error.message = format!(
+                "{}. The old password still works. Wait for that transaction to end. Or, to revoke the password and end \
+                 all sessions: {}",
+                error.message,
+                Request::Revoke.on_database(&self.database.metadata.name)
+            );
+        }
+        error
+    }
+}
+
+/// The advice on disconnecting a connection pooler's clients after a revocation: from the Tenant's `own` database, and from
+/// the `shared` database of another Tenant if its Secret names one.
+fn pooler_advice(own: &str, shared: Option<&str>) -> String {
+    let advice = format!(
+        " Clients that are connected to a pooler stay logged in there, and must be disconnected. In PgBouncer: KILL {own}; \
+         RESUME {own};"
+    );
+    let Some(shared) = shared else { return advice };
+    format!(
+        "{advice} If this Tenant has access to spec.delivery.database, do the same there, which also disconnects all its \
+         other clients: KILL {shared}; RESUME {shared};"
+    )
+}

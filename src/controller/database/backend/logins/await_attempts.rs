@@ -1,0 +1,259 @@
+//! Keeps closed roles closed until the logins that began before are over.
+//!
+//! A login reads the verifier, exchanges the password, checks LOGIN, locks its database, and only then shows its user. So NOLOGIN
+//! misses a login that is past that check, and also a login whose exchange lasts until the role is opened again. Revocations,
+//! re-openings, ends of rotations and drops therefore finish a *closing* before they go on:
+//!
+//! 1. List the unfinished logins, signal those that have a database, and end the roles' sessions. Nobody is inside after that.
+//! 2. Remove the passwords once more, because one of those sessions may have set its own.
+//! 3. List the unfinished logins for the last time, and wait until these are over. A fresh list might never be empty.
+//!
+//! A login without a database can be neither attributed nor ended, so anybody's stalled exchange delays step 3. The server ends
+//! it after `authentication_timeout`, which also bounds the wait for a login that cannot be signalled.
+//!
+//! A closing is kept only in memory. Starting it again is always safe, because the roles are still closed.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+use super::disable::end_sessions;
+use crate::api::stored_phrases::LOGIN_MAY_SURVIVE;
+use crate::controller::database::backend::ChangeKind;
+use crate::controller::database::backend::pool::Connection;
+use crate::controller::database::backend::worker::Worker;
+use crate::controller::database::backend::worker::stop::Stop;
+use crate::controller::database::postgres::{PgError, Session, Signal, UnfinishedLogin};
+use crate::rules::text::first_of;
+
+/// How long the call that starts a closing usually waits for it, before it reports the wait.
+pub(in super::super) const LOGIN_WAIT: Duration = Duration::from_secs(2);
+/// The pause between two rounds. Other calls have the connection meanwhile.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The time that a login gets beyond `authentication_timeout`, for its other steps.
+const MARGIN: Duration = Duration::from_secs(3);
+const MAX_NAMED: usize = 5;
+
+/// How far a closing is.
+#[derive(Clone, PartialEq, Eq)]
+#[must_use]
+pub(in super::super) enum Progress {
+    Waiting,
+    /// The roles may be opened or dropped. `warning` names the logins that could not be ended.
+    Finished {
+        warning: Option<String>,
+    },
+}
+
+#[derive(Clone)]
+struct Closing {
+    roles: Vec<String>,
+    /// When the server started. No login outlives its server.
+    server_start: String,
+    /// `None` if the next round takes a new list.
+    list: Option<LoginList>,
+    has_removed_passwords: bool,
+    progress: Progress,
+}
+
+#[derive(Clone)]
+struct LoginList {
+    logins: Vec<UnfinishedLogin>,
+    deadline: Instant,
+}
+
+/// What one round has left.
+struct Round {
+    /// The process IDs of the logins that have a database, and could not be signalled.
+    unsignalled: Vec<i32>,
+    /// Whether the list is empty, or its deadline has passed.
+    is_last: bool,
+}
+
+/// The last closing of each Database, by its UID. A finished one is kept, so that the retries of a later step do not wait again.
+#[derive(Default)]
+pub(in super::super) struct Closings(Mutex<HashMap<String, Closing>>);
+
+impl Closings {
+    /// The disabled roles of the Database `uid` for which Covenant is still waiting for earlier login attempts to finish.
+    pub(in super::super) fn waiting_roles(&self, uid: &str) -> Vec<String> {
+        match self.0.lock().get(uid) {
+            Some(Closing { roles, progress: Progress::Waiting, .. }) => roles.clone(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Discards the wait for the login attempts of `role`, because the role has been given LOGIN or a password since, so new
+    /// attempts may have begun. Returns whether such a wait was recorded.
+    pub(in super::super) fn forget_role(&self, uid: &str, role: &str) -> bool {
+        let mut closings = self.0.lock();
+        let has_role = closings.get(uid).is_some_and(|closing| closing.covers(&[role]));
+        if has_role {
+            closings.remove(uid);
+        }
+        has_role
+    }
+
+    pub(in super::super) fn forget(&self, uid: &str) {
+        self.0.lock().remove(uid);
+    }
+
+    /// The saved wait for login attempts of the Database `uid`, if it includes all of `roles`.
+    fn find(&self, uid: &str, roles: &[&str]) -> Option<Closing> {
+        self.0.lock().get(uid).filter(|closing| closing.covers(roles)).cloned()
+    }
+
+    fn save(&self, uid: &str, closing: &Closing) {
+        self.0.lock().insert(uid.to_owned(), closing.clone());
+    }
+}
+
+impl Closing {
+    fn new(roles: &[&str], server_start: String) -> Self {
+        let roles = roles.iter().copied().map(str::to_owned).collect();
+        Self { roles, server_start, list: None, has_removed_passwords: false, progress: Progress::Waiting }
+    }
+
+    fn covers(&self, roles: &[&str]) -> bool {
+        roles.iter().all(|role| self.roles.iter().any(|own| own == role))
+    }
+
+    /// Polls once for login attempts in progress that may belong to the disabled roles, and tries to terminate them.
+    ///
+    /// The first round takes a list and sets a deadline. Later rounds only shrink the list, so that new clients cannot
+    /// prolong the wait. Each round also terminates the sessions of the roles.
+    async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
+        let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
+        let started_at = Instant::now();
+        let mut current = session.unfinished_logins(&roles).await?;
+        let deadline = if let Some(list) = &self.list {
+            current.retain(|login| list.logins.iter().any(|listed| listed.is_same_as(login)));
+            list.deadline
+        } else {
+            Instant::now() + session.authentication_timeout().await? + MARGIN
+        };
+        let mut logins = Vec::new();
+        let mut unsignalled = Vec::new();
+        for login in current {
+            // An attempt cannot be signalled until it has reached a database.
+            if login.has_database {
+                match session.end_login(&login, &roles).await? {
+                    Signal::Sent => {}
+                    // The attempt belongs to another role, so take it off the list.
+                    Signal::Refused => continue,
+                    Signal::Impossible => unsignalled.push(login.pid),
+                }
+            }
+            logins.push(login);
+        }
+        let is_last = logins.is_empty() || started_at >= deadline;
+        self.list = Some(LoginList { logins, deadline });
+        // This comes last, because a login that is over may have become a session.
+        end_sessions(session, &roles).await?;
+        Ok(Round { unsignalled, is_last })
+    }
+}
+
+impl Worker<'_> {
+    /// Whether an earlier call has already disabled `roles`, and only the wait for their login attempts in progress is left.
+    pub(in super::super) fn is_closing(&self, roles: &[&str]) -> bool {
+        self.backend
+            .closings
+            .find(self.uid(), roles)
+            .is_some_and(|closing| closing.progress == Progress::Waiting)
+    }
+
+    /// Waits for the login attempts that were in progress when `roles` got NOLOGIN, because those could still become
+    /// sessions.
+    ///
+    /// The first call polls for up to `max_wait`, and saves its progress (a `Closing`). Each later call polls once. If the
+    /// server has restarted, the wait starts again.
+    pub(in super::super) async fn await_logins(
+        &self,
+        connection: &mut Connection<'_>,
+        roles: &[&str],
+        max_wait: Duration,
+    ) -> Result<Progress, Stop> {
+        let closings = &self.backend.closings;
+        let server_start = connection.session().ok_or(Stop::Outdated)?.server_start().await?.started_at;
+        let (mut closing, give_up_at) = match closings.find(self.uid(), roles) {
+            Some(closing) if closing.server_start == server_start => (closing, Instant::now()),
+            _ => (Closing::new(roles, server_start), Instant::now() + max_wait),
+        };
+        loop {
+            let result = Box::pin(self.advance(connection, &mut closing)).await;
+            closings.save(self.uid(), &closing);
+            result?;
+            if closing.progress != Progress::Waiting || Instant::now() >= give_up_at {
+                return Ok(closing.progress);
+            }
+            connection
+                .release_during(self.database.tenant_namespace(), tokio::time::sleep(POLL_INTERVAL))
+                .await;
+            // After a restart, the listed attempts mean nothing. `Outdated` makes the caller decide again.
+            if connection.admin_session().await?.server_start().await?.started_at != closing.server_start {
+                return Err(Stop::Outdated);
+            }
+        }
+    }
+
+    /// Advances the wait for the login attempts of disabled roles as far as possible without sleeping.
+    ///
+    /// Each round terminates the roles' sessions and signals their login attempts. After the first round in which every
+    /// signal works, the passwords are removed. What remains is to wait for the attempts in progress at that moment.
+    async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
+        while closing.progress == Progress::Waiting {
+            let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
+            let has_every_signal_worked = round.unsignalled.is_empty();
+            if has_every_signal_worked && !closing.has_removed_passwords {
+                // A session may have set a new password for its own role before the round terminated it.
+                self.remove_passwords(connection, &closing.roles).await?;
+                closing.has_removed_passwords = true;
+                // A login with such a password may have begun, so make the next round list the attempts again.
+                closing.list = None;
+            } else if round.is_last {
+                // No listed attempt is left, or the deadline has passed.
+                closing.progress =
+                    Progress::Finished { warning: self.warn_of_surviving_logins(&round.unsignalled) };
+            } else {
+                // Some attempts are still in progress. The caller polls again later.
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes the passwords of the disabled `roles`. Fails with `Outdated` if a role has LOGIN again, or this process is no
+    /// longer the leader.
+    async fn remove_passwords(&self, connection: &Connection<'_>, roles: &[String]) -> Result<(), Stop> {
+        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
+        let session = connection.session().ok_or(Stop::Outdated)?;
+        match session.remove_passwords_of_closed(&roles, || self.backend.fence.is_open()).await {
+            Ok(true) => Ok(()),
+            Ok(false) => Err(Stop::Outdated),
+            Err(error) => Err(self.with_blocking_transaction(connection, error).await.into()),
+        }
+    }
+
+    /// Reports the login attempts `pids`, which could not be terminated and may still become sessions. Returns the warning,
+    /// or `None` if there are none.
+    fn warn_of_surviving_logins(&self, pids: &[i32]) -> Option<String> {
+        if pids.is_empty() {
+            return None;
+        }
+        let pids = first_of(pids.iter().map(i32::to_string), MAX_NAMED);
+        let remedy = if self.database.has_started_drop() {
+            "Ask a superuser to end it."
+        } else {
+            "It may be waiting for a lock. If the old password leaked, revoke again once that login finishes."
+        };
+        let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
+        self.report_change_with_advice(
+            ChangeKind::LoginClosed,
+            "Stopped waiting for logins",
+            &format!(" {warning}"),
+        );
+        Some(warning)
+    }
+}

@@ -1,0 +1,148 @@
+//! [`Worker`], and the helpers that provisioning, rotating and dropping a database have in common.
+
+pub(super) mod blocking_transaction;
+pub(super) mod change;
+pub(super) mod commit;
+pub(super) mod live;
+pub(super) mod markers;
+pub(super) mod state;
+pub(super) mod stop;
+pub(super) mod stored_login;
+
+use parking_lot::Mutex;
+use tokio::sync::mpsc::UnboundedSender;
+
+use self::stop::Stop;
+use super::pool::{Connection, Pool, Priority};
+use super::{Change, ChangeKind, Job, PostgresBackend};
+use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
+use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
+use crate::controller::database::objects::{Database, Instance, Tenant};
+use crate::controller::database::postgres::{PgError, PgErrorKind};
+use crate::controller::database::server::{Catalog, Exposure};
+use crate::process::clock;
+
+/// What one backend call has done, whether or not it succeeds.
+#[derive(Default)]
+pub(super) struct Journal {
+    /// The changes that no listener has received.
+    pub(super) changes: Vec<Change>,
+    pub(super) exposure: Option<Exposure>,
+    pub(super) listener: Option<UnboundedSender<Change>>,
+    /// The commits that no standby has confirmed, each in a few words.
+    pub(super) unconfirmed: Vec<String>,
+}
+
+/// Carries out actions for one version of a [`Job`].
+pub(super) struct Worker<'a> {
+    pub(super) backend: &'a PostgresBackend,
+    pub(super) database: &'a Database,
+    pub(super) instance: &'a Instance,
+    /// The Tenant that uses the database.
+    pub(super) tenant: Option<&'a Tenant>,
+    scope: Scope,
+    pub(super) pool: &'a Pool,
+    pub(super) journal: &'a Mutex<Journal>,
+}
+
+impl<'a> Worker<'a> {
+    /// Creates a worker for `job`. A Tenant whose deletion the Database has already recorded is treated as gone.
+    pub(super) fn new(
+        backend: &'a PostgresBackend,
+        job: &'a Job,
+        scope: Scope,
+        pool: &'a Pool,
+        journal: &'a Mutex<Journal>,
+    ) -> Self {
+        let Job { database, instance, tenant } = job;
+        let tenant = tenant.as_ref().filter(|tenant| !database.has_released(tenant));
+        Self { backend, database, instance, tenant, scope, pool, journal }
+    }
+
+    /// The Kubernetes objects and the current time, as input for deciding what is due.
+    pub(super) fn cluster(&self) -> ClusterView<'a> {
+        ClusterView::new(self.database, self.tenant, self.scope, clock::now())
+    }
+
+    pub(super) fn uid(&self) -> &str {
+        &self.database.metadata.uid
+    }
+
+    /// The name and UID of the Database, under which its credential is stored.
+    pub(super) fn credential_owner(&self) -> Owner<'_> {
+        Owner { name: &self.database.metadata.name, uid: self.uid() }
+    }
+
+    /// Replaces the stored credential, unless it has changed since it was read.
+    pub(super) async fn update_credential(
+        &self,
+        read: &Stored,
+        credential: Credential,
+    ) -> Result<Stored, Stop> {
+        Ok(self.backend.credentials.replace(&self.credential_owner(), read, &credential).await?)
+    }
+
+    /// Remembers that the server has just accepted this user and password, or that the password was just set. Only such
+    /// credentials may replace those in the Tenant's Secret.
+    pub(super) fn record_test(&self, username: &str, password: &Password) {
+        let login = LoginDigest::of(username, password.expose());
+        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().record_test(login);
+    }
+
+    /// Records whether a test has shown that the credentials in the Tenant's Secret still work after a failed password
+    /// change.
+    pub(super) fn set_login_confirmed(&self, is_confirmed: bool) {
+        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().is_confirmed = is_confirmed;
+    }
+
+    /// Waits for a connection from the pool, and looks up the database and its roles with [`Self::read_catalog`].
+    pub(super) async fn connect_and_read_catalog(&self) -> Result<(Connection<'a>, Catalog), Stop> {
+        let connection =
+            self.pool.connection(self.instance, self.database.tenant_namespace(), Priority::Ordinary).await;
+        let mut connection = connection.map_err(Stop::Unreachable)?;
+        let found = self.read_catalog(&mut connection).await?;
+        Ok((connection, found))
+    }
+
+    /// Looks up the database and its roles in the server's catalogs. Fails if the server's system identifier differs from
+    /// the one in the Instance's status, unless an administrator has confirmed the new server.
+    pub(super) async fn read_catalog(&self, connection: &mut Connection<'_>) -> Result<Catalog, Stop> {
+        let Database { database, login_role, .. } = self.database;
+        let found = connection.admin_session().await?.inspect(database, login_role, self.uid()).await?;
+        let recorded = self.instance.status.system_identifier.as_deref().unwrap_or_default();
+        // An empty identifier is not recorded yet or cannot be read, so it proves no difference.
+        let is_same = recorded.is_empty() || found.server.is_empty() || recorded == found.server;
+        if is_same || self.instance.confirmed_server.as_ref() == Some(&found.server) {
+            return Ok(found);
+        }
+        Err(Stop::Unreachable("a different PostgreSQL server now answers at the endpoint".to_owned()))
+    }
+
+    /// Fails if another process may be the leader by now. Call this after the logins and reads that precede a change, because
+    /// each of them can outlast the Lease.
+    pub(super) fn check_leadership(&self) -> Result<(), PgError> {
+        if self.backend.fence.is_open() {
+            return Ok(());
+        }
+        let message = "this controller is no longer the leader".to_owned();
+        Err(PgError { kind: PgErrorKind::Unreachable, message })
+    }
+
+    /// Records a change on the server. `what` is the start of the message; the Instance's name is appended to it.
+    pub(super) fn report_change(&self, kind: ChangeKind, what: impl AsRef<str>) {
+        self.report_change_with_advice(kind, what.as_ref(), "");
+    }
+
+    /// Reports that `what` was done on the server, followed by `advice`. The change goes to the listener at once if there
+    /// is one, and otherwise into the call's final report.
+    pub(super) fn report_change_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
+        let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
+        let change = Change { kind, message };
+        let mut journal = self.journal.lock();
+        match &journal.listener {
+            // The receiver outlives the call.
+            Some(listener) => drop(listener.send(change)),
+            None => journal.changes.push(change),
+        }
+    }
+}
