@@ -12,7 +12,7 @@ use crate::api::Kind;
 use crate::api::conditions::DatabaseReason;
 use crate::controller::database::backend::pool::{Connection, Priority};
 use crate::controller::database::backend::worker::Worker;
-use crate::controller::database::backend::worker::state::RunState;
+use crate::controller::database::backend::worker::state::{Readings, RunState};
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::Object;
 use crate::controller::database::duties::{
@@ -25,12 +25,6 @@ use crate::controller::database::server::ServerStart;
 const COMPARISONS: &str = "/comparisons";
 /// How long another Instance may take to give a connection, and then to answer.
 pub(in super::super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
-
-/// The first half of a comparison.
-pub(in super::super) struct Readings {
-    own: Option<ServerStart>,
-    namesakes: Vec<Namesake>,
-}
 
 impl Worker<'_> {
     /// Fails if another Database already refers to what this one imports. `namesakes` are the candidates: Databases with the

@@ -1,7 +1,8 @@
-//! Executes one action of a duty, and records its results in the [`RunState`].
+//! The things that Covenant does on a server, one in each file. [`Worker::execute`] calls the one that a duty asks for, and
+//! records its results in the [`RunState`].
 
 mod drop;
-pub(super) mod duplicates;
+mod duplicates;
 mod exposure;
 mod grants;
 #[cfg(test)]
@@ -10,6 +11,7 @@ mod import;
 mod provision;
 mod replace_password;
 mod restore;
+mod revoke;
 mod rotate;
 mod settings;
 mod verify;
@@ -141,24 +143,6 @@ impl Worker<'_> {
         state.set_stored(
             self.update_credential(stored, Credential { rotation, ..stored.credential.clone() }).await?,
         );
-        Ok(())
-    }
-
-    /// Disables login for `roles`, terminates their sessions, and waits for the login attempts that were in progress. With
-    /// `was_open`, first records that login was enabled, which allows Covenant to enable it again.
-    async fn revoke_access(
-        &self,
-        connection: &mut Connection<'_>,
-        state: &mut RunState,
-        ownership: &Ownership,
-        roles: &[String],
-        was_open: bool,
-    ) -> Result<(), Stop> {
-        let is_requested = is_revocation_requested(&self.cluster(), &state.server(ownership));
-        self.disable_for_revocation(connection, state.stored(), ownership, roles, was_open, is_requested)
-            .await?;
-        self.await_revoked_logins(connection, ownership, roles).await?;
-        state.results.safeguards.record_access_ended();
         Ok(())
     }
 

@@ -1,18 +1,16 @@
 //! Creates the missing parts of a database, one at a time. So after a crash, provisioning resumes where it stopped.
 
-use crate::api::postgresql_database::ServerIdentity;
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
-use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::duties::Creation;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::marker;
-use crate::process::clock;
 use crate::rules::facts::Lookup;
 
 impl Worker<'_> {
@@ -85,21 +83,5 @@ impl Worker<'_> {
             Lookup::Absent => true,
             _ => false,
         }
-    }
-
-    /// Generates a credential with a new password. All current `rotate` and `revoke` requests are marked as done in it.
-    pub(in super::super) fn new_credential(
-        &self,
-        evidence: Option<ServerIdentity>,
-    ) -> Result<Credential, Stop> {
-        let cluster = self.cluster();
-        Ok(Credential {
-            username: self.database.login_role.clone(),
-            password: Password::random()?,
-            next: None,
-            rotation: cluster.requests(&cluster.rotation(None), None).answered(),
-            evidence,
-            changed_at: clock::now(),
-        })
     }
 }

@@ -1,19 +1,13 @@
 //! Carries out a *reset*, which replaces the owner role's password immediately. Users request one with the `rotate`
-//! annotation on a Database, or with the `revoke` annotation.
+//! annotation on a Database, with the `revoke` annotation, or by re-opening a Database.
 
-use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::stored_phrases::AWAITS_LOGINS;
 use crate::controller::database::backend::ChangeKind;
-use crate::controller::database::backend::logins::await_attempts::{LOGIN_WAIT, Progress};
-use crate::controller::database::backend::logins::disable::{
-    Record, disabled_message, with_permission_advice,
-};
+use crate::controller::database::backend::logins::disable::with_permission_advice;
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Password, Stored};
-use crate::controller::database::duties::login_advice;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::Rotation;
@@ -38,64 +32,6 @@ impl Worker<'_> {
             Credential { next: Some(Password::random()?), rotation, ..stored.credential.clone() },
         )
         .await
-    }
-
-    /// Disables login for `roles` and terminates their sessions, unless an earlier call has done so and is still waiting for
-    /// login attempts. This works even if the credential store is down. `is_requested` is false if a former team is locked
-    /// out without a `revoke` request.
-    pub(in super::super) async fn disable_for_revocation(
-        &self,
-        connection: &mut Connection<'_>,
-        stored: Option<&Stored>,
-        ownership: &Ownership,
-        roles: &[String],
-        was_open: bool,
-        is_requested: bool,
-    ) -> Result<(), Stop> {
-        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
-        if self.is_closing(&roles) {
-            return Ok(());
-        }
-        // With `was_open`, persist that login was enabled before the revocation, so that Covenant enables it again with the
-        // new password. Without such a record, a NOLOGIN that an administrator has set stays in place.
-        let record = if was_open { Record::RevokedLogin } else { Record::Nothing };
-        self.disable_roles(connection, &roles, stored, ownership, record).await?;
-        // This is repeated until the new password can be set. Report the change only once.
-        if ownership.has_open_login() {
-            let advice = pooler_advice(&self.database.database, self.shared_database());
-            let mut what = disabled_message(&roles);
-            if is_requested {
-                what.push_str(" to revoke the password");
-            }
-            self.report_change_with_advice(ChangeKind::LoginClosed, &what, &advice);
-        }
-        Ok(())
-    }
-
-    /// Waits briefly for the login attempts that were in progress when a revocation disabled `roles`. Fails with
-    /// `AwaitsLogins` while some are left, so that a later call continues. Keeps a warning for the status if any could not be
-    /// terminated.
-    pub(in super::super) async fn await_revoked_logins(
-        &self,
-        connection: &mut Connection<'_>,
-        ownership: &Ownership,
-        roles: &[String],
-    ) -> Result<(), Stop> {
-        let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
-        if let Progress::Finished { warning } = self.await_logins(connection, &roles, LOGIN_WAIT).await? {
-            let mut survivors = self.backend.survivors.lock();
-            match warning {
-                Some(warning) => survivors.insert(self.uid().to_owned(), warning),
-                None => survivors.remove(self.uid()),
-            };
-            return Ok(());
-        }
-        // Claim that login is disabled only if that is true of every role. A role that is not known to be Covenant's is
-        // left alone, and may still accept a delivered password.
-        if !ownership.owner.is_ours() || ownership.disputed_logins().next().is_some() {
-            return Err(Stop::AwaitsLogins(DatabaseReason::Provisioning, AWAITS_LOGINS.to_owned()));
-        }
-        Err(Stop::AwaitsLogins(DatabaseReason::CredentialRefused, login_advice::revocation_awaits_logins()))
     }
 
     /// Gives the owner role the stored new password, and disables the twin (second login role), in one transaction. With
@@ -163,18 +99,4 @@ impl Worker<'_> {
         }
         error
     }
-}
-
-/// The advice on disconnecting a connection pooler's clients after a revocation: from the Tenant's `own` database, and from
-/// the `shared` database of another Tenant if its Secret names one.
-fn pooler_advice(own: &str, shared: Option<&str>) -> String {
-    let advice = format!(
-        " Clients that are connected to a pooler stay logged in there, and must be disconnected. In PgBouncer: KILL {own}; \
-         RESUME {own};"
-    );
-    let Some(shared) = shared else { return advice };
-    format!(
-        "{advice} If this Tenant has access to spec.delivery.database, do the same there, which also disconnects all its \
-         other clients: KILL {shared}; RESUME {shared};"
-    )
 }

@@ -1,4 +1,4 @@
-//! [`Worker`], and the helpers that provisioning, rotating and dropping a database have in common.
+//! [`Worker`], and the helpers that every action needs.
 
 pub(super) mod blocking_transaction;
 pub(super) mod change;
@@ -15,6 +15,7 @@ use tokio::sync::mpsc::UnboundedSender;
 use self::stop::Stop;
 use super::pool::{Connection, Pool, Priority};
 use super::{Change, ChangeKind, Job, PostgresBackend};
+use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
 use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
 use crate::controller::database::objects::{Database, Instance, Tenant};
@@ -71,6 +72,19 @@ impl<'a> Worker<'a> {
     /// The name and UID of the Database, under which its credential is stored.
     pub(super) fn credential_owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
+    }
+
+    /// Generates a credential with a new password. All current `rotate` and `revoke` requests are marked as done in it.
+    pub(super) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
+        let cluster = self.cluster();
+        Ok(Credential {
+            username: self.database.login_role.clone(),
+            password: Password::random()?,
+            next: None,
+            rotation: cluster.requests(&cluster.rotation(None), None).answered(),
+            evidence,
+            changed_at: clock::now(),
+        })
     }
 
     /// Replaces the stored credential, unless it has changed since it was read.

@@ -2,13 +2,12 @@
 
 use super::Worker;
 use super::stop::Stop;
-use crate::controller::database::backend::actions::duplicates::Readings;
 use crate::controller::database::binding::Verification;
 use crate::controller::database::credentials::{Credential, Stored};
-use crate::controller::database::duties::{ActionResults, ServerView, StoredLogin};
+use crate::controller::database::duties::{ActionResults, Namesake, ServerView, StoredLogin};
 use crate::controller::database::grants::GuestList;
 use crate::controller::database::ownership::{Evidence, Ownership, Predecessor, decide};
-use crate::controller::database::server::Catalog;
+use crate::controller::database::server::{Catalog, ServerStart};
 
 /// What one backend call knows about a database.
 pub(in super::super) struct RunState {
@@ -26,6 +25,12 @@ pub(in super::super) struct RunState {
     pub(in super::super) verification: Option<Verification>,
     /// An unfinished comparison with the servers of namesakes.
     pub(in super::super) readings: Option<Readings>,
+}
+
+/// The first half of a comparison with the servers of namesakes.
+pub(in super::super) struct Readings {
+    pub(in super::super) own: Option<ServerStart>,
+    pub(in super::super) namesakes: Vec<Namesake>,
 }
 
 impl RunState {
