@@ -24,7 +24,7 @@ use crate::rules::conditions::{Wanted, merged};
 
 impl Worker<'_> {
     /// Records the start of the drop in the Database's status. Fails if the Database has changed since it was read.
-    pub(in super::super) async fn start_drop(&self, ownership: &Ownership) -> Result<(), Stop> {
+    pub(super) async fn start_drop(&self, ownership: &Ownership) -> Result<(), Stop> {
         let mut status = self.database.status.clone();
         let message = started_message(is_data_gone(ownership));
         let condition = |type_, status, reason| Wanted { type_, status, reason, message: message.clone() };
@@ -38,7 +38,7 @@ impl Worker<'_> {
     }
 
     /// Takes one step in dropping a database that Covenant created. The last step, `Done`, deletes the stored credential.
-    pub(in super::super) async fn drop_provisioned(
+    pub(super) async fn drop_provisioned(
         &self,
         connection: &Connection<'_>,
         ownership: &Ownership,
@@ -61,7 +61,7 @@ impl Worker<'_> {
     }
 
     /// Terminates the sessions of the roles that the drop has disabled.
-    pub(in super::super) async fn end_sessions_for_drop(
+    pub(super) async fn end_sessions_for_drop(
         &self,
         connection: &Connection<'_>,
         ownership: &Ownership,
@@ -77,7 +77,7 @@ impl Worker<'_> {
 
     /// Waits briefly for the login attempts that were in progress when the drop disabled the roles, because they could end up
     /// in a new database of the same name. Fails with `AwaitsLogins` while some are left, so that a later call continues.
-    pub(in super::super) async fn await_dropped_logins(
+    pub(super) async fn await_dropped_logins(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,
@@ -171,7 +171,7 @@ impl Worker<'_> {
     }
 
     /// Drops an imported database by logging in as its owner, with the credential in `spec.credentialRef`. The role is kept.
-    pub(in super::super) async fn drop_imported(
+    pub(super) async fn drop_imported(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,

@@ -24,13 +24,13 @@ use crate::controller::database::server::ServerStart;
 /// The queue in which comparisons wait for a connection to another Instance.
 const COMPARISONS: &str = "/comparisons";
 /// How long another Instance may take to give a connection, and then to answer.
-pub(in super::super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
+pub(super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
 
 impl Worker<'_> {
     /// Fails if another Database already refers to what this one imports. `namesakes` are the candidates: Databases with the
     /// same database or role name. Their Instances may lead to the same server, which is recognized by its start time. A
     /// server that does not answer does not block the import.
-    pub(in super::super) async fn refuse_duplicate(&self, namesakes: &[Namesake]) -> Result<(), Stop> {
+    pub(super) async fn refuse_duplicate(&self, namesakes: &[Namesake]) -> Result<(), Stop> {
         if namesakes.is_empty() {
             return Ok(());
         }
@@ -57,7 +57,7 @@ impl Worker<'_> {
     /// If there are namesakes, this takes two calls. The first reads the servers' start times into `state`, releases the
     /// connection, and returns `None`. The second lists the namesakes again, since it may have queued for long, and returns
     /// the verdict.
-    pub(in super::super) async fn advance_duplicate_search(
+    pub(super) async fn advance_duplicate_search(
         &self,
         connection: &mut Connection<'_>,
         state: &mut RunState,
@@ -130,7 +130,7 @@ impl Worker<'_> {
 
     /// Lists the other Databases with the same database or role name that a drop of this one could harm. Reads from the API
     /// server, because the cache could lack a Database that was just created.
-    pub(in super::super) async fn list_namesakes(&self) -> Result<Vec<Namesake>, Stop> {
+    pub(super) async fn list_namesakes(&self) -> Result<Vec<Namesake>, Stop> {
         let own = self.database;
         let mut listed = self.list(Kind::PostgreSQLDatabase, "spec.database", &own.database).await?;
         listed.extend(self.list(Kind::PostgreSQLDatabase, "spec.loginRole", &own.login_role).await?);

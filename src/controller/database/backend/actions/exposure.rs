@@ -12,7 +12,7 @@ impl Worker<'_> {
     /// and records that for a note in the status. A failed query also becomes a note.
     ///
     /// Call this before testing a login, which returns the admin role's session to the pool.
-    pub(in super::super) async fn record_exposure(
+    pub(super) async fn record_exposure(
         &self,
         connection: &Connection<'_>,
         credential: &Credential,

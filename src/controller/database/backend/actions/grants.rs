@@ -18,7 +18,7 @@ const MAX_COLLISIONS: usize = 2;
 
 impl Worker<'_> {
     /// Executes one step in sharing the database with other Tenants (guests), or in ending their access.
-    pub(in super::super) async fn execute_grant_action(
+    pub(super) async fn execute_grant_action(
         &self,
         action: GrantAction,
         connection: &mut Connection<'_>,
@@ -322,11 +322,7 @@ impl Worker<'_> {
 
     /// Drops a group role for guests, after its database was dropped. If the role still has privileges in another database,
     /// renames it instead, so that the guests of a later database with the same names do not inherit them.
-    pub(in super::super) async fn drop_group(
-        &self,
-        connection: &Connection<'_>,
-        access: Access,
-    ) -> Result<(), Stop> {
+    pub(super) async fn drop_group(&self, connection: &Connection<'_>, access: Access) -> Result<(), Stop> {
         let session = connection.session().ok_or(Stop::Outdated)?;
         let group = group_name(&self.database.login_role, access);
         let fallback = group_name(&drop_name(self.uid()), access);

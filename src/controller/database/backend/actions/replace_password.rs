@@ -17,7 +17,7 @@ use crate::process::clock;
 impl Worker<'_> {
     /// Generates a new password, and stores it as pending (`next`), together with `rotation`. If the credential was lost,
     /// creates one in which the new password is both the current and the pending one.
-    pub(in super::super) async fn store_next(
+    pub(super) async fn store_next(
         &self,
         stored: Option<&Stored>,
         rotation: Rotation,
@@ -36,7 +36,7 @@ impl Worker<'_> {
 
     /// Gives the owner role the stored new password, and disables the twin (second login role), in one transaction. With
     /// `opens_owner`, also gives the owner LOGIN. Then stores the new password as the current one.
-    pub(in super::super) async fn set_password(
+    pub(super) async fn set_password(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,

@@ -23,7 +23,7 @@ const LOG_TARGET: &str = "covenant::controller::database::backend::restore";
 impl Worker<'_> {
     /// Gathers the facts about an earlier Database, such as this one before a restore changed its UID: whether it still
     /// exists, what credential is stored for it, and, with `tries_login`, whether that credential works.
-    pub(in super::super) async fn read_predecessor(
+    pub(super) async fn read_predecessor(
         &self,
         connection: &mut Connection<'_>,
         inquiry: Inquiry,
@@ -46,7 +46,7 @@ impl Worker<'_> {
 
     /// Adopts the credential and roles of an earlier Database, for example after a restore, by writing this Database's UID
     /// into the roles' comments. Returns the credential if one was copied.
-    pub(in super::super) async fn take_over(
+    pub(super) async fn take_over(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,
@@ -67,10 +67,7 @@ impl Worker<'_> {
     }
 
     /// Stores a copy of the credential that this Database inherits, if there is one, and returns it.
-    pub(in super::super) async fn inherit_credential(
-        &self,
-        ownership: &Ownership,
-    ) -> Result<Option<Stored>, Stop> {
+    pub(super) async fn inherit_credential(&self, ownership: &Ownership) -> Result<Option<Stored>, Stop> {
         let Some(uid) = &ownership.inherits_from else { return Ok(None) };
         let store = &self.backend.credentials;
         let former = store.read(uid).await?.ok_or(Stop::Outdated)?;
@@ -95,7 +92,7 @@ impl Worker<'_> {
 
     /// Writes the name of `tenant` into the database's comment, and checks that it is there. This keeps a restore of an older
     /// cluster backup from giving the database back to a previous Tenant.
-    pub(in super::super) async fn record_tenant(
+    pub(super) async fn record_tenant(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,

@@ -32,7 +32,7 @@ impl Worker<'_> {
 
     /// Prepares a rotation to the other login role: creates the twin (second login role) if it is missing, and compares the
     /// two roles' settings. Returns a message for each problem with the roles or the Pods that prevents the switch.
-    pub(in super::super) async fn prepare_switch(
+    pub(super) async fn prepare_switch(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
@@ -65,7 +65,7 @@ impl Worker<'_> {
 
     /// Rotates to the login role that is not in use: enables it with the stored new password, tests it, and stores it as the
     /// current credential. The previous role keeps working.
-    pub(in super::super) async fn switch(
+    pub(super) async fn switch(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,
@@ -152,18 +152,14 @@ impl Worker<'_> {
 
     /// Cancels a rotation: discards the stored new password, and schedules the other role to be disabled, since it may have
     /// that password already.
-    pub(in super::super) async fn cancel_switch(&self, stored: &Stored) -> Result<Stored, Stop> {
+    pub(super) async fn cancel_switch(&self, stored: &Stored) -> Result<Stored, Stop> {
         let credential = stored.credential.clone();
         let rotation = credential.rotation.abandoned(&self.other_login(&credential));
         self.update_credential(stored, Credential { next: None, rotation, ..credential }).await
     }
 
     /// Stores when the Tenant's Secret received the new credentials. The rotation's overlap is measured from then.
-    pub(in super::super) async fn record_delivery(
-        &self,
-        stored: &Stored,
-        at: Timestamp,
-    ) -> Result<Stored, Stop> {
+    pub(super) async fn record_delivery(&self, stored: &Stored, at: Timestamp) -> Result<Stored, Stop> {
         let mut credential = stored.credential.clone();
         if let Some(overlap) = &mut credential.rotation.overlap {
             overlap.delivered_at = Some(at);
@@ -176,7 +172,7 @@ impl Worker<'_> {
     ///
     /// `role` is `None` if the previous role is gone or is not Covenant's. Without a `stored` credential, the role is still
     /// disabled.
-    pub(in super::super) async fn retire(
+    pub(super) async fn retire(
         &self,
         connection: &mut Connection<'_>,
         stored: Option<&Stored>,
@@ -229,7 +225,7 @@ impl Worker<'_> {
 
     /// Waits briefly for the login attempts that were in progress when a rotation disabled `role`. Fails with `AwaitsLogins`
     /// while some are left, so that a later call continues.
-    pub(in super::super) async fn await_retired_logins(
+    pub(super) async fn await_retired_logins(
         &self,
         connection: &mut Connection<'_>,
         role: &str,
@@ -245,7 +241,7 @@ impl Worker<'_> {
     ///
     /// This must be a separate step after [`Self::retire`], which ends sessions only while the role has NOLOGIN. After a
     /// crash, NOLOGIN also shows that the retirement had already begun.
-    pub(in super::super) async fn clear_owner_password(
+    pub(super) async fn clear_owner_password(
         &self,
         connection: &mut Connection<'_>,
         stored: &Stored,

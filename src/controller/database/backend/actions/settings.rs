@@ -45,7 +45,7 @@ impl Worker<'_> {
     }
 
     /// Applies the settings to each login role that is ours.
-    pub(in super::super) async fn configure_roles(
+    pub(super) async fn configure_roles(
         &self,
         connection: &mut Connection<'_>,
         ownership: &Ownership,
@@ -59,7 +59,7 @@ impl Worker<'_> {
     }
 
     /// Changes the settings of one login role that differ from the wanted ones. `found` is the role's present state.
-    pub(in super::super) async fn configure_role(
+    pub(super) async fn configure_role(
         &self,
         connection: &mut Connection<'_>,
         role: &str,
@@ -90,7 +90,7 @@ impl Worker<'_> {
 
     /// Finishes the database's setup after the test login that gave `check`: lets the owner of a new database create
     /// tables, and grants CONNECT to the Instance's `connectRole`. Returns the findings for the status.
-    pub(in super::super) async fn configure_database(
+    pub(super) async fn configure_database(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
@@ -173,7 +173,7 @@ impl Worker<'_> {
         Err(Stop::Failed(DatabaseReason::Provisioning, message))
     }
 
-    pub(in super::super) fn cannot_create_tables(&self) -> String {
+    pub(super) fn cannot_create_tables(&self) -> String {
         let role = identifier(&self.database.login_role);
         let database = identifier(&self.database.database);
         format!(

@@ -20,17 +20,17 @@ const ASK_TO_INSTALL: &str =
 
 /// What logging in as the database's role has shown.
 #[derive(Default)]
-pub(in super::super) struct LoginCheck {
+pub(super) struct LoginCheck {
     /// The findings for the status, such as which of the requested extensions are installed.
-    pub(in super::super) verification: Verification,
+    pub(super) verification: Verification,
     /// Whether the check found that the role may not create tables.
-    pub(in super::super) cannot_create_tables: bool,
+    pub(super) cannot_create_tables: bool,
 }
 
 impl Worker<'_> {
     /// Applies the role's settings, logs in, and installs missing extensions. Then stores the server's identifier and the
     /// OIDs with the credential, so that a replaced database is detected later.
-    pub(in super::super) async fn verify(
+    pub(super) async fn verify(
         &self,
         connection: &mut Connection<'_>,
         stored: &mut Stored,
@@ -83,7 +83,7 @@ impl Worker<'_> {
 
     /// Logs in with the credential, checks that the role can create tables, and installs missing extensions. An imported
     /// database is only checked.
-    pub(in super::super) async fn check_login(
+    pub(super) async fn check_login(
         &self,
         connection: &mut Connection<'_>,
         credential: &Credential,
@@ -119,7 +119,7 @@ impl Worker<'_> {
 
     /// Whether a login has reached the connection limit of its role or database. That is not a failure: the application may
     /// be using all its connections. Without such a limit, the same error means that the whole server is full.
-    pub(in super::super) fn is_own_limit(&self, error: &PgError, ownership: &Ownership) -> bool {
+    pub(super) fn is_own_limit(&self, error: &PgError, ownership: &Ownership) -> bool {
         error.is_connection_limit()
             && (ownership.has_connection_limit() || self.database.connection_limit.is_some())
     }

@@ -8,10 +8,7 @@ use crate::controller::database::postgres::{PgError, PgErrorKind};
 
 /// Fails if other logins are already waiting for a lock on `database`, because one more would hang and occupy a connection
 /// too. The error is always a timeout, so that no caller mistakes it for a refusal of the credentials.
-pub(in super::super) async fn check_unlocked(
-    connection: &mut Connection<'_>,
-    database: &str,
-) -> Result<(), PgError> {
+pub(super) async fn check_unlocked(connection: &mut Connection<'_>, database: &str) -> Result<(), PgError> {
     let session = connection.admin_session().await.map_err(|error| skipped(database, &error.message))?;
     let has_waiters = match session.has_lock_waiters(database).await {
         // If the query fails on a working session, assume that nobody waits. Otherwise Covenant could never test a login on

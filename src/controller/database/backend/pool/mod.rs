@@ -5,9 +5,9 @@
 
 pub(super) mod admin_login;
 mod connection;
-pub(super) mod lock_waiters;
-pub(super) mod sessions;
-pub(super) mod slots;
+mod lock_waiters;
+mod sessions;
+mod slots;
 
 use std::collections::HashSet;
 use std::sync::Arc;

@@ -33,7 +33,7 @@ const EXTENSION_WAIT: Duration = Duration::from_secs(30);
 const CLOSE_WAIT: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
-pub(in super::super) struct Sessions {
+pub(super) struct Sessions {
     state: Mutex<State>,
     slots: Arc<Slots>,
     /// The queue of the callers that the server has refused. While it is locked, the idle sessions are theirs.
@@ -54,8 +54,8 @@ struct State {
     was_full: bool,
 }
 
-pub(in super::super) struct PooledSession {
-    pub(in super::super) session: Session,
+pub(super) struct PooledSession {
+    pub(super) session: Session,
     access: Arc<Access>,
     /// The epoch in which the endpoint last led to this session's server.
     epoch: u64,
@@ -63,8 +63,8 @@ pub(in super::super) struct PooledSession {
 }
 
 /// A login of the administrator for which the server had no room.
-pub(in super::super) struct Refusal {
-    pub(in super::super) error: PgError,
+pub(super) struct Refusal {
+    pub(super) error: PgError,
     peer: SocketAddr,
     /// The value of [`Slots::closed`] before the login.
     closed: u64,
@@ -72,14 +72,14 @@ pub(in super::super) struct Refusal {
 
 /// What a refused caller does if it has no session of its own.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in super::super) enum IfRefused {
+pub(super) enum IfRefused {
     Wait,
     Fail,
 }
 
 impl PooledSession {
     /// Closes the session, and waits briefly for the server to free its slot. Meanwhile the slot no longer counts as pooled.
-    pub(in super::super) async fn close(self) {
+    pub(super) async fn close(self) {
         self.slot.set(Usage::Temporary(self.session.peer()));
         let _ = timeout(CLOSE_WAIT, self.session.close()).await;
     }
@@ -92,26 +92,26 @@ impl PooledSession {
 impl Sessions {
     /// Increments and returns the epoch. Each session records the epoch of its login, so a caller that requires the returned
     /// epoch rules out all sessions that are open now.
-    pub(in super::super) fn new_epoch(&self) -> u64 {
+    pub(super) fn new_epoch(&self) -> u64 {
         let mut state = self.state.lock();
         state.epoch += 1;
         state.epoch
     }
 
     /// Makes every caller replace its session before the next use.
-    pub(in super::super) fn discard(&self) {
+    pub(super) fn discard(&self) {
         let mut state = self.state.lock();
         state.epoch += 1;
         state.discarded_at = state.epoch;
     }
 
     /// Forgets that a connection limit has refused a login, so that the usual number of sessions is tried again.
-    pub(in super::super) fn reset_limit_reached(&self) {
+    pub(super) fn reset_limit_reached(&self) {
         self.state.lock().has_reached_limit = false;
     }
 
     /// Adds a session of the admin role to the idle ones, unless it is closed, and wakes the waiting callers.
-    pub(in super::super) fn return_to_pool(&self, admin: Option<PooledSession>) {
+    pub(super) fn return_to_pool(&self, admin: Option<PooledSession>) {
         self.state.lock().idle.extend(admin.filter(|admin| !admin.session.is_closed()));
         self.slots.changed.notify_waiters();
     }
@@ -122,7 +122,7 @@ impl Sessions {
     ///
     /// Otherwise logs in, and closes the old session only afterwards. If the server has no free connection, falls back to an
     /// open session, and also returns the refusal.
-    pub(in super::super) async fn admin_session(
+    pub(super) async fn admin_session(
         &self,
         mut own: Option<PooledSession>,
         access: &Arc<Access>,
@@ -194,10 +194,7 @@ impl Sessions {
 
     /// Logs in as the admin role, and never falls back to an open session. If that role's own connection limit refuses the
     /// login, closes an idle session and tries once more.
-    pub(in super::super) async fn new_admin_session(
-        &self,
-        access: &Arc<Access>,
-    ) -> Result<PooledSession, PgError> {
+    pub(super) async fn new_admin_session(&self, access: &Arc<Access>) -> Result<PooledSession, PgError> {
         let slot = self.make_room(FEW_SESSIONS, Duration::ZERO).await;
         let refusal = match self.open_pooled(slot, access).await {
             Err(failure) if failure.error.is_connection_limit() => failure.error,
@@ -215,7 +212,7 @@ impl Sessions {
 
     /// Opens a session for one use, such as testing a password. Covenant's own sessions may be what exhausts a connection
     /// limit. So if a limit refuses the login, closes idle sessions or waits for other callers, and tries once more.
-    pub(in super::super) async fn open_temporary(
+    pub(super) async fn open_temporary(
         &self,
         access: &Arc<Access>,
         login: &Login<'_>,
@@ -243,7 +240,7 @@ impl Sessions {
 
     /// Whether Covenant has had exactly one session on the server since the refused login began. If it had more, its own
     /// sessions may have caused the refusal, so the server does not count as full.
-    pub(in super::super) async fn had_only_one(&self, refusal: &Refusal) -> bool {
+    pub(super) async fn had_only_one(&self, refusal: &Refusal) -> bool {
         self.slots.wait_for_logins().await;
         self.slots.sessions_at(refusal.peer) == 1 && !self.has_freed_slot_since(refusal)
     }

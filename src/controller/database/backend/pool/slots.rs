@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 
 /// What a slot is used for. The address is that of the server.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in super::super) enum Usage {
+pub(super) enum Usage {
     /// A login that may still be refused.
     LoggingIn,
     /// A session of the administrator that goes back to the pool.
@@ -19,10 +19,10 @@ pub(in super::super) enum Usage {
 }
 
 #[derive(Default)]
-pub(in super::super) struct Slots {
+pub(super) struct Slots {
     state: Mutex<State>,
     /// Signals that a slot has changed, or that its session has become idle.
-    pub(in super::super) changed: Notify,
+    pub(super) changed: Notify,
 }
 
 #[derive(Default)]
@@ -33,14 +33,14 @@ struct State {
 }
 
 /// Dropping a slot frees it, so an abandoned login stops counting too.
-pub(in super::super) struct Slot {
+pub(super) struct Slot {
     slots: Arc<Slots>,
     id: u64,
 }
 
 impl Slots {
     /// Counts one more connection to the server, for a login that is about to begin. Dropping the returned slot ends that.
-    pub(in super::super) fn take(self: &Arc<Self>) -> Slot {
+    pub(super) fn take(self: &Arc<Self>) -> Slot {
         let mut state = self.state.lock();
         state.last_id += 1;
         let id = state.last_id;
@@ -48,29 +48,29 @@ impl Slots {
         Slot { slots: self.clone(), id }
     }
 
-    pub(in super::super) fn taken(&self) -> usize {
+    pub(super) fn taken(&self) -> usize {
         self.state.lock().taken.len()
     }
 
-    pub(in super::super) fn pooled(&self) -> usize {
+    pub(super) fn pooled(&self) -> usize {
         self.count(|usage| matches!(usage, Usage::Pooled(_)))
     }
 
-    pub(in super::super) fn logins(&self) -> usize {
+    pub(super) fn logins(&self) -> usize {
         self.count(|usage| usage == Usage::LoggingIn)
     }
 
-    pub(in super::super) fn sessions_at(&self, peer: SocketAddr) -> usize {
+    pub(super) fn sessions_at(&self, peer: SocketAddr) -> usize {
         self.count(|usage| usage == Usage::Pooled(peer) || usage == Usage::Temporary(peer))
     }
 
     /// How many sessions have been closed so far. Refused logins do not count.
-    pub(in super::super) fn closed(&self) -> u64 {
+    pub(super) fn closed(&self) -> u64 {
         self.state.lock().closed
     }
 
     /// Waits until the logins that are running now have their answer.
-    pub(in super::super) async fn wait_for_logins(&self) {
+    pub(super) async fn wait_for_logins(&self) {
         let last_id = self.state.lock().last_id;
         loop {
             let changed = self.changed.notified();
@@ -87,7 +87,7 @@ impl Slots {
 }
 
 impl Slot {
-    pub(in super::super) fn set(&self, usage: Usage) {
+    pub(super) fn set(&self, usage: Usage) {
         self.slots.state.lock().taken.insert(self.id, usage);
         self.slots.changed.notify_waiters();
     }

@@ -16,7 +16,7 @@
 mod dispatch;
 mod failure;
 mod log;
-pub(super) mod outcome;
+mod outcome;
 mod queue;
 mod refresh;
 

@@ -15,7 +15,7 @@ impl Worker<'_> {
     ///
     /// Reports the most important blocked duty. If none is blocked and the login was tested, the database is verified, and
     /// its credential may be delivered.
-    pub(in super::super) fn conclude(&self, duties: &Duties, state: RunState) -> Result<Observation, Stop> {
+    pub(super) fn conclude(&self, duties: &Duties, state: RunState) -> Result<Observation, Stop> {
         if let Scope::Drop(_) = self.cluster().scope {
             return self.conclude_drop(duties, &state);
         }

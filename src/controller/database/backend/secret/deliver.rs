@@ -269,7 +269,7 @@ impl PostgresBackend {
     }
 
     /// Fails if the admission policy that limits which Secrets this controller may write is missing. A success is cached.
-    pub(in super::super) async fn check_guard(&self) -> Result<(), DeliveryError> {
+    pub(super) async fn check_guard(&self) -> Result<(), DeliveryError> {
         self.guarded.get_or_try_init(|| delivery::check_guard(&self.client)).await.copied()
     }
 
@@ -319,7 +319,7 @@ fn describe_write(written: Written, secret: &str, database: &str) -> Option<Chan
 }
 
 /// Collects everything that is needed to write the Tenant's Secret, which has the name `secret`.
-pub(in super::super) fn delivery_to<'a>(
+pub(super) fn delivery_to<'a>(
     tenant: &'a Tenant,
     secret: &'a str,
     database: &'a Database,
@@ -342,7 +342,7 @@ pub(in super::super) fn delivery_to<'a>(
 }
 
 /// The name of the Secret that a Tenant gets.
-pub(in super::super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
+pub(super) fn secret_name(tenant: &Tenant, instance: &Instance) -> String {
     tenant
         .secret_name
         .clone()

@@ -1,6 +1,6 @@
 //! The Tenant's Secret: reads it, tries the credentials that it will hold, and delivers them.
 
-pub(super) mod deliver;
-pub(super) mod delivery_check;
+mod deliver;
+mod delivery_check;
 pub(super) mod read;
-pub(super) mod try_login;
+mod try_login;

@@ -180,7 +180,7 @@ impl Worker<'_> {
     }
 
     /// Whether the server refuses this login. False if it does not answer.
-    pub(in super::super) async fn is_refused(
+    pub(super) async fn is_refused(
         &self,
         connection: &mut Connection<'_>,
         user: &str,

@@ -1,10 +1,10 @@
 //! [`Worker`], and the helpers that every action needs.
 
-pub(super) mod blocking_transaction;
+mod blocking_transaction;
 pub(super) mod change;
 pub(super) mod commit;
-pub(super) mod live;
-pub(super) mod markers;
+mod live;
+mod markers;
 pub(super) mod state;
 pub(super) mod stop;
 pub(super) mod stored_login;
