@@ -1,4 +1,4 @@
-//! Enforces five rules for the source code. Each layer imports only the layers that `MAY_USE` and `DATABASE_LAYERS` allow.
+//! Enforces five rules for the source code. Each layer imports only the layers that `MAY_USE`, `DATABASE_LAYERS` and `backend` allow.
 //! `cli` has no import cycles. The modules in `PURE` use no I/O, clock, logging or randomness.
 //! No file exceeds the line limit. Only the tests of released paths call what is kept for old callers.
 //!
@@ -12,6 +12,7 @@
     clippy::string_slice
 )]
 
+mod backend;
 mod old_callers;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -34,6 +34,8 @@ pub enum Act {
     /// Inspect an Instance's server: its identity, version and permissions.
     Inspect,
     /// Create a database or its missing parts, and verify the login. An imported database is only verified.
+    ///
+    /// Revocations, rotations and changes of grants start here too: the call runs every duty that its `Scope` allows.
     Provision,
     /// Drop a database.
     Drop,
