@@ -33,13 +33,12 @@ pub(super) fn run(server: &Server, target: &Target, flags: &CommonFlags) -> Resu
     let found = server.wait(api::get(client, target));
     let found = found.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     let events = server.wait(api::events(client, target));
+    let events = events.map_err(|failure| unreadable_events(target, failure))?;
     let Some(database) = found else {
         // An earlier run may have deleted it. That comes first, so that no duplicate is suggested in its place.
-        let events = events.unwrap_or_default();
         let uid = outcome::latest_uid(&events).ok_or_else(|| api::missing(server, "drop", target))?;
         return server.wait(verdict::report(client, target, uid));
     };
-    events.map_err(|failure| unreadable_events(target, failure))?;
     let Some(agreement) = check_and_ask(server, target, &database, flags)? else {
         if flags.dry_run {
             say(&format!("{target}: its drop has begun, so this only waits for it."))?;

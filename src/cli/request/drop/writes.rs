@@ -27,6 +27,8 @@ const MAX_CONFLICTS: u32 = 10;
 /// How often the former policy is written if the API server fails, and the pause in between.
 const RESTORE_ATTEMPTS: u32 = 5;
 const RESTORE_PAUSE: Duration = Duration::from_secs(1);
+/// How long the command still tries to put the former policy back after a second Ctrl-C.
+const LAST_RESTORE_WAIT: Duration = Duration::from_secs(5);
 
 fn policy_patch(policy: &str) -> Value {
     json!({"spec": {"reclaimPolicy": policy}})
@@ -91,7 +93,12 @@ impl<'a> Writer<'a> {
             result = Box::pin(work) => Some(result),
             () = second_signal.cancelled() => None,
         };
-        result.unwrap_or_else(|| Err(self.failure("interrupted again", &self.unknown_state())))
+        if let Some(result) = result {
+            return result;
+        }
+        // The message below covers a failure, and a cancelled write that lands afterwards.
+        let _ = tokio::time::timeout(LAST_RESTORE_WAIT, self.restore_policy()).await;
+        Err(self.failure("interrupted again", &self.unknown_state()))
     }
 
     /// Makes the writes that are missing. Fails with the reason to stop.
@@ -137,9 +144,11 @@ impl<'a> Writer<'a> {
     async fn set_policy_and_delete(&mut self, mut objects: Objects, pace: &Pace<'_>) -> Result<bool, String> {
         if let Some(former) = policy_to_replace(&objects.object) {
             let patch = policy_patch(ReclaimPolicy::Delete.as_str());
+            // Remember the policy first, because a second Ctrl-C can cancel the request after it has landed.
+            let remembered = self.former_policy.replace(former.to_owned());
             let result = api::patch(self.client, &objects, patch, false).await;
-            if result.as_ref().err().is_none_or(is_unanswered) {
-                self.former_policy = Some(former.to_owned());
+            if result.as_ref().is_err_and(|error| !is_unanswered(error)) {
+                self.former_policy = remembered;
             }
             let Some(stored) = self.accepted("setting the policy Delete", &objects, result)? else {
                 return Ok(false);

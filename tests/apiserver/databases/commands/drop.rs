@@ -128,7 +128,10 @@ fn drop_changes_nothing_after_bad_input_or_without_consent() {
         let verbs: Vec<&str> = all.into_iter().filter(|verb| *verb != missing).collect();
         user_with(&world, &format!("without-{missing}"), &verbs, "list").run(&forced, 2, part);
     }
-    user_with(&world, "without-events", &all, "get").run(&forced, 2, "you may not list events");
+    let without_events = user_with(&world, "without-events", &all, "get");
+    without_events.run(&forced, 2, "you may not list events");
+    // An earlier run may have dropped an object of this name, so no other object is suggested.
+    without_events.run("drop pgdb/shop --yes", 2, "you may not list events");
 
     lab.tenant_for("next", &database);
     admin.run(&forced, 1, "/next, which would get the data");

@@ -224,6 +224,10 @@ fn a_drop_puts_the_policy_back_if_a_write_fails_and_survives_a_kill() {
     world.lab.run_command(stuck.err.split_once("To prevent that: ").unwrap().1);
     setup.assert_kept(&database);
 
+    let interrupted = setup.hold_deletion(&database);
+    interrupted.command.interrupt_twice().finish(1, "interrupted again");
+    setup.assert_kept(&database);
+
     // The gate stays closed, so the deletion of the killed command never arrives.
     let held = setup.hold_deletion(&database);
     drop(held.command);

@@ -112,6 +112,12 @@ impl Started {
         self
     }
 
+    /// Sends two different signals, because two equal ones can arrive as one.
+    pub fn interrupt_twice(self) -> Self {
+        kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
+        self.interrupt()
+    }
+
     /// Returns the output, and the exit code unless a signal has killed the command.
     #[expect(clippy::print_stdout, reason = "shown when it fails")]
     pub fn wait(mut self) -> (String, Option<i32>) {
