@@ -67,6 +67,10 @@ impl Status<'_> {
             }
         } else {
             proofs.extend(self.proves_end_of_rotation_problem(reason));
+            // During an outage, the condition no longer reports an old role that can still log in.
+            if reason == PasswordChangeReason::RetirementPending.as_str() {
+                return false;
+            }
             if PasswordChangeReason::from_word(reason).is_some() {
                 let is_requested = revocation::warning(self.kind, self.object).is_some();
                 proofs.push(self.lacks(DatabaseCondition::PasswordChangePending) && !is_requested);

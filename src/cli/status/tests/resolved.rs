@@ -43,6 +43,7 @@ fn a_lasting_or_unproven_problem_keeps_its_text() {
         (tenant(), "SecretEditUndone"),
         (tenant(), "OfALaterVersion"),
         (database(), "GroupRetained"),
+        (database().failing("Released", "It was kept."), "RetirementPending"),
         (contract().with("PodsCurrent", "True", "AllPodsCurrent", "All are."), "ImmutableSecretReplaced"),
         (tenant().failing("InstanceNotReady", "It is down."), "SecretNameTaken"),
         (edited.clone(), "SecretNameTaken"),
