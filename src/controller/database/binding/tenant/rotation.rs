@@ -231,6 +231,12 @@ fn progress_of_reset(
     let database_waits =
         database.awaits_revocation() && database.pending_requests().wants_revocation(&in_secret);
     if (own.is_some() && !is_confirmed) || (database_waits && is_unfinished(tenant, status)) {
+        // A controller that has just started knows less than the stored condition.
+        if matches!(observation, Observation::NotYet)
+            && let Some(stored) = stored_progress_of_reset(status)
+        {
+            return Some(stored);
+        }
         let undelivered = (RotationReason::DeliveryPending, Waiting::UNDELIVERED.to_owned());
         return Some(blocked_by_check(observation, "revocation").unwrap_or(undelivered));
     }
@@ -247,6 +253,17 @@ fn progress_of_reset(
     }
     let message = if done.wants_revocation(&in_secret) { REVOKED } else { REPLACED };
     Some((RotationReason::DeliveryPending, message.to_owned()))
+}
+
+/// The stored RotationComplete, if it has a reason that a revocation can give.
+fn stored_progress_of_reset(status: &PostgreSQLTenantStatus) -> Option<Progress> {
+    let stored = status.conditions.iter().find(|condition| condition.type_ == TYPE)?;
+    match RotationReason::from_word(&stored.reason)? {
+        reason @ (RotationReason::RotationBlocked | RotationReason::DeliveryPending) => {
+            Some((reason, stored.message.clone()))
+        }
+        _ => None,
+    }
 }
 
 /// The reason and message for RotationComplete if the last check of the server has failed, and so holds up the `request`.

@@ -190,6 +190,20 @@ fn a_revocation_replaces_what_was_said_about_the_overlap() {
 }
 
 #[test]
+fn a_restart_of_the_controller_keeps_what_was_said_about_a_revocation() {
+    for (reason, expected) in [
+        ("RotationBlocked", "RotationBlocked: m"),
+        ("DeliveryPending", "DeliveryPending: m"),
+        ("PodsOutdated", UNDELIVERED),
+    ] {
+        let mut tenant = asking_to_revoke(in_overlap());
+        let stored = Condition { type_: TYPE.to_owned(), ..condition(reason, ConditionStatus::False) };
+        tenant.status.conditions.push(stored);
+        assert_eq!(outcome(&bound(tenant, Observation::NotYet)), expected);
+    }
+}
+
+#[test]
 fn a_request_on_the_database_replaces_what_was_said_about_the_overlap() {
     let after = |tenant: Tenant, change: fn(&mut Database)| {
         let mut database = made().on_record("t1");
