@@ -1,4 +1,4 @@
--- Hands an existing database and its login role to a PostgreSQLDatabase. docs/postgresql-takeover.md has the steps before and
+-- Hands an existing database and its login role to a PostgreSQLDatabase. docs/databases/take-over.md has the steps before and
 -- after. Run it with psql, connected to the database that has the data, and with these variables:
 --
 --   pgdb    the PostgreSQLDatabase as JSON, with its status. It has the names of the database, the role and the Tenant
@@ -42,7 +42,7 @@ DECLARE
   reason text := jsonb_path_query_first(pgdb, '$.status.conditions[*] ? (@.type == "Ready").reason') #>> '{}';
   -- Since PostgreSQL 16, a membership has options, and CREATEROLE reaches only roles on which it has the ADMIN option.
   has_options boolean := current_setting('server_version_num')::int >= 160000;
-  start_again text := 'See "Start again" in docs/postgresql-takeover.md.';
+  start_again text := 'See "Start again" in docs/databases/take-over.md.';
   -- The fields of a missing role are null, which skips the checks that need it.
   login pg_roles;
   admin pg_roles;
@@ -207,4 +207,4 @@ SELECT format('The role is marked. %s gets the data of the database %I, on the I
 COMMIT;
 
 \echo :outcome
-\echo 'If that is right, replace the password next. If not, see "Start again" in docs/postgresql-takeover.md.'
+\echo 'If that is right, replace the password next. If not, see "Start again" in docs/databases/take-over.md.'

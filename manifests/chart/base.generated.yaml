@@ -1989,7 +1989,7 @@ crds/postgresqltenants.yaml: |
             message: >-
               cannot be changed once binding has begun: a Tenant never moves to another
               database; a new Tenant does not get the data, and deleting this one may drop it; see
-              docs/postgresql-change.md
+              docs/databases/move.md
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -1999,7 +1999,7 @@ crds/postgresqltenants.yaml: |
             message: >-
               cannot be changed once binding has begun: a Tenant never moves to another
               database; a new Tenant does not get the data, and deleting this one may drop it; see
-              docs/postgresql-change.md
+              docs/databases/move.md
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -2010,7 +2010,7 @@ crds/postgresqltenants.yaml: |
             message: >-
               cannot be changed once binding has begun: workloads would lose the Secret; a
               new Tenant does not get the data, and deleting this one may drop it. To keep the
-              data, see docs/postgresql-change.md#rename-its-secret
+              data, see docs/databases/move.md#rename-its-secret
             reason: FieldValueForbidden
             rule: >-
               (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -2936,7 +2936,7 @@ host-network/deployment.yaml: |
         hostNetwork: true
         dnsPolicy: ClusterFirstWithHostNet
 host-network/kustomization.yaml: |
-  # Runs the webhook on its node's network, for an API server that cannot reach Pods: docs/install.md.
+  # Runs the webhook on its node's network, for an API server that cannot reach Pods: docs/details/clusters.md.
   apiVersion: kustomize.config.k8s.io/v1alpha1
   kind: Component
   patches:
@@ -2948,7 +2948,7 @@ host-network/kustomization.yaml: |
         - {op: add, path: /metadata/labels/pod-security.kubernetes.io~1warn, value: privileged}
 injection/kustomization.yaml: |
   # Gives Pods the variables of contracts with injection.mode EnvVars: kubectl apply -k manifests/injection
-  # It works with every certificate variant. Read docs/injection.md before you remove it.
+  # It works with every certificate variant. Read docs/secrets/injection.md before you remove it.
   apiVersion: kustomize.config.k8s.io/v1beta1
   kind: Kustomization
   resources:
@@ -3620,7 +3620,7 @@ openbao/controller.yaml: |
                       - key: ca.crt
                         path: ca.crt
 openbao/kustomization.yaml: |
-  # Keeps the passwords of databases in OpenBao or Vault, and has the External Secrets Operator deliver them: docs/openbao.md.
+  # Keeps the passwords of databases in OpenBao or Vault, and has the External Secrets Operator deliver them: docs/operate/openbao.md.
   # The kustomization that uses this component brings the ConfigMap covenant-openbao, as overlays/openbao does.
   apiVersion: kustomize.config.k8s.io/v1alpha1
   kind: Component
@@ -5613,7 +5613,7 @@ webhook/validating-webhook-configuration.yaml: |
   #
   # The controller has this file compiled in, and restores the entries from it when somebody edits them in the cluster.
   #
-  # caBundle is not written here: the certificate variants bring it (docs/certificates.md).
+  # caBundle is not written here: the certificate variants bring it (docs/operate/certificates.md).
   #
   # The matchConditions skip an update that leaves the spec alone (labels, finalizers, a migration of stored objects), so
   # that those pass with the webhook away. `.?` keeps a stored object without a spec from being an error.

@@ -716,7 +716,7 @@ spec:
           message: >-
             cannot be changed once binding has begun: a Tenant never moves to another
             database; a new Tenant does not get the data, and deleting this one may drop it; see
-            docs/postgresql-change.md
+            docs/databases/move.md
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -726,7 +726,7 @@ spec:
           message: >-
             cannot be changed once binding has begun: a Tenant never moves to another
             database; a new Tenant does not get the data, and deleting this one may drop it; see
-            docs/postgresql-change.md
+            docs/databases/move.md
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||
@@ -737,7 +737,7 @@ spec:
           message: >-
             cannot be changed once binding has begun: workloads would lose the Secret; a
             new Tenant does not get the data, and deleting this one may drop it. To keep the
-            data, see docs/postgresql-change.md#rename-its-secret
+            data, see docs/databases/move.md#rename-its-secret
           reason: FieldValueForbidden
           rule: >-
             (oldSelf.?status.?phase.orValue('') in ['', 'Pending']) || !has(self.spec) ||

@@ -1,4 +1,4 @@
-# Runs the webhook on its node's network, for an API server that cannot reach Pods: docs/install.md.
+# Runs the webhook on its node's network, for an API server that cannot reach Pods: docs/details/clusters.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

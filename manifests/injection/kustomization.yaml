@@ -1,5 +1,5 @@
 # Gives Pods the variables of contracts with injection.mode EnvVars: kubectl apply -k manifests/injection
-# It works with every certificate variant. Read docs/injection.md before you remove it.
+# It works with every certificate variant. Read docs/secrets/injection.md before you remove it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Keeps the passwords of databases in OpenBao or Vault, and has the External Secrets Operator deliver them: docs/openbao.md.
+# Keeps the passwords of databases in OpenBao or Vault, and has the External Secrets Operator deliver them: docs/operate/openbao.md.
 # The kustomization that uses this component brings the ConfigMap covenant-openbao, as overlays/openbao does.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

@@ -17,7 +17,7 @@ jobs:
         with:
           # GitHub checks out a merge commit. Its first parent, HEAD^1, is the target branch.
           fetch-depth: 2
-      # Put covenant on the PATH here, with cargo install: see docs/ci.md.
+      # Put covenant on the PATH here, with cargo install: see docs/scan/ci.md.
       # --helm renders your own charts with the helm on the PATH. Remove the flag if you have none.
       - name: Scan references to Secrets
         # In a workflow the default output is annotations.

@@ -1,4 +1,4 @@
-# Moves the webhook to the ports in deployment.yaml: docs/install.md. The Service, the probes and the PodMonitor find them by name.
+# Moves the webhook to the ports in deployment.yaml: docs/details/clusters.md. The Service, the probes and the PodMonitor find them by name.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

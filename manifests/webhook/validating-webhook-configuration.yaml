@@ -8,7 +8,7 @@
 #
 # The controller has this file compiled in, and restores the entries from it when somebody edits them in the cluster.
 #
-# caBundle is not written here: the certificate variants bring it (docs/certificates.md).
+# caBundle is not written here: the certificate variants bring it (docs/operate/certificates.md).
 #
 # The matchConditions skip an update that leaves the spec alone (labels, finalizers, a migration of stored objects), so
 # that those pass with the webhook away. `.?` keeps a stored object without a spec from being an error.

@@ -49,7 +49,7 @@ fn admission_policies_type_check_against_the_crds() {
     }
 }
 
-/// Follows `docs/certificates.md` in a copy of `manifests/`: runs `make-certificate.sh`, then applies `overlays/files`.
+/// Follows `docs/operate/certificates.md` in a copy of `manifests/`: runs `make-certificate.sh`, then applies `overlays/files`.
 #[test]
 fn files_overlay_installs_the_certificate_and_ca() {
     let scratch = cluster().folder().join("files-overlay");

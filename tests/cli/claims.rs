@@ -76,7 +76,7 @@ fn conflicting_input_objects_are_both_invalid() {
     );
     assert_eq!(code, 1);
     let taken = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
-                 see docs/postgresql-change.md";
+                 see docs/databases/move.md";
     let line = |field: &str| vec![format!("error {field}: Duplicate value: \"orders\": {taken}")];
     let entry = |name: &str, verdict: &str, findings| (name.to_owned(), verdict.to_owned(), findings);
     assert_eq!(

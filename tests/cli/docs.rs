@@ -52,6 +52,11 @@ fn anchors(page: &Path) -> Vec<String> {
     prose(page).lines().filter(|line| line.starts_with('#')).map(anchor).collect()
 }
 
+/// Whether the file exists, and has a heading with this anchor. An empty anchor stands for the whole file.
+fn leads_somewhere(file: &Path, anchor: &str) -> bool {
+    file.exists() && (anchor.is_empty() || anchors(file).iter().any(|known| known == anchor))
+}
+
 #[test]
 fn every_link_leads_somewhere() {
     let link = Regex::new(r"\]\(([^)\s]+)\)").unwrap();
@@ -66,9 +71,7 @@ fn every_link_leads_somewhere() {
             count += 1;
             let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
             let linked = if file.is_empty() { page.clone() } else { page.parent().unwrap().join(file) };
-            if !linked.exists()
-                || !(anchor.is_empty() || anchors(&linked).iter().any(|known| known == anchor))
-            {
+            if !leads_somewhere(&linked, anchor) {
                 broken.push(format!("{}: {target}", page.display()));
             }
         }
@@ -78,10 +81,11 @@ fn every_link_leads_somewhere() {
 }
 
 #[test]
-fn every_page_that_a_message_names_exists() {
+fn every_page_that_a_program_or_manifest_names_exists() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let page = Regex::new(r"(docs/[a-z/-]+\.md)(?:#([a-z-]+))?").unwrap();
-    let mut paths = vec![root.join("src"), root.join("manifests"), root.join(".ci/publish")];
+    let page = Regex::new(r"(docs/[\w/-]+\.md)(?:#([\w-]+))?").unwrap();
+    let mut paths =
+        Vec::from(["src", "manifests", ".ci/publish", "CONTRIBUTING.md"].map(|name| root.join(name)));
     let mut count = 0;
     while let Some(path) = paths.pop() {
         if path.is_dir() {
@@ -90,12 +94,19 @@ fn every_page_that_a_message_names_exists() {
         }
         for found in page.captures_iter(&std::fs::read_to_string(&path).unwrap()) {
             count += 1;
-            let known = anchors(&root.join(&found[1]));
-            let exists = found.get(2).is_none_or(|anchor| known.iter().any(|known| known == anchor.as_str()));
-            assert!(exists, "{}: {}", path.display(), &found[0]);
+            let anchor = found.get(2).map_or("", |anchor| anchor.as_str());
+            assert!(leads_somewhere(&root.join(&found[1]), anchor), "{}: {}", path.display(), &found[0]);
         }
     }
     assert!(count > 10, "only {count} found");
+}
+
+/// Clusters keep these paths, in the statuses of Databases and in copies of the alert rules, so their pages must not move.
+#[test]
+fn the_paths_that_clusters_have_stored_lead_somewhere() {
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
+    assert!(leads_somewhere(&docs.join("postgresql-change.md"), "undo-a-deletion"));
+    assert!(leads_somewhere(&docs.join("alerts.md"), "covenantwebhookabsent"));
 }
 
 /// Returns the long and short flags that a program's `--help` lists.
@@ -167,7 +178,8 @@ fn help_has_one_example_a_line() {
 fn the_first_examples_of_scan_and_check_are_true() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("readme");
     std::fs::create_dir_all(&folder).unwrap();
-    for (page, command, file) in [("README.md", "scan", "shop.yaml"), ("docs/check.md", "check", "web.yaml")]
+    for (page, command, file) in
+        [("README.md", "scan", "shop.yaml"), ("docs/scan/check.md", "check", "web.yaml")]
     {
         let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap();
         let (before, after) = page.split_once(&format!("$ covenant {command} {file}\n")).unwrap();

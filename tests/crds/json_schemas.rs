@@ -98,7 +98,9 @@ mod nightly {
     #[test]
     #[ignore = "slow"]
     fn kubeconform_accepts_the_samples_and_rejects_a_misspelled_field() {
-        assert!(std::fs::read_to_string(Path::new(ROOT).join("docs/check.md")).unwrap().contains(LOCATION));
+        assert!(
+            std::fs::read_to_string(Path::new(ROOT).join("docs/scan/check.md")).unwrap().contains(LOCATION)
+        );
         let samples = Path::new(ROOT).join("manifests/samples/accepted");
         let results = kubeconform(&samples);
         assert!(results.iter().all(|result| result["status"] == "statusValid"), "{results:#?}");

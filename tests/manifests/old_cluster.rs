@@ -35,10 +35,10 @@ fn an_old_cluster_gets_a_clear_no_and_no_role() {
 
     for (page, folder) in [
         ("install.md", "overlays/self-managed"),
-        ("certificates.md", "overlays/self-managed"),
-        ("certificates.md", "overlays/cert-manager"),
-        ("openbao.md", "overlays/openbao"),
-        ("restarts.md", "restarts"),
+        ("operate/certificates.md", "overlays/self-managed"),
+        ("operate/certificates.md", "overlays/cert-manager"),
+        ("operate/openbao.md", "overlays/openbao"),
+        ("secrets/restarts.md", "restarts"),
     ] {
         let output = follow(&cluster, page, &format!("apply -k manifests/{folder}"));
         assert!(!output.is_success() && !has_role_of_covenant(&cluster), "{page}: {output:?}");
@@ -52,6 +52,6 @@ fn an_old_cluster_gets_a_clear_no_and_no_role() {
     let restarts = repository().join("manifests/restarts");
     let output = cluster.kubectl(&["apply", "-k", restarts.to_str().unwrap()], None).unwrap();
     assert!(output.stderr.contains("covenant-restarts") && has_role_of_covenant(&cluster), "{output:?}");
-    follow(&cluster, "install.md", "delete -k manifests/restarts").success();
+    follow(&cluster, "details/clusters.md", "delete -k manifests/restarts").success();
     assert!(!has_role_of_covenant(&cluster));
 }

@@ -1,4 +1,4 @@
-//! Installs Covenant on the kinds of cluster in the table of `docs/install.md`.
+//! Installs Covenant on the kinds of cluster in the table of `docs/details/clusters.md`.
 
 use crate::kustomize::OVERLAY;
 use crate::steps::{

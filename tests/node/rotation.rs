@@ -245,7 +245,7 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
 
 /// Returns the code blocks of the manual's recipe as shell scripts. A YAML block is saved to the file that its first line names.
 fn steps_of_the_recipe() -> Vec<String> {
-    let page = include_str!("../../docs/postgresql-rotation.md");
+    let page = include_str!("../../docs/databases/rotate.md");
     let (_, rest) = page.split_once("## Rotate without failed logins").unwrap();
     let section = rest.split_once("\n##").unwrap().0.replace("\n   ", "\n");
     let block = Regex::new(r"(?s)```(\w+)\n(.*?)```").unwrap();

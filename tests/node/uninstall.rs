@@ -6,7 +6,7 @@ use crate::kustomize::OVERLAY;
 use crate::steps::{apply, eventually, install, on_node, sh, start_postgresql};
 use crate::{helm, team};
 
-/// Deletes all Tenants, Databases and Instances, which is the first uninstall step in docs/install.md.
+/// Deletes all Tenants, Databases and Instances, which is the first uninstall step in docs/operate/uninstall.md.
 pub const OBJECTS: &str = "kubectl delete pgt --all -A; kubectl delete pgdb --all; kubectl delete pgi --all";
 
 /// `kubectl` arguments that select the objects that `helm uninstall` does not delete.

@@ -22,12 +22,12 @@ fn helm_command(page: &str) -> &str {
 fn the_upgrade_replaces_all_pods_and_keeps_the_enabled_parts() {
     on_node(|| {
         sh("helm -n covenant-system install covenant ./manifests/chart --create-namespace --wait");
-        sh(helm_command(include_str!("../../docs/restarts.md")));
-        sh(helm_command(include_str!("../../docs/secret-contract.md")));
-        sh(helm_command(include_str!("../../docs/injection.md")));
+        sh(helm_command(include_str!("../../docs/secrets/restarts.md")));
+        sh(helm_command(include_str!("../../docs/secrets/contracts.md")));
+        sh(helm_command(include_str!("../../docs/secrets/injection.md")));
         // A part that was installed with kustomize by mistake.
         sh("kubectl apply -k manifests/sync-guard");
-        let enable = helm_command(include_str!("../../docs/sync-guard.md")).trim();
+        let enable = helm_command(include_str!("../../docs/secrets/sync-guard.md")).trim();
         let force = if sh("helm version --short").starts_with("v3.") { "" } else { "--force-conflicts" };
         sh(&format!("{enable} --take-ownership {force}"));
 
@@ -35,7 +35,7 @@ fn the_upgrade_replaces_all_pods_and_keeps_the_enabled_parts() {
         sh(&format!("{FAKE_DOCKER}\n{}", commands(steps).concat()));
         wait_for_rollout("covenant-system");
 
-        let new_tag = format!(":{}", sh("git rev-parse --short HEAD"));
+        let new_tag = format!(":{}-{}", env!("CARGO_PKG_VERSION"), sh("git rev-parse --short HEAD"));
         let deployments = sh(commands(steps)[0]);
         assert_eq!(deployments.matches(&new_tag).count(), 2, "{deployments}");
         let images = sh("kubectl -n covenant-system get pods -o 'jsonpath={..spec.containers[*].image}'");

@@ -120,7 +120,7 @@ async fn the_advised_sql_quotes_a_name_safely_under_a_shift_jis_client_encoding(
 
 /// The SQL block of the page about servers that contains `part`.
 fn from_the_manual(part: &str) -> &'static str {
-    let page = include_str!("../../docs/postgresql-servers.md");
+    let page = include_str!("../../docs/operate/servers.md");
     page.split("```").filter_map(|block| block.strip_prefix("sql")).find(|sql| sql.contains(part)).unwrap()
 }
 

@@ -1,6 +1,6 @@
 # Accepted: a database whose password rotates every 30 days, an application, and the contract that restarts its Pods.
 # Restarts must be enabled in the cluster. For a Tenant that exists already, the order matters: follow
-# docs/postgresql-rotation.md#rotate-without-failed-logins.
+# docs/databases/rotate.md#rotate-without-failed-logins.
 apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLTenant
 metadata:

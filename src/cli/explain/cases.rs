@@ -17,9 +17,9 @@ const CONFLICT: &[Case] = &[
     ),
     (
         "The role or database was made without Covenant, and the data is yours.",
-        "take it over; see docs/postgresql-takeover.md. Or import it, which keeps its password but allows no rotation, \
+        "take it over; see docs/databases/take-over.md. Or import it, which keeps its password but allows no rotation, \
          grants or extensions. Before an import, a resource administrator must delete the PostgreSQLDatabase that reports \
-         the conflict, because it reserves the names; see docs/postgresql-takeover.md#start-again",
+         the conflict, because it reserves the names; see docs/databases/take-over.md#start-again",
     ),
     (
         "The data is not yours, and your Tenant has never had a database.",
@@ -28,7 +28,7 @@ const CONFLICT: &[Case] = &[
     ),
     (
         "The data is not yours, but your Tenant has had a database, as after a restore.",
-        "do not take the role over; see docs/postgresql-repair.md#if-a-hand-back-stops",
+        "do not take the role over; see docs/troubleshoot/restores.md#if-a-hand-back-stops",
     ),
 ];
 
@@ -36,12 +36,12 @@ const DATABASE_LOST: &[Case] = &[
     (
         "The database or its role is gone from the server, and you have a backup or a dump.",
         "ask an administrator of the PostgreSQL server to restore it under the same name and owner; see \
-         docs/postgresql-repair.md#create-a-lost-database-again. Covenant never puts an empty database in its place",
+         docs/troubleshoot/restores.md#create-a-lost-database-again. Covenant never puts an empty database in its place",
     ),
     (
         "The database or its role is gone from the server, and you want to start empty. That drops what is left, for good.",
         "ask a resource administrator to set spec.reclaimPolicy of the PostgreSQLDatabase to Delete. Then delete the \
-         PostgreSQLTenant, and create it again; see docs/postgresql-change.md#start-empty",
+         PostgreSQLTenant, and create it again; see docs/databases/delete.md#start-empty",
     ),
 ];
 
@@ -66,7 +66,7 @@ const NO_CONSENT: &[Case] = &[
     (
         "You want to withhold a table. The guest will get its access through one of the two roles that the message names.",
         "wait until the message says that they are prepared. Then revoke their privileges on the table, before the guest \
-         sets spec.delivery.database; see docs/postgresql-sharing.md#withhold-a-table",
+         sets spec.delivery.database; see docs/databases/share.md#withhold-a-table",
     ),
 ];
 

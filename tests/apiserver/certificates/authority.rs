@@ -82,7 +82,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
     setup.until_strict();
 }
 
-/// Runs the commands from the section "Change the variant" of `docs/certificates.md`.
+/// Runs the commands from the section "Change the variant" of `docs/operate/certificates.md`.
 #[test]
 #[ignore = "slow"]
 fn an_installation_with_files_becomes_self_managed() {

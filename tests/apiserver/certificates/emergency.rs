@@ -1,5 +1,5 @@
 //! Tests the emergency procedure "Let writes through when the webhook is down" by running its commands from
-//! docs/operations.md.
+//! docs/troubleshoot/installation.md.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,9 +9,9 @@ use harness::installation::shipped;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 
-/// Extracts the commands of the emergency procedure from docs/operations.md.
+/// Extracts the commands of the emergency procedure from docs/troubleshoot/installation.md.
 fn commands() -> Vec<String> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/operations.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/troubleshoot/installation.md");
     let text = std::fs::read_to_string(path).unwrap();
     let (_, section) = text.split_once("\n## Let writes through when the webhook is down\n").unwrap();
     let (_, block) = section.split_once("```sh\n").unwrap();

@@ -137,13 +137,13 @@ fn targets_are_frozen_from_phase_binding_on() {
         (
             json!({"spec": {"provision": {"database": "other"}}}),
             "spec.provision: Forbidden: cannot be changed once binding has begun: a Tenant never moves to another database; \
-             a new Tenant does not get the data, and deleting this one may drop it; see docs/postgresql-change.md",
+             a new Tenant does not get the data, and deleting this one may drop it; see docs/databases/move.md",
         ),
         (
             json!({"spec": {"secretName": "other"}}),
             "spec.secretName: Forbidden: cannot be changed once binding has begun: workloads would lose the Secret; a new Tenant \
              does not get the data, and deleting this one may drop it. To keep the data, see \
-             docs/postgresql-change.md#rename-its-secret",
+             docs/databases/move.md#rename-its-secret",
         ),
     ];
     let edit = |patch: &Value| covenant.patch(&orders, patch, &["--dry-run=server"]);

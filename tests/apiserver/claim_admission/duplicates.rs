@@ -6,12 +6,12 @@ use serde_json::{Value, json};
 use super::{WebhookCluster, database, dynamic, existing, instance, invalid, refused, start, tenant};
 
 const DATABASE: &str = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
-    see docs/postgresql-change.md";
+    see docs/databases/move.md";
 const ROLE: &str = "is taken on this Instance by another Tenant or Database; choose another role";
 const DATABASE_LEFT: &str = "is still reserved; choose another name, or if the data is yours, ask the platform team to move \
-    it (docs/postgresql-change.md)";
+    it (docs/databases/move.md)";
 const ROLE_LEFT: &str = "is still reserved; choose another role, or if the data is yours, ask the platform team to move \
-    it (docs/postgresql-change.md)";
+    it (docs/databases/move.md)";
 
 fn with_secret(mut tenant: Value, name: &str) -> Value {
     tenant["spec"]["secretName"] = json!(name);

@@ -123,7 +123,7 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
     let failed = json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}});
     cluster().patch("externalsecret", &team.namespace, "web/status", &failed);
     until(&["sctr", &team.namespace, "web"], "Ready", "False", "ExternalSecretNotReady");
-    let page = include_str!("../../../docs/sync-guard.md");
+    let page = include_str!("../../../docs/secrets/sync-guard.md");
     let (_, example) = page.split_once("$ covenant status sctr/web\n").unwrap();
     let documented = example.split_once("```").unwrap().0.replace("shop", &team.namespace);
     for (day, message, is_named) in [(1, refusal.as_str(), true), (2, "the vault is sealed", false)] {

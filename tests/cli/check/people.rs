@@ -86,7 +86,7 @@ fn conflicting_objects_point_at_each_other() {
     folder.file("a.yaml", tenant("one", "one")).file("b.yaml", [GOOD, &tenant("two", "two")].join("---\n"));
     let message = unwrapped(&folder.check(&["."]).out);
     let taken = "Duplicate value: \"orders\": is taken on this Instance by another Tenant or Database \
-                 [tenant/duplicate] → choose another name, or to move a Tenant, see docs/postgresql-change.md → PostgreSQLTenant";
+                 [tenant/duplicate] → choose another name, or to move a Tenant, see docs/databases/move.md → PostgreSQLTenant";
     assert!(message.contains(&format!("{taken} shop/two has it, at ./b.yaml:6")), "{message}");
     assert!(message.contains(&format!("{taken} shop/one has it, at ./a.yaml:1")), "{message}");
 }

@@ -48,10 +48,17 @@ fn examples(page: &str) -> VecDeque<Example> {
 fn script() -> (String, Vec<Example>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut pages = BTreeMap::new();
-    for entry in std::fs::read_dir(root.join("docs")).unwrap().map(Result::unwrap) {
-        if entry.path().is_file() {
-            let text = std::fs::read_to_string(entry.path()).unwrap();
-            pages.insert(entry.file_name().into_string().unwrap(), examples(&text));
+    let docs = root.join("docs");
+    let mut paths = vec![docs.clone()];
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let text = std::fs::read_to_string(&path).unwrap();
+        // The examples of a generated page are real output already.
+        if !text.starts_with("<!-- Generated") {
+            pages.insert(path.strip_prefix(&docs).unwrap().display().to_string(), examples(&text));
         }
     }
     let mut script = format!("source='{}'\nhelm='{}'\n", root.display(), crate::tools::HELMS[1].display());

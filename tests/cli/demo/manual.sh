@@ -26,10 +26,9 @@ external_secret() { sed '/^---/,$d' "$demo/shop.yaml"; }
 
 enter files
 cp "$demo/shop.yaml" .
-show scan.md
-show scan.md
-show check.md
-show check.md
+show scan/scan.md
+show scan/scan.md
+show scan/check.md
 
 enter repository
 git init -q
@@ -39,7 +38,7 @@ external_secret >dev/mail.yaml
 echo 'resources: [web.yaml]' >base/kustomization.yaml
 echo 'resources: [../base, mail.yaml]' >dev/kustomization.yaml
 echo 'resources: [../base]' >prod/kustomization.yaml
-show repository.md
+show scan/repositories.md
 
 enter chart
 git init -q
@@ -49,7 +48,7 @@ echo 'mailKey: token' >web/values.yaml
 echo 'mailKey: login' >web/values-prod.yaml
 deployment web mail '{{ .Values.mailKey }} ' >web/templates/web.yaml
 external_secret >web/templates/mail.yaml
-show charts.md
+show scan/charts.md
 
 enter cluster
 kubectl create namespace shop
@@ -58,9 +57,9 @@ kubectl config set-context --current --namespace shop
 kubectl apply -k "$demo/manifests/injection"
 
 kubectl create secret generic web --from-literal=password=short
-show secret-contract.md
+show secrets/contracts.md
 deployment web web pasword | kubectl apply -f -
-show troubleshooting.md
+show troubleshoot/README.md
 
 # The demo has no kubelet, so report the Pod as running.
 kubectl delete deployment/web --cascade=foreground
@@ -75,27 +74,27 @@ kubectl patch sctr/web --type=merge -p 'spec:
 await --for=condition=Ready sctr/web
 kubectl patch secret web -p 'stringData: {password: made-up-again}'
 await "$(reason PodsCurrent PodsOutdated)" sctr/web
-show restarts.md
+show secrets/restarts.md
 
 await --for=jsonpath='{.webhooks[0].clientConfig.caBundle}' mutatingwebhookconfiguration/covenant
-show injection.md
+show secrets/injection.md
 
-show postgresql.md
-show postgresql-rotation.md
-show postgresql-rotation.md
+show databases/request.md
+show databases/rotate.md
+show databases/rotate.md
 await --for=jsonpath='{.status.login.nextRotationTime}' pgt/orders
-show status.md
-show postgresql-rotation.md
-show postgresql-sharing.md
+show reference/status.md
+show databases/revoke.md
+show databases/share.md
 
 sed 's/orders/stock/; s/name: main/name: mian/' orders.yaml | kubectl apply -f -
 await --for=condition=Ready=False pgt/stock
-show troubleshooting.md
+show troubleshoot/tenants.md
 
 database=pgdb/$(kubectl get pgt/orders -o jsonpath='{.status.databaseRef.name}')
 kubectl delete pgt --all
 await "$(reason Ready Released)" "$database"
-show postgresql-lifecycle.md
+show databases/delete.md
 
-skip postgresql-repair.md is compared by each_step_of_a_restore in tests/apiserver
-skip sync-guard.md needs the External Secrets Operator
+skip operate/backup-and-restore.md is compared by each_step_of_a_restore in tests/apiserver
+skip secrets/sync-guard.md needs the External Secrets Operator

@@ -173,11 +173,11 @@ fn steps_of_the_readme() -> Vec<(String, Option<&'static str>)> {
 fn steps_for_optional_parts() -> Vec<(String, Option<&'static str>)> {
     let command = Regex::new(r"(?m)^.*kubectl apply -k manifests/.*$").unwrap();
     let pages = [
-        include_str!("../../../docs/restarts.md"),
-        include_str!("../../../docs/injection.md"),
-        include_str!("../../../docs/sync-guard.md"),
-        include_str!("../../../docs/secret-contract.md"),
-        include_str!("../../../docs/postgresql-lifecycle.md"),
+        include_str!("../../../docs/secrets/restarts.md"),
+        include_str!("../../../docs/secrets/injection.md"),
+        include_str!("../../../docs/secrets/sync-guard.md"),
+        include_str!("../../../docs/secrets/contracts.md"),
+        include_str!("../../../docs/operate/access-and-quotas.md"),
     ];
     pages.map(|page| (command.find(page).unwrap().as_str().to_owned(), None)).into()
 }

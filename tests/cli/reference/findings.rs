@@ -29,7 +29,7 @@ fn findings() {
     let mut page = Page::new(
         "Findings of covenant scan",
         "In each example, the lines with `-` cause the finding, and the lines with `+` remove it. A line `# NAME` begins a file.\n\
-         [Scan](../scan.md) describes the command.",
+         [Scan](../scan/scan.md) describes the command.",
     );
     for reason in ScanReason::ALL {
         let meaning = reason.explain().split_whitespace().collect::<Vec<_>>().join(" ");

@@ -1,4 +1,4 @@
-//! Runs a real Vault server, configured as described in `docs/openbao.md`. Vault's licence (BUSL-1.1) permits use in tests,
+//! Runs a real Vault server, configured as described in `docs/operate/openbao.md`. Vault's licence (BUSL-1.1) permits use in tests,
 //! and Covenant never distributes it.
 
 use std::io::{Read as _, Write as _};

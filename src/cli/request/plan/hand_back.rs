@@ -138,7 +138,7 @@ impl Plan for HandBack {
         }
         format!(
             "{effect} These Tenants are also waiting for the database, and will not get it: {}. If the database is being \
-             moved, do not hand it back; see docs/postgresql-change.md#move-it-to-another-namespace",
+             moved, do not hand it back; see docs/databases/move.md#move-it-to-another-namespace",
             titles(&self.passed_over)
         )
     }

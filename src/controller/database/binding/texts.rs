@@ -155,7 +155,7 @@ pub(super) fn name_is_taken(target: &Target, claim: &Claim<'_>) -> String {
     };
     let question = if matches!(claim.state, ClaimState::Taken(Holder::Rival(_))) {
         "which PostgreSQLDatabase reserves it. If its data is yours, they can move it; see \
-         docs/postgresql-change.md#move-it-to-another-namespace"
+         docs/databases/move.md#move-it-to-another-namespace"
             .to_owned()
     } else {
         // No known Database uses the name, so an administrator needs the name of the Lease to find the cause.

@@ -114,14 +114,14 @@ impl ExternalSecret<'_> {
         let ready = current.and_then(|current| ExternalSecretFacts::of_object(current).ready?.status);
         if ready.as_deref() == Some("False") {
             DeliveryError::Refused(format!(
-                "The External Secrets Operator cannot sync {self}. If OpenBao was down, see docs/openbao.md#after-an-outage. \
+                "The External Secrets Operator cannot sync {self}. If OpenBao was down, see docs/operate/openbao.md#outages. \
                  The ExternalSecret's events give the cause: {}",
                 self.kubectl("describe")
             ))
         } else {
             DeliveryError::Pending(format!(
                 "Waiting for the External Secrets Operator to sync {self}. If this persists, ask the platform team whether the \
-                 operator runs. If OpenBao was down, see docs/openbao.md#after-an-outage."
+                 operator runs. If OpenBao was down, see docs/operate/openbao.md#outages."
             ))
         }
     }

@@ -9,7 +9,7 @@ use crate::rules::text;
 
 /// The advice for a role or database that Covenant did not create.
 const TAKE_OVER: &str = "Find out who uses it. If it is yours, take the database over, which keeps its data and allows \
-    rotation; see docs/postgresql-takeover.md. Otherwise, see covenant explain Conflict";
+    rotation; see docs/databases/take-over.md. Otherwise, see covenant explain Conflict";
 /// Deleting the Tenant only releases its Database, which goes on reserving both names.
 const NAMES_STAY: &str = "To reuse or import the old database name or role name, a resource administrator must delete \
     this PostgreSQLDatabase";

@@ -54,7 +54,7 @@ fn ca_and_leaf_rotate_without_failed_requests() {
     running.stop();
 }
 
-/// Follows the procedure in `docs/certificates.md` for a compromised CA key.
+/// Follows the procedure in `docs/operate/certificates.md` for a compromised CA key.
 #[test]
 #[ignore = "slow"]
 fn old_ca_is_dropped_if_secrets_are_wiped_while_stopped() {

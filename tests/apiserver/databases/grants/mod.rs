@@ -156,10 +156,11 @@ fn a_reader_has_access_until_its_grant_is_removed() {
     });
 }
 
-const PAGES: [&str; 3] = [
-    include_str!("../../../../docs/postgresql-servers.md"),
-    include_str!("../../../../docs/postgresql-sharing.md"),
-    include_str!("../../../../docs/postgresql-copy.md"),
+const PAGES: [&str; 4] = [
+    include_str!("../../../../docs/operate/servers.md"),
+    include_str!("../../../../docs/databases/share.md"),
+    include_str!("../../../../docs/details/sharing.md"),
+    include_str!("../../../../docs/databases/copy.md"),
 ];
 
 /// Returns the code blocks of the section `heading`. Panics unless there are exactly `N`, so that no new block goes

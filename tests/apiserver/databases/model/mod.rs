@@ -1,5 +1,5 @@
 //! A model-based test. It runs random sequences of user actions and outages, and checks the six promises in
-//! `docs/postgresql-promises.md`.
+//! `docs/details/promises.md`.
 //!
 //! It treats Covenant as a black box: it reads objects and Secrets, runs `covenant status`, and logs in to PostgreSQL.
 //!

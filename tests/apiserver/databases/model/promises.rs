@@ -1,4 +1,4 @@
-//! Checks the invariants that must hold at every moment, listed in `docs/postgresql-promises.md`.
+//! Checks the invariants that must hold at every moment, listed in `docs/details/promises.md`.
 //!
 //! A check reads the Events and the Secrets first, then the Tenants and Databases, and the server last. The order matters
 //! because the controller keeps running: if a status reports a change, PostgreSQL must already show that change.

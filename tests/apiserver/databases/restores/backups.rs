@@ -31,7 +31,8 @@ fn the_manual_shows_what_each_step_of_a_restore_prints() {
     // UIDs, ages and the widths of columns vary.
     let varying = Regex::new(r"tenant-[0-9a-f…-]+|\b(\d+[ms])+\b|\s").unwrap();
     let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/postgresql-repair.md")).unwrap();
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/backup-and-restore.md"))
+            .unwrap();
     let page = varying.replace_all(&page, "");
     let mut missing = Vec::new();
     let mut run = |command: &str| {

@@ -1,4 +1,4 @@
-//! Follows "Limit which Secrets the controller reads" in `docs/install.md`, with Helm and with kustomize.
+//! Follows "Limit which Secrets the controller reads" in `docs/operate/access-and-quotas.md`, with Helm and with kustomize.
 
 use covenant::controlplane::Output;
 use harness::environment::Command;
@@ -17,8 +17,8 @@ struct Manual {
 
 impl Manual {
     fn read() -> Self {
-        let page = include_str!("../../../../docs/install.md");
-        let (_, section) = page.split_once("### Limit which Secrets the controller reads").unwrap();
+        let page = include_str!("../../../../docs/operate/access-and-quotas.md");
+        let (_, section) = page.split_once("## Limit which Secrets the controller reads").unwrap();
         let mut blocks = section.split("```sh").skip(1).map(|block| block.split_once("```").unwrap().0);
         let mut next = || blocks.next().unwrap().to_owned();
         Self { unbind: next(), bind: next(), check: next() }

@@ -1,5 +1,5 @@
 //! A model-based test of restarts. It runs random sequences of changes, faults and releases, and checks the five promises in
-//! `docs/restarts.md`. It uses none of the planner's code.
+//! `docs/details/restarts.md`. It uses none of the planner's code.
 //!
 //! - `world` has the Secrets, contracts and workloads, `steps` what can happen to them, and `draw` makes both from a seed.
 //! - `run` takes the steps, with the manifests in `objects`, the controllers in `leader`, and `fake_kubelet`. The API server

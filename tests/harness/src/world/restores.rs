@@ -32,7 +32,7 @@ pub fn replace_cluster(world: &World, backup: &[Value], statuses: Statuses) {
     world.start();
 }
 
-pub const MANUAL: &str = include_str!("../../../../docs/postgresql-repair.md");
+pub const MANUAL: &str = include_str!("../../../../docs/operate/backup-and-restore.md");
 
 /// The one command of the manual's section "Restore a cluster" that starts with `start`.
 pub fn from_manual(start: &str) -> &'static str {

@@ -69,7 +69,7 @@ pub(super) fn check_database(database: &Value) -> Result<(), String> {
     }
     if status.identity.is_none() {
         return Err("Covenant has not verified its database, as after a restore without the status, and cannot drop it \
-            until then. Covenant verifies it when it is handed back or re-opened; see docs/postgresql-repair.md"
+            until then. Covenant verifies it when it is handed back or re-opened; see docs/operate/backup-and-restore.md"
             .to_owned());
     }
     require_unabandoned(database)?;

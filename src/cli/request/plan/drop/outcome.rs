@@ -79,7 +79,7 @@ pub(crate) fn state(database: &Value) -> String {
         return format!("It is {}, and nothing was dropped. {again}", phase(database));
     }
     let (state, next_step) = if database.pointer("/spec/tenantRef").is_some() {
-        let advice = "If that Tenant must not have the data, see docs/postgresql-change.md#if-another-tenant-got-the-database";
+        let advice = "If that Tenant must not have the data, see docs/databases/move.md#if-another-tenant-got-the-database";
         (format!("It belongs to {}", holder_of(database)), advice.to_owned())
     } else if phase(database) == DatabasePhase::Available.as_str() {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)

@@ -15,8 +15,7 @@ use crate::format::sql::identifier;
 use crate::rules::suggestion;
 
 /// The part of the advice for a missing extension that says where to read about the risk, and whom to ask.
-const ASK_TO_INSTALL: &str =
-    " (docs/postgresql.md#extensions); ask an administrator of the PostgreSQL server";
+const ASK_TO_INSTALL: &str = " (docs/details/extensions.md); ask an administrator of the PostgreSQL server";
 
 /// What logging in as the database's role has shown.
 #[derive(Default)]

@@ -242,7 +242,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
     assert!(missing.ends_with("covenant explain NotAvailable.") && missing.len() <= 300, "{missing}");
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with(
-        "covenant hand-back pgdb/legacy. To start empty instead, see docs/postgresql-change.md#start-empty."
+        "covenant hand-back pgdb/legacy. To start empty instead, see docs/databases/delete.md#start-empty."
     ));
     let mut taken = other();
     assert!(

@@ -79,7 +79,7 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
     let outcome = if is_data_gone { "Nothing was dropped" } else { "The data was kept" };
     let password = if spared.import_needs_password {
         "The import needs the new password, as the current one was not found in its credentials \
-         (docs/postgresql-duplicates.md#give-an-import-a-new-password)."
+         (docs/details/duplicates.md#give-an-import-a-new-password)."
     } else {
         "The current password stays valid."
     };

@@ -61,7 +61,7 @@ const SAME_TEAM: &str = "whether the same team owns both tenants";
 pub(crate) fn kept_from_former_tenant(name: &str) -> String {
     let check = format!(
         "Ask a resource administrator to check that and, if so, to hand it back with its data and password: covenant \
-         hand-back pgdb/{name}. To start empty instead, see docs/postgresql-change.md#start-empty"
+         hand-back pgdb/{name}. To start empty instead, see docs/databases/delete.md#start-empty"
     );
     kept(name, "", SAME_TEAM, &check)
 }

@@ -61,7 +61,7 @@ fn an_existing_role_or_database_leads_to_the_take_over() {
     for message in
         [ownership.conflict(&ownership.owner, &orders()).unwrap(), ownership.foreign_database(&found)]
     {
-        assert!(message.contains("docs/postgresql-takeover.md") && message.len() <= 300, "{message}");
+        assert!(message.contains("docs/databases/take-over.md") && message.len() <= 300, "{message}");
         assert!(message.ends_with("covenant explain Conflict"), "{message}");
     }
 }

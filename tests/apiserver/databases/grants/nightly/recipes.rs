@@ -112,7 +112,8 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         let lab = &world.lab;
         let query =
             |tenant: &str, sql: &str| query(world, &world.server.authority, &key(world, tenant, "uri"), sql);
-        let [manifests, protect_schema] = blocks("Grant access");
+        let [manifests] = blocks("Grant access");
+        let [protect_schema] = blocks("If a grant waits");
         let analytics = format!("{}-analytics", lab.namespace);
         let reports = format!("{analytics}/reports");
         lab.another_namespace(&analytics);
@@ -165,7 +166,7 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
     on_each("by-hand", |world| {
         let (lab, administrator) = (&world.lab, &world.server.administrator);
         let password = &world.server.administrator_password;
-        let [_, protect_schema] = blocks("Grant access");
+        let [protect_schema] = blocks("If a grant waits");
         let [revoke_by_hand] = blocks("Replace privileges given by hand");
         let grant_by_hand = |role: &str| as_owner(world, &GRANT_BY_HAND.replace("reports", role));
         let create_reader = |name: &str| {

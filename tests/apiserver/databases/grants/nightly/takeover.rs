@@ -13,7 +13,7 @@ use crate::databases::grants::{
     READ, READER, WRITE, blocks, create_guest, recheck, set_grants, until_admitted,
 };
 
-const PAGE: &str = include_str!("../../../../../docs/postgresql-takeover.md");
+const PAGE: &str = include_str!("../../../../../docs/databases/take-over.md");
 /// The names in the page's Tenant.
 const NAMES: &str = "database: orders, loginRole: orders";
 
@@ -249,7 +249,8 @@ fn an_imported_bitnami_database_is_taken_over_rotated_and_shared() {
              CREATE DATABASE orders; GRANT ALL ON DATABASE orders TO orders; ALTER DATABASE orders OWNER TO orders",
         );
         world.sql("orders", "ALTER SCHEMA public OWNER TO orders");
-        world.sql("orders", blocks::<2>("Grant access")[1]);
+        let [protect_schema] = blocks("If a grant waits");
+        world.sql("orders", protect_schema);
         create_items(world, &old_login("orders"));
         assert!(world.logs_in(&old_login("bystander")));
 

@@ -1,4 +1,4 @@
-//! Follows each task of `docs/postgresql-change.md` as written, with the roles that it names, while the webhook runs.
+//! Follows each task of the manual that replaces a Tenant as written, with the roles that it names, while the webhook runs.
 
 mod other_instance;
 mod pending_drop;

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{Orders, world_with_policy};
 
-const PAGE: &str = include_str!("../../../../../docs/postgresql-duplicates.md");
+const PAGE: &str = include_str!("../../../../../docs/databases/move.md");
 
 #[test]
 #[ignore = "slow"]
@@ -31,7 +31,7 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
     std::fs::write(orders.people.folder.join("import.yaml"), import).unwrap();
     orders.spec = json!({"databaseRef": {"name": "orders"}, "secretName": "main-orders-postgresql"});
     orders.save();
-    let [retain, back_to_owner, rest @ ..] = steps_of::<5>(PAGE, "Move a database to another Instance");
+    let [retain, back_to_owner, rest @ ..] = steps_of::<5>(PAGE, "Move it to another Instance");
 
     orders.people.follow(&retain);
     wait_until("the owner's login", || !orders.people.follow(&back_to_owner).contains("RotationComplete"));

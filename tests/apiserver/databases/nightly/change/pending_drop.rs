@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Orders, UNDO, world_with_policy};
 
-const REPAIR: &str = include_str!("../../../../../docs/postgresql-repair.md");
+const REPAIR: &str = include_str!("../../../../../docs/postgresql-change.md");
 const WARNING: &str = "The data will be dropped; if the deletion was a mistake, follow \
     docs/postgresql-change.md#undo-a-deletion at once.";
 

@@ -1,5 +1,5 @@
 //! The cases in which a task does not go straight: a step that was left out, a drop that has started, leftovers
-//! of earlier attempts, and an import. [`Orders`] follows the tasks of `docs/postgresql-change.md`, and asserts each one's outcome.
+//! of earlier attempts, and an import. [`Orders`] follows the manual's tasks, and asserts each one's outcome.
 
 use harness::lab::{DATABASE, TENANT, uid};
 use harness::world::new_database;
