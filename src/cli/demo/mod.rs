@@ -56,12 +56,13 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     })?;
     let port = free_port().map_err(failure)?;
     step("Installing CustomResourceDefinitions, roles and policies", || install(&plane, port))?;
-    step("Starting covenant-webhook and covenant-controller", || start(&plane, port))?;
+    let metrics_port = free_port().map_err(failure)?;
+    step("Starting covenant-webhook and covenant-controller", || start(&plane, port, metrics_port))?;
     let folder = install::user_folder(&plane);
     let exports = scenes::prepare(&plane, &database, &folder).map_err(Failure::stopped)?;
     let differences = scenes::show(&plane, &folder, &exports).map_err(failure)?;
     if !flags.once {
-        return run_until_stopped(&plane, &folder, &exports).map_err(Failure::stopped);
+        return run_until_stopped(&plane, &folder, &exports, metrics_port).map_err(Failure::stopped);
     }
     if differences > 0 {
         heading(&text::unexpected(differences));
@@ -72,20 +73,19 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
 }
 
 /// Starts the webhook and the controller under their service accounts. Waits until the controller has issued the webhook's
-/// certificate and set its failurePolicy to Fail.
-fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
+/// certificate and set its failurePolicy to Fail. The webhook listens on `port`. The controller's log level can be set on
+/// `metrics_port`.
+fn start(plane: &ControlPlane, port: u16, metrics_port: u16) -> Result<(), Error> {
     let listen = format!("--listen=127.0.0.1:{port}");
     let secret = format!("--tls-secret={}/{}", names::NAMESPACE, names::WEBHOOK_SECRET);
-    let webhook = [listen.as_str(), &secret, "--drain-delay=0s"];
-    for (name, flags) in [
-        (names::WEBHOOK, &webhook[..]),
-        (names::CONTROLLER, &["--certificates=self-managed", "--restart-delay=1s"]),
-    ] {
+    let webhook = [listen.as_str(), &secret, "--drain-delay=0s", "--metrics-listen=127.0.0.1:0"];
+    let metrics = format!("--metrics-listen=127.0.0.1:{metrics_port}");
+    let controller = [metrics.as_str(), "--certificates=self-managed", "--restart-delay=1s"];
+    for (name, flags) in [(names::WEBHOOK, &webhook[..]), (names::CONTROLLER, &controller[..])] {
         let kubeconfig = plane.kubeconfig_for_service_account(names::NAMESPACE, name)?;
         let program = std::env::current_exe().map_err(Error::file(name))?;
         let mut command = Command::new(program);
         command.arg(name).arg("--kubeconfig").arg(kubeconfig).args(flags);
-        command.args(["--metrics-listen=127.0.0.1:0", "--log-format=text"]);
         plane.processes().start(name, command)?;
     }
     let is_mandatory = "--for=jsonpath={.webhooks[0].failurePolicy}=Fail";
@@ -97,7 +97,12 @@ fn start(plane: &ControlPlane, port: u16) -> Result<(), Error> {
 }
 
 /// Keeps the demo running until a termination signal arrives.
-fn run_until_stopped(plane: &ControlPlane, folder: &Path, exports: &str) -> io::Result<Code> {
+fn run_until_stopped(
+    plane: &ControlPlane,
+    folder: &Path,
+    exports: &str,
+    metrics_port: u16,
+) -> io::Result<Code> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         // Listen first. Otherwise a Ctrl-C right after the message would kill the process instead of stopping it.
         let asked = signals::termination().map_err(io::Error::other)?;
@@ -107,6 +112,9 @@ fn run_until_stopped(plane: &ControlPlane, folder: &Path, exports: &str) -> io::
         say("kubectl get sctr,pgi,pgdb,pgt");
         say("\nThis cluster has no nodes, so Pods stay Pending.");
         say(format_args!("The logs are in {}.", plane.folder().display()));
+        say("To follow the controller's decisions:");
+        say(format_args!("curl -X PUT --data debug http://127.0.0.1:{metrics_port}/debug/flags/log-level"));
+        say(format_args!("tail -f {}", text::quote(&plane.processes().log_file(names::CONTROLLER))));
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
             // Restart the webhook or the controller if it has exited, as a Deployment would. The controller exits when it
             // loses its Lease, for example while a laptop sleeps.

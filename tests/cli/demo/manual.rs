@@ -109,4 +109,34 @@ mod nightly {
         }
         assert!(differences.is_empty(), "{differences}");
     }
+
+    #[test]
+    #[ignore = "slow"]
+    fn one_object_can_be_followed_in_the_log_of_the_demo() {
+        let demo = RunningDemo::start();
+        let hint = |start: &str| demo.hints.lines().find(|line| line.starts_with(start)).expect(start);
+        let page = include_str!("../../../docs/troubleshoot/logs.md");
+        let step = |part: &str| page.lines().find(|line| line.contains(part)).expect(part);
+        let set_level = hint("curl ");
+        let read_log = hint("tail -f ").replace("tail -f", "cat");
+        let find_database = step("database=$(");
+        let filter = step("grep -F");
+        let tenant = "{apiVersion: database.ayatori.ddupan.top/v1alpha1, kind: PostgreSQLTenant, \
+            metadata: {name: orders}, spec: {provision: {instanceRef: {name: main}, database: logged, loginRole: logged}}}";
+        let script = format!(
+            "{set_level}
+            kubectl create namespace shop
+            echo '{tenant}' | kubectl -n shop apply -f -
+            kubectl -n shop wait pgt/orders --for=condition=Ready --timeout=2m
+            {find_database}
+            {read_log} | {filter}"
+        );
+
+        let output = demo.run_and_stop(&script);
+
+        for kind in ["PostgreSQLTenant", "PostgreSQLDatabase"] {
+            let is_decision = |line: &str| line.contains(r#""level":"DEBUG""#) && line.contains(kind);
+            assert!(output.lines().any(is_decision), "{kind}: {output}");
+        }
+    }
 }

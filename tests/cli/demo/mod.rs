@@ -48,6 +48,8 @@ struct RunningDemo {
     folder: PathBuf,
     /// The shell commands that the demo tells the user to run in a second terminal, such as `export KUBECONFIG=…`.
     setup: String,
+    /// What the demo prints after those commands. It ends with the commands for the controller's log.
+    hints: String,
     settings: OwnSettings,
 }
 
@@ -77,9 +79,13 @@ impl RunningDemo {
                 while !setup.contains("\ncd ") {
                     assert!(out.read_line(&mut setup).unwrap() > 0, "{setup}");
                 }
+                let mut hints = String::new();
+                while !hints.contains("\ntail ") {
+                    assert!(out.read_line(&mut hints).unwrap() > 0, "{hints}");
+                }
                 // Keep reading the demo's output, because a full pipe would block the demo.
                 std::thread::spawn(move || out.read_to_end(&mut Vec::new()));
-                return Self { child, folder, setup, settings };
+                return Self { child, folder, setup, hints, settings };
             }
             text.push_str(&line);
         }
