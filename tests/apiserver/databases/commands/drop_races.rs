@@ -165,7 +165,7 @@ fn a_drop_that_is_interrupted_at_any_request_is_finished_by_the_next() {
         let held = setup.hold(&database, move |seen| seen.len() == number || is_last(seen));
         let deletions = || setup.proxy.requests().into_iter().filter(is_deletion).count();
         let before = deletions();
-        let command = held.command.interrupt();
+        let command = held.command.terminate();
         held.gate.open();
         let (output, code) = command.wait();
         assert_ne!(code, Some(0), "request {number}");
@@ -225,7 +225,8 @@ fn a_drop_puts_the_policy_back_if_a_write_fails_and_survives_a_kill() {
     setup.assert_kept(&database);
 
     let interrupted = setup.hold_deletion(&database);
-    interrupted.command.interrupt_twice().finish(1, "interrupted again");
+    // Two equal signals can arrive as one.
+    interrupted.command.terminate().interrupt().finish(1, "interrupted again");
     setup.assert_kept(&database);
 
     // The gate stays closed, so the deletion of the killed command never arrives.

@@ -112,10 +112,11 @@ impl Started {
         self
     }
 
-    /// Sends two different signals, because two equal ones can arrive as one.
-    pub fn interrupt_twice(self) -> Self {
+    /// Unlike [`Self::interrupt`], this also works before the command handles signals, if the tests run as a background job of
+    /// a script. The command then inherits that SIGINT is ignored.
+    pub fn terminate(self) -> Self {
         kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
-        self.interrupt()
+        self
     }
 
     /// Returns the output, and the exit code unless a signal has killed the command.
