@@ -109,7 +109,7 @@ fn an_available_database_points_to_its_unready_instance() {
         lab.delete(TENANT, name);
         text.replace(name, "NAME")
     });
-    assert!(existing == missing && existing.contains("or its Instance is not Ready"), "{existing}");
+    assert!(existing == missing && existing.contains("covenant explain NotAvailable"), "{existing}");
     set_secret("main");
     lab.until(DATABASE, "spare", "without the note", |database| message(database) == before);
 }
