@@ -94,8 +94,9 @@ const BANNED_IN_PURE: &[(&str, &str)] = &[
 ];
 
 /// The line limits for a source file. `LINES` excludes the file's unit tests, and `LINES_WITH_TESTS` includes them.
-const LINES: usize = 400;
-const LINES_WITH_TESTS: usize = 600;
+/// Blank lines do not count, so that nobody saves lines by joining a function's paragraphs.
+const LINES: usize = 375;
+const LINES_WITH_TESTS: usize = 560;
 
 struct Source {
     path: PathBuf,
@@ -355,16 +356,20 @@ fn one_module_reads_and_one_writes_an_admission_review() {
 
 #[test]
 fn files_stay_within_the_line_limit() {
+    let count = |text: &str| text.lines().filter(|line| !line.trim().is_empty()).count();
+
     let mut wrong = String::new();
     for source in sources() {
-        let (all, own) = (source.text.lines().count(), before_tests(&source.text).lines().count());
+        let all = count(&source.text);
+        let own = count(before_tests(&source.text));
         if own > LINES || all > LINES_WITH_TESTS {
             writeln!(wrong, "src/{}: {own} lines, {all} with its tests", source.path.display()).unwrap();
         }
     }
+
     assert!(
         wrong.is_empty(),
-        "at most {LINES} lines and {LINES_WITH_TESTS} with tests, one subject each:\n{wrong}"
+        "at most {LINES} lines and {LINES_WITH_TESTS} with tests, blank ones aside, one subject each:\n{wrong}"
     );
 }
 
