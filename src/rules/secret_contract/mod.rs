@@ -7,6 +7,7 @@ mod environment;
 mod injection;
 mod keys;
 mod pattern_quoting;
+pub(crate) mod protection;
 mod references;
 mod shape;
 pub mod state;

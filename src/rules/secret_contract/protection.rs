@@ -1,0 +1,95 @@
+//! Decides whether Kubernetes can stop a rollout whose new Pods fail soon after they start.
+//!
+//! Without a probe or `minReadySeconds`, a Pod is available as soon as its containers run. The rollout then removes the old
+//! Pods and completes, and the contract goes on to the next workload before the first has crashed.
+
+use serde_json::Value;
+
+use crate::api::raw;
+
+/// The settings of a Deployment, StatefulSet or DaemonSet that keep a new Pod from being available at once.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Protection {
+    has_min_ready_seconds: bool,
+    /// The names of the regular containers that have a readiness or startup probe.
+    probed: Vec<String>,
+    /// The same for init containers. Only native sidecars can have a probe.
+    probed_init: Vec<String>,
+}
+
+impl Protection {
+    /// Reads a workload in JSON. A field of the wrong type is treated as absent.
+    pub(crate) fn of_object(object: &Value) -> Self {
+        let spec = raw::object(Some(object), "spec");
+        let pod = raw::object(raw::object(spec, "template"), "spec");
+        Self {
+            has_min_ready_seconds: raw::integer(spec, "minReadySeconds").is_some_and(|seconds| seconds > 0),
+            probed: probed_containers(pod, "containers"),
+            probed_init: probed_containers(pod, "initContainers"),
+        }
+    }
+
+    /// Whether the workload is protected for an item of `workloadRefs` with these `containers` and this
+    /// `includeInitContainers`. As in a contract, an empty list selects all containers. A probe on another container says
+    /// nothing about the Secret.
+    pub(crate) fn covers(&self, containers: &[impl AsRef<str>], include_init_containers: bool) -> bool {
+        let is_selected = |name: &String| {
+            containers.is_empty() || containers.iter().any(|listed| listed.as_ref() == name.as_str())
+        };
+        self.has_min_ready_seconds
+            || self.probed.iter().any(is_selected)
+            || (include_init_containers && self.probed_init.iter().any(is_selected))
+    }
+}
+
+fn probed_containers(pod: Option<&Value>, list: &str) -> Vec<String> {
+    let has_probe = |container: &Option<&Value>| {
+        ["readinessProbe", "startupProbe"].iter().any(|probe| raw::object(*container, probe).is_some())
+    };
+    let probed = raw::items(pod, list).map(|item| Some(item.value)).filter(has_probe);
+    probed.filter_map(|container| raw::text(container, "name")).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_readiness_or_startup_probe_of_a_selected_container_counts() {
+        let probe = json!({"tcpSocket": {"port": 80}});
+        let pod = json!({
+            "containers": [
+                {"name": "ready", "readinessProbe": probe},
+                {"name": "started", "startupProbe": probe},
+                {"name": "live", "livenessProbe": probe},
+                {"name": "bare", "readinessProbe": null},
+            ],
+            "initContainers": [{"name": "sidecar", "restartPolicy": "Always", "readinessProbe": probe}],
+        });
+        let protection = Protection::of_object(&json!({"spec": {"template": {"spec": pod}}}));
+
+        let cases: [(&[&str], bool, bool); 8] = [
+            (&[], false, true),
+            (&["ready"], false, true),
+            (&["started"], false, true),
+            (&["bare", "ready"], false, true),
+            (&["live"], false, false),
+            (&["bare"], true, false),
+            (&["sidecar"], true, true),
+            (&["sidecar"], false, false),
+        ];
+        for (containers, include_init, expected) in cases {
+            assert_eq!(protection.covers(containers, include_init), expected, "{containers:?}");
+        }
+    }
+
+    #[test]
+    fn min_ready_seconds_counts_if_it_is_positive() {
+        for (seconds, expected) in [(json!(20), true), (json!(0), false), (json!("20"), false)] {
+            let protection = Protection::of_object(&json!({"spec": {"minReadySeconds": seconds}}));
+            assert_eq!(protection.covers(&["app"], false), expected, "{seconds}");
+        }
+    }
+}
