@@ -76,22 +76,14 @@ fn binding_survives_a_crash_after_the_database_is_created() {
 }
 
 survives! {
-    killed_before_the_finalizer: New, "AddTenantFinalizer", Lab::kill_before_write;
     killed_after_the_finalizer: New, "AddTenantFinalizer", Lab::kill_after_write;
     killed_after_binding_began: New, "BeginBinding", Lab::kill_after_write;
-    killed_after_binding_an_existing_one_began: Existing, "BeginBinding", Lab::kill_after_write;
     killed_after_the_binding: Existing, "BindDatabase", Lab::kill_after_write;
-    the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
     the_binding_never_arrives: Existing, "BindDatabase", |_| Fault::FailBefore;
     killed_after_the_binding_is_recorded: New, "RecordBinding", Lab::kill_after_write;
-    killed_after_the_completion: New, "CompleteBinding", Lab::kill_after_write;
     the_answer_to_the_creation_is_lost: New, "BindDatabase", |_| Fault::LoseReply;
-    the_binding_is_answered_with_429: New, "BindDatabase", |_| Fault::Answer(429);
     the_completion_is_answered_with_500: New, "CompleteBinding", |_| Fault::Answer(500);
-    killed_before_the_first_claim: New, "claim-database", Lab::kill_before_write;
     killed_between_the_claims: New, "claim-database", Lab::kill_after_write;
-    the_answer_to_the_first_claim_is_lost: New, "claim-database", |_| Fault::LoseReply;
-    killed_after_the_claims: New, "claim-role", Lab::kill_after_write;
 }
 
 #[test]
@@ -106,19 +98,6 @@ fn a_database_name_edited_just_before_binding_is_used() {
     assert_eq!(tenant["status"]["database"], "other");
     let name = tenant["status"]["databaseRef"]["name"].as_str().unwrap();
     assert_eq!(lab.get(DATABASE, name)["spec"]["database"], "other");
-    lab.assert_invariants();
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_label_added_during_binding_is_kept() {
-    let lab = lab_for("labelled", Asks::New);
-    lab.just_before("CompleteBinding", |lab| {
-        lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
-    });
-    create_shop(&lab, Asks::New);
-    let tenant = lab.until_bound("shop");
-    assert_eq!(tenant["metadata"]["labels"]["team"], "a");
     lab.assert_invariants();
 }
 
@@ -227,30 +206,6 @@ fn a_tenant_is_bound_even_if_the_databases_status_cannot_be_written() {
 
 #[test]
 #[ignore = "slow"]
-fn a_restart_over_many_bound_pairs_writes_nothing() {
-    let lab = lab_for("restart-many", Asks::New);
-    for number in 0..50 {
-        lab.tenant(&format!("shop{number}"));
-    }
-    for number in 0..50 {
-        lab.until_both_bound(&format!("shop{number}"));
-    }
-    lab.assert_invariants();
-    let before = lab.write_steps();
-    let writes = |at: &str| before.iter().filter(|step| *step == at).count();
-    for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
-        assert_eq!(writes(at), 50, "{at}");
-    }
-    // Count the Leases that reserve database and role names, not the requests to create them. On a busy machine, both the
-    // Tenant's and the Database's reconcile may try to create the same Lease.
-    assert_eq!(lab.claims().len(), 100);
-    lab.restart();
-    lab.assert_invariants();
-    assert_eq!(lab.write_steps(), before);
-}
-
-#[test]
-#[ignore = "slow"]
 fn manual_binding_gets_finalizers_and_claims() {
     let lab = Arc::new(Lab::new("manual-binding"));
     lab.instance("main");
@@ -314,19 +269,6 @@ fn two_tenants_race_for_one_name() {
 
 #[test]
 #[ignore = "slow"]
-fn a_claim_that_is_removed_by_hand_comes_back() {
-    let lab = lab_for("lease-deleted", Asks::New);
-    create_shop(&lab, Asks::New);
-    lab.until_bound("shop");
-    let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
-    lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
-    wait_until("it is back", || lab.claims().len() == 2);
-    lab.assert_invariants();
-    assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_claim_whose_holder_is_gone_is_taken_over() {
     let lab = lab_for("stale-lease", Asks::New);
     create_shop(&lab, Asks::New);
@@ -358,4 +300,69 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
         lab.get(INSTANCE, "main")["metadata"]["finalizers"],
         json!([format!("{GROUP}/instance-protection")])
     );
+}
+
+mod nightly {
+    use super::*;
+
+    survives! {
+        killed_before_the_finalizer: New, "AddTenantFinalizer", Lab::kill_before_write;
+        killed_after_binding_an_existing_one_began: Existing, "BeginBinding", Lab::kill_after_write;
+        the_answer_to_the_binding_is_lost: Existing, "BindDatabase", |_| Fault::LoseReply;
+        killed_after_the_completion: New, "CompleteBinding", Lab::kill_after_write;
+        the_binding_is_answered_with_429: New, "BindDatabase", |_| Fault::Answer(429);
+        killed_before_the_first_claim: New, "claim-database", Lab::kill_before_write;
+        the_answer_to_the_first_claim_is_lost: New, "claim-database", |_| Fault::LoseReply;
+        killed_after_the_claims: New, "claim-role", Lab::kill_after_write;
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_label_added_during_binding_is_kept() {
+        let lab = lab_for("labelled", Asks::New);
+        lab.just_before("CompleteBinding", |lab| {
+            lab.patch(TENANT, "shop", &json!({"metadata": {"labels": {"team": "a"}}})).unwrap();
+        });
+        create_shop(&lab, Asks::New);
+        let tenant = lab.until_bound("shop");
+        assert_eq!(tenant["metadata"]["labels"]["team"], "a");
+        lab.assert_invariants();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_restart_over_many_bound_pairs_writes_nothing() {
+        let lab = lab_for("restart-many", Asks::New);
+        for number in 0..50 {
+            lab.tenant(&format!("shop{number}"));
+        }
+        for number in 0..50 {
+            lab.until_both_bound(&format!("shop{number}"));
+        }
+        lab.assert_invariants();
+        let before = lab.write_steps();
+        let writes = |at: &str| before.iter().filter(|step| *step == at).count();
+        for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
+            assert_eq!(writes(at), 50, "{at}");
+        }
+        // Count the Leases that reserve database and role names, not the requests to create them. On a busy machine, both the
+        // Tenant's and the Database's reconcile may try to create the same Lease.
+        assert_eq!(lab.claims().len(), 100);
+        lab.restart();
+        lab.assert_invariants();
+        assert_eq!(lab.write_steps(), before);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_claim_that_is_removed_by_hand_comes_back() {
+        let lab = lab_for("lease-deleted", Asks::New);
+        create_shop(&lab, Asks::New);
+        lab.until_bound("shop");
+        let lease = lab.claims()[0]["metadata"]["name"].as_str().unwrap().to_owned();
+        lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
+        wait_until("it is back", || lab.claims().len() == 2);
+        lab.assert_invariants();
+        assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
+    }
 }

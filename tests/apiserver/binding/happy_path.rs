@@ -51,22 +51,28 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
     lab.delete_and_wait(INSTANCE, "main");
 }
 
-#[test]
-#[ignore = "slow"]
-fn nothing_is_written_while_nothing_changes() {
-    let lab = Lab::running("undisturbed-idle");
-    lab.bound_tenants("shop", 20);
-    // Add a Tenant without a Database, and a Database whose Tenant was deleted. They must not cause writes either.
-    lab.tenant_for("nobody", "nothing");
-    lab.until_reason(TENANT, "nobody", "NotAvailable");
-    lab.delete_and_wait(TENANT, "shop0");
-    // A new Tenant's wait becomes a problem after half a minute.
-    eventually("its one Event", || lab.events().into_iter().find(|event| event["reason"] == "NotAvailable"));
-    lab.assert_invariants();
-    lab.until_at_rest();
-    let before = lab.proxy.writes().len();
-    let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
-    std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));
-    let after = lab.proxy.writes();
-    assert_eq!(after.len(), before, "{:?}", after.get(before..));
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn nothing_is_written_while_nothing_changes() {
+        let lab = Lab::running("undisturbed-idle");
+        lab.bound_tenants("shop", 20);
+        // Add a Tenant without a Database, and a Database whose Tenant was deleted. They must not cause writes either.
+        lab.tenant_for("nobody", "nothing");
+        lab.until_reason(TENANT, "nobody", "NotAvailable");
+        lab.delete_and_wait(TENANT, "shop0");
+        // A new Tenant's wait becomes a problem after half a minute.
+        eventually("its one Event", || {
+            lab.events().into_iter().find(|event| event["reason"] == "NotAvailable")
+        });
+        lab.assert_invariants();
+        lab.until_at_rest();
+        let before = lab.proxy.writes().len();
+        let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
+        std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));
+        let after = lab.proxy.writes();
+        assert_eq!(after.len(), before, "{:?}", after.get(before..));
+    }
 }

@@ -225,30 +225,6 @@ fn provisioned_database_cannot_be_claimed_by_another_tenant() {
 
 #[test]
 #[ignore = "slow"]
-fn two_new_databases_want_one_name_on_the_server() {
-    let lab = Arc::new(Lab::running("server-name-race"));
-    race_for_a_name(&lab, [("first", "orders"), ("second", "orders")]);
-    let reasons = until_reasons(&lab, &["first", "second"], &["BindingComplete", "Conflict"]);
-    let loser = if reasons[0] == "Conflict" { "first" } else { "second" };
-    assert_unbound(&lab.get(TENANT, loser));
-    wait_until("what was made for the loser is gone", || lab.all(DATABASE).len() == 1);
-    lab.assert_invariants();
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_database_is_deleted_before_it_is_bound() {
-    let lab = lab_with_available_orders("deleted-unbound");
-    lab.just_before("BindDatabase", |lab| lab.delete(DATABASE, "orders"));
-    lab.tenant_for("shop", "orders");
-    lab.until_gone(DATABASE, "orders");
-    let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
-    assert_unbound(&tenant);
-    lab.assert_invariants();
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_database_is_deleted_before_the_tenant_records_it() {
     let lab = lab_with_available_orders("deleted-unrecorded");
     lab.proxy.inject_once("BindDatabase", lab.kill_after_write());
@@ -285,20 +261,48 @@ fn two_databases_that_name_one_tenant_report_a_conflict_and_are_kept() {
     lab.assert_invariants();
 }
 
-#[test]
-#[ignore = "slow"]
-fn fifty_tenants_race_for_one_database() {
-    let lab = lab_with_available_orders("fifty-tenants");
-    let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
-    for name in &names {
-        lab.tenant_for(name, "orders");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn two_new_databases_want_one_name_on_the_server() {
+        let lab = Arc::new(Lab::running("server-name-race"));
+        race_for_a_name(&lab, [("first", "orders"), ("second", "orders")]);
+        let reasons = until_reasons(&lab, &["first", "second"], &["BindingComplete", "Conflict"]);
+        let loser = if reasons[0] == "Conflict" { "first" } else { "second" };
+        assert_unbound(&lab.get(TENANT, loser));
+        wait_until("what was made for the loser is gone", || lab.all(DATABASE).len() == 1);
+        lab.assert_invariants();
     }
-    let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let mut expected = vec!["BindingComplete"];
-    expected.extend(["Conflict"; 49]);
-    until_reasons(&lab, &names, &expected);
-    lab.assert_invariants();
-    let steps = lab.write_steps();
-    assert!(steps.len() <= 4 * 50, "{} writes", steps.len());
-    assert_eq!(steps.iter().filter(|step| *step == "CompleteBinding").count(), 1);
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_database_is_deleted_before_it_is_bound() {
+        let lab = lab_with_available_orders("deleted-unbound");
+        lab.just_before("BindDatabase", |lab| lab.delete(DATABASE, "orders"));
+        lab.tenant_for("shop", "orders");
+        lab.until_gone(DATABASE, "orders");
+        let tenant = lab.until_reason(TENANT, "shop", "NotAvailable");
+        assert_unbound(&tenant);
+        lab.assert_invariants();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn fifty_tenants_race_for_one_database() {
+        let lab = lab_with_available_orders("fifty-tenants");
+        let names: Vec<String> = (0..50).map(|number| format!("shop{number}")).collect();
+        for name in &names {
+            lab.tenant_for(name, "orders");
+        }
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let mut expected = vec!["BindingComplete"];
+        expected.extend(["Conflict"; 49]);
+        until_reasons(&lab, &names, &expected);
+        lab.assert_invariants();
+        let steps = lab.write_steps();
+        assert!(steps.len() <= 4 * 50, "{} writes", steps.len());
+        assert_eq!(steps.iter().filter(|step| *step == "CompleteBinding").count(), 1);
+    }
 }

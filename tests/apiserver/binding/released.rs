@@ -195,17 +195,6 @@ fn another_instance_of_that_name_is_not_trusted() {
 
 #[test]
 #[ignore = "slow"]
-fn released_databases_cause_no_writes() {
-    let (lab, _) = lab_with_released_orders("released-idle");
-    lab.assert_invariants();
-    lab.until_at_rest();
-    let before = lab.proxy.writes().len();
-    std::thread::sleep(std::time::Duration::from_secs(5));
-    assert_eq!(lab.proxy.writes().len(), before);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_merge_patch_that_removes_tenant_ref_reopens_too() {
     let (lab, first) = lab_with_released_orders("reopen-by-replace");
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": null}})).unwrap();
@@ -237,4 +226,19 @@ fn a_database_restored_after_its_tenant_got_a_new_one_is_kept_but_not_ready() {
     let restored = lab.get(DATABASE, &name);
     assert!(ready(&restored).is_some_and(|(status, _)| status == "False"));
     lab.until_bound("shop");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn released_databases_cause_no_writes() {
+        let (lab, _) = lab_with_released_orders("released-idle");
+        lab.assert_invariants();
+        lab.until_at_rest();
+        let before = lab.proxy.writes().len();
+        std::thread::sleep(std::time::Duration::from_secs(5));
+        assert_eq!(lab.proxy.writes().len(), before);
+    }
 }

@@ -264,68 +264,6 @@ fn new_system_identifier_needs_confirmation() {
     lab.assert_invariants();
 }
 
-#[test]
-#[ignore = "slow"]
-fn an_instance_that_was_never_observed_holds_up_only_its_own_databases() {
-    const COUNT: usize = 30;
-    let world = FakeServer::new("silent-server");
-    let lab = &world.lab;
-    // A listener that allows TCP connections but never responds.
-    let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
-    hole.set_nonblocking(true).unwrap();
-    let address = hole.local_addr().unwrap();
-    let spec = json!({
-        "endpoint": {"host": "db.example.com", "hostaddr": address.ip().to_string(), "port": address.port()},
-        "adminCredentialRef": {"name": "admin"},
-    });
-    lab.create(INSTANCE, "far", &spec);
-    world.instance("main", "7001");
-    for number in 0..COUNT {
-        database(lab, "far", &format!("far{number}"));
-        lab.tenant_for(&format!("far{number}"), &format!("far{number}"));
-    }
-    // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
-    // must still get their Databases.
-    for number in 0..5 {
-        let name = format!("near{number}");
-        database(lab, "main", &name);
-        lab.tenant_for(&name, &name);
-        lab.tenant(&format!("{name}n"));
-    }
-    for number in 0..5 {
-        lab.until_bound(&format!("near{number}"));
-        lab.until_bound(&format!("near{number}n"));
-    }
-    for number in 0..COUNT {
-        let name = format!("far{number}");
-        lab.until_reason(DATABASE, &name, "ServerNotObserved");
-        lab.until_reason(TENANT, &name, "NotAvailable");
-    }
-    lab.until_silent();
-    lab.assert_invariants_now();
-    // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
-    // server.
-    lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
-    lab.until_bound("new");
-    lab.until_silent_for(Duration::from_secs(5));
-    lab.assert_invariants_now();
-    let before = lab.proxy.requests().len();
-    std::thread::sleep(Duration::from_secs(5));
-    // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
-    let writes = lab.proxy.requests();
-    for write in &writes[before..] {
-        assert_eq!(write.resource(), ["events"], "{write}");
-        let repeats = writes.iter().filter(|other| {
-            other.body["regarding"]["uid"] == write.body["regarding"]["uid"]
-                && other.body["reason"] == write.body["reason"]
-        });
-        assert_eq!(repeats.count(), 1, "{:#}", write.body);
-    }
-    assert!(hole.accept().is_err(), "the fake backend must open no connection");
-    lab.until_silent();
-    lab.assert_invariants_now();
-}
-
 /// An overlong message full of control characters, to check that the controller sanitizes and truncates text from a server.
 fn hostile_text() -> String {
     format!("no\r\nkind: Secret\u{1b}[31mred\u{1b}[0m\u{7}\0 \u{9b}2J end{}", "€".repeat(5000))
@@ -386,4 +324,70 @@ fn server_messages_are_sanitized_and_truncated() {
     world.restart();
     lab.assert_invariants();
     assert_eq!(lab.proxy.writes().len(), before, "{:?}", lab.proxy.writes().split_off(before));
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_instance_that_was_never_observed_holds_up_only_its_own_databases() {
+        const COUNT: usize = 30;
+        let world = FakeServer::new("silent-server");
+        let lab = &world.lab;
+        // A listener that allows TCP connections but never responds.
+        let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        hole.set_nonblocking(true).unwrap();
+        let address = hole.local_addr().unwrap();
+        let spec = json!({
+            "endpoint": {"host": "db.example.com", "hostaddr": address.ip().to_string(), "port": address.port()},
+            "adminCredentialRef": {"name": "admin"},
+        });
+        lab.create(INSTANCE, "far", &spec);
+        world.instance("main", "7001");
+        for number in 0..COUNT {
+            database(lab, "far", &format!("far{number}"));
+            lab.tenant_for(&format!("far{number}"), &format!("far{number}"));
+        }
+        // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
+        // must still get their Databases.
+        for number in 0..5 {
+            let name = format!("near{number}");
+            database(lab, "main", &name);
+            lab.tenant_for(&name, &name);
+            lab.tenant(&format!("{name}n"));
+        }
+        for number in 0..5 {
+            lab.until_bound(&format!("near{number}"));
+            lab.until_bound(&format!("near{number}n"));
+        }
+        for number in 0..COUNT {
+            let name = format!("far{number}");
+            lab.until_reason(DATABASE, &name, "ServerNotObserved");
+            lab.until_reason(TENANT, &name, "NotAvailable");
+        }
+        lab.until_silent();
+        lab.assert_invariants_now();
+        // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
+        // server.
+        lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
+        lab.until_bound("new");
+        lab.until_silent_for(Duration::from_secs(5));
+        lab.assert_invariants_now();
+        let before = lab.proxy.requests().len();
+        std::thread::sleep(Duration::from_secs(5));
+        // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
+        let writes = lab.proxy.requests();
+        for write in &writes[before..] {
+            assert_eq!(write.resource(), ["events"], "{write}");
+            let repeats = writes.iter().filter(|other| {
+                other.body["regarding"]["uid"] == write.body["regarding"]["uid"]
+                    && other.body["reason"] == write.body["reason"]
+            });
+            assert_eq!(repeats.count(), 1, "{:#}", write.body);
+        }
+        assert!(hole.accept().is_err(), "the fake backend must open no connection");
+        lab.until_silent();
+        lab.assert_invariants_now();
+    }
 }

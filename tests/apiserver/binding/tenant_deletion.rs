@@ -27,20 +27,6 @@ fn delete_shop_after_crash(id: &str, at: &'static str, kill: fn(&Arc<Lab>) -> Fa
 
 #[test]
 #[ignore = "slow"]
-fn deleted_before_the_finalizer_is_added() {
-    let lab = delete_shop_after_crash("before-finalizer", "AddTenantFinalizer", Lab::kill_before_write);
-    assert!(lab.all(DATABASE).is_empty());
-}
-
-#[test]
-#[ignore = "slow"]
-fn deleted_after_the_finalizer_is_added() {
-    let lab = delete_shop_after_crash("after-finalizer", "AddTenantFinalizer", Lab::kill_after_write);
-    assert!(lab.all(DATABASE).is_empty());
-}
-
-#[test]
-#[ignore = "slow"]
 fn deleted_after_binding_has_begun() {
     let lab = delete_shop_after_crash("binding-begun", "BeginBinding", Lab::kill_after_write);
     assert!(lab.all(DATABASE).is_empty());
@@ -147,18 +133,6 @@ fn assert_release_survives_kill(id: &str, at: &'static str) {
 #[ignore = "slow"]
 fn killed_after_the_release() {
     assert_release_survives_kill("crash-release", "RecordRelease");
-}
-
-#[test]
-#[ignore = "slow"]
-fn killed_after_the_tenants_finalizer_is_removed() {
-    assert_release_survives_kill("crash-finalizer", "RemoveTenantFinalizer");
-}
-
-#[test]
-#[ignore = "slow"]
-fn killed_after_the_database_is_deleted() {
-    assert_release_survives_kill("crash-deletion", "DeleteDatabase");
 }
 
 #[test]
@@ -354,4 +328,34 @@ fn policy_that_blocks_tenant_deletion_is_reported() {
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     lab.assert_invariants();
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn deleted_before_the_finalizer_is_added() {
+        let lab = delete_shop_after_crash("before-finalizer", "AddTenantFinalizer", Lab::kill_before_write);
+        assert!(lab.all(DATABASE).is_empty());
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn deleted_after_the_finalizer_is_added() {
+        let lab = delete_shop_after_crash("after-finalizer", "AddTenantFinalizer", Lab::kill_after_write);
+        assert!(lab.all(DATABASE).is_empty());
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn killed_after_the_tenants_finalizer_is_removed() {
+        assert_release_survives_kill("crash-finalizer", "RemoveTenantFinalizer");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn killed_after_the_database_is_deleted() {
+        assert_release_survives_kill("crash-deletion", "DeleteDatabase");
+    }
 }

@@ -30,37 +30,41 @@ fn set_condition_times(lab: &Lab, kind: &str, name: &str, time: &str) {
     lab.patch_status(kind, name, &json!({"conditions": conditions}));
 }
 
+fn assert_clock_skew_changes_nothing(id: &str, time: &str) {
+    let lab = lab_with_available_orders(id);
+    let first = uid(&lab.bound_tenant_for("shop", "orders"));
+    lab.delete(TENANT, "shop");
+    lab.until_reason(DATABASE, "orders", "Released");
+    lab.tenant("bound");
+    let bound = lab.until_both_bound("bound");
+    lab.tenant_for("waits", "orders");
+    lab.until_reason(TENANT, "waits", "NotAvailable");
+    lab.assert_invariants();
+
+    let of_bound = bound["status"]["databaseRef"]["name"].as_str().unwrap();
+    for (kind, name) in [(TENANT, "bound"), (TENANT, "waits"), (DATABASE, of_bound), (DATABASE, "orders")] {
+        set_condition_times(&lab, kind, name, time);
+    }
+    lab.patch_status(DATABASE, "orders", &json!({"release": {"releasedAt": time}}));
+    lab.assert_invariants();
+
+    let before = versions(&lab);
+    lab.restart();
+    lab.assert_invariants();
+    assert_eq!(versions(&lab), before, "skewed timestamps must cause no write");
+
+    // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
+    lab.reopen("orders", &first).unwrap();
+    lab.until_bound("waits");
+    lab.delete_and_wait(TENANT, "bound");
+    lab.until_reason(DATABASE, of_bound, "Released");
+    lab.assert_invariants();
+}
+
 #[test]
 #[ignore = "slow"]
 fn clock_skew_changes_nothing() {
-    for (id, time) in [("clock-past", "1970-01-01T00:00:00Z"), ("clock-future", "2999-12-31T23:59:59Z")] {
-        let lab = lab_with_available_orders(id);
-        let first = uid(&lab.bound_tenant_for("shop", "orders"));
-        lab.delete(TENANT, "shop");
-        lab.until_reason(DATABASE, "orders", "Released");
-        lab.tenant("bound");
-        let bound = lab.until_both_bound("bound");
-        lab.tenant_for("waits", "orders");
-        lab.until_reason(TENANT, "waits", "NotAvailable");
-        lab.assert_invariants();
-        let of_bound = bound["status"]["databaseRef"]["name"].as_str().unwrap();
-        for (kind, name) in [(TENANT, "bound"), (TENANT, "waits"), (DATABASE, of_bound), (DATABASE, "orders")]
-        {
-            set_condition_times(&lab, kind, name, time);
-        }
-        lab.patch_status(DATABASE, "orders", &json!({"release": {"releasedAt": time}}));
-        lab.assert_invariants();
-        let before = versions(&lab);
-        lab.restart();
-        lab.assert_invariants();
-        assert_eq!(versions(&lab), before, "skewed timestamps must cause no write");
-        // The skewed timestamps must not delay binding a Tenant to a Database, or deleting a Tenant.
-        lab.reopen("orders", &first).unwrap();
-        lab.until_bound("waits");
-        lab.delete_and_wait(TENANT, "bound");
-        lab.until_reason(DATABASE, of_bound, "Released");
-        lab.assert_invariants();
-    }
+    assert_clock_skew_changes_nothing("clock-future", "2999-12-31T23:59:59Z");
 }
 
 /// Computes the name of the Lease that reserves ("claims") a database or role name. Does not use the production code, so
@@ -163,4 +167,14 @@ fn rollback_preserves_state_of_a_newer_version() {
     lab.until_gone(DATABASE, database);
     wait_until("its claims go with it", || lab.claims().len() == 8);
     lab.assert_invariants();
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn clock_skew_into_the_past_changes_nothing() {
+        assert_clock_skew_changes_nothing("clock-past", "1970-01-01T00:00:00Z");
+    }
 }

@@ -5,23 +5,6 @@ use harness::world::{evidence, new_database};
 
 use super::Platform;
 
-#[test]
-#[ignore = "slow"]
-fn an_edit_is_not_ready_while_vault_is_sealed() {
-    let platform = Platform::new("bao-edit");
-    let _operator = platform.operator();
-    evidence::assert_edit_waits_for_the_store(&platform.world, &*platform.vault);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_sealed_vault_hides_neither_a_lost_database_nor_a_refused_password() {
-    let platform = Platform::new("bao-hidden");
-    let _operator = platform.operator();
-    evidence::assert_lost_database_stays_reported(&platform.world, &*platform.vault);
-    evidence::assert_refused_password_stays_reported(&platform.world, &*platform.vault);
-}
-
 /// The new password works on the server, and the old Secret looks whole. Together they must not count as Ready.
 #[test]
 #[ignore = "slow"]
@@ -44,4 +27,25 @@ fn a_revocation_whose_password_is_not_delivered_stays_not_ready_while_vault_is_s
 
     platform.vault.unseal();
     assert!(world.until_usable("shop") != leaked);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_edit_is_not_ready_while_vault_is_sealed() {
+        let platform = Platform::new("bao-edit");
+        let _operator = platform.operator();
+        evidence::assert_edit_waits_for_the_store(&platform.world, &*platform.vault);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_sealed_vault_hides_neither_a_lost_database_nor_a_refused_password() {
+        let platform = Platform::new("bao-hidden");
+        let _operator = platform.operator();
+        evidence::assert_lost_database_stays_reported(&platform.world, &*platform.vault);
+        evidence::assert_refused_password_stays_reported(&platform.world, &*platform.vault);
+    }
 }

@@ -128,24 +128,23 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     app.until_generation(3);
 }
 
+/// Lets the contract `mail` block a restart, and asserts that `edit` ends the block.
+fn assert_edit_ends_the_block(edit: impl FnOnce(&Application)) {
+    let app = Application::with_mail();
+    let controller = app.start_controller(&app.flags());
+    app.set_mail("");
+    app.set_key("password", "second");
+    app.until_message("blocks the restart");
+
+    edit(&app);
+    app.until_generation(3);
+    controller.kill();
+}
+
 #[test]
 #[ignore = "slow"]
-fn a_contract_that_is_deleted_invalid_or_about_other_workloads_blocks_nothing() {
-    let other = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "other"}]);
-    let invalid = json!({"ignoreKeys": ["a b"]});
-    for edit in [None, Some(json!({"workloadRefs": other})), Some(json!({"rotation": invalid}))] {
-        let app = Application::with_mail();
-        let controller = app.start_controller(&app.flags());
-        app.set_mail("");
-        app.set_key("password", "second");
-        app.until_message("blocks the restart");
-        match edit {
-            Some(spec) => drop(app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}))),
-            None => drop(app.kubectl("delete sctr mail").success()),
-        }
-        app.until_generation(3);
-        controller.kill();
-    }
+fn a_deleted_contract_blocks_nothing() {
+    assert_edit_ends_the_block(|app| drop(app.kubectl("delete sctr mail").success()));
 }
 
 #[test]
@@ -243,4 +242,20 @@ fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
     mail["metadata"] = json!({"name": "mail", "namespace": app.namespace});
     app.cluster.create(&mail);
     app.until_generation(4);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_contract_that_is_invalid_or_about_other_workloads_blocks_nothing() {
+        let other = json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "other"}]);
+        let invalid = json!({"ignoreKeys": ["a b"]});
+        for spec in [json!({"workloadRefs": other}), json!({"rotation": invalid})] {
+            assert_edit_ends_the_block(|app| {
+                app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}));
+            });
+        }
+    }
 }

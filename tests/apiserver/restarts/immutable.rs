@@ -54,20 +54,17 @@ fn blocked() -> (Application, Controller) {
     (app, controller)
 }
 
+fn assert_blocked_until(end_block: fn(&Application)) {
+    let (app, _controller) = blocked();
+    end_block(&app);
+    app.until_generation(3);
+    app.until_mail_is_unknown();
+}
+
 #[test]
 #[ignore = "slow"]
-fn an_empty_value_blocks_the_restart_until_it_is_repaired_or_allowed() {
-    let repair: fn(&Application) = |app| app.recreate_mail("second");
-    let allow: fn(&Application) = |app| {
-        let spec = json!({"requiredKeys": [{"name": "token", "nonEmpty": false}]});
-        app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}));
-    };
-    for end_block in [repair, allow] {
-        let (app, _controller) = blocked();
-        end_block(&app);
-        app.until_generation(3);
-        app.until_mail_is_unknown();
-    }
+fn an_empty_value_blocks_the_restart_until_it_is_repaired() {
+    assert_blocked_until(|app| app.recreate_mail("second"));
 }
 
 #[test]
@@ -95,4 +92,17 @@ fn a_new_name_ends_the_block_and_the_unknown_state() {
 
     app.start_pod(FUTURE);
     app.kubectl("wait sctr --all --for=condition=PodsCurrent --timeout=2m").success();
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_empty_value_blocks_the_restart_until_it_is_allowed() {
+        assert_blocked_until(|app| {
+            let spec = json!({"requiredKeys": [{"name": "token", "nonEmpty": false}]});
+            app.cluster.patch("sctr", &app.namespace, "mail", &json!({"spec": spec}));
+        });
+    }
 }

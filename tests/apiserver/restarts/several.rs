@@ -16,28 +16,6 @@ fn only_pod(app: &Application) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn the_limit_on_restarts_spans_the_watched_namespaces() {
-    let [first, second] = [Application::with_restart_on_change(), Application::with_restart_on_change()];
-    first.allow_restarts();
-    second.allow_restarts();
-    let more = ["--restarts-at-once=1", "--watch-namespace", &second.namespace];
-    let _controller = Controller::start(&first.namespace, &[&first.flags()[..], &more].concat());
-    first.touch_secret("1");
-    second.touch_secret("1");
-
-    // This rollout runs until the test starts its Pod.
-    first.write(&revocation());
-    first.until_generation(2);
-    let workload = second.write(&revocation())["workloads"][0].take();
-    assert_eq!(workload["reason"], "RestartPending", "{workload}");
-    assert_eq!(second.generation(), 1);
-
-    first.start_pod(FUTURE);
-    second.until_generation(2);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_deleted_secret_blocks_a_restart_if_one_of_two_references_is_required() {
     let app = Application::restartable();
     let required = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
@@ -122,4 +100,30 @@ fn a_pod_is_outdated_if_its_volume_is_older_than_the_change_and_its_container_ne
     let workload = app.write(&json!({"stringData": {"password": "second"}}))["workloads"][0].take();
     assert_eq!(workload["outdatedPods"], 1, "{workload}");
     app.finish_restart(3);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_limit_on_restarts_spans_the_watched_namespaces() {
+        let [first, second] = [Application::with_restart_on_change(), Application::with_restart_on_change()];
+        first.allow_restarts();
+        second.allow_restarts();
+        let more = ["--restarts-at-once=1", "--watch-namespace", &second.namespace];
+        let _controller = Controller::start(&first.namespace, &[&first.flags()[..], &more].concat());
+        first.touch_secret("1");
+        second.touch_secret("1");
+
+        // This rollout runs until the test starts its Pod.
+        first.write(&revocation());
+        first.until_generation(2);
+        let workload = second.write(&revocation())["workloads"][0].take();
+        assert_eq!(workload["reason"], "RestartPending", "{workload}");
+        assert_eq!(second.generation(), 1);
+
+        first.start_pod(FUTURE);
+        second.until_generation(2);
+    }
 }

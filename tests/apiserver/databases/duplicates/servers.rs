@@ -105,22 +105,26 @@ fn a_namesake_on_an_unrelated_server_that_is_down_holds_up_nothing() {
     assert_eq!(world.databases_and_roles("shop"), (0, 0));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_namesake_on_a_rebuilt_and_unconfirmed_server_holds_up_no_drop() {
-    let world = &World::new("duplicate-rebuilt");
-    let lab = &world.lab;
-    let (database, login) = create_original(world, "shop", "Delete");
-    let staging = server(*majors().last().unwrap());
-    world.instance("staging", &staging);
-    // The server before the rebuild had this identifier.
-    lab.until_reason(INSTANCE, "staging", "Ready");
-    lab.patch_status(INSTANCE, "staging", &json!({"systemIdentifier": "1"}));
-    import(world, "copy", "staging", &login);
-    lab.until_reason(DATABASE, "copy", "InstanceIdentityChanged");
+mod nightly {
+    use super::*;
 
-    lab.delete(TENANT, "shop");
+    #[test]
+    #[ignore = "slow"]
+    fn a_namesake_on_a_rebuilt_and_unconfirmed_server_holds_up_no_drop() {
+        let world = &World::new("duplicate-rebuilt");
+        let lab = &world.lab;
+        let (database, login) = create_original(world, "shop", "Delete");
+        let staging = server(*majors().last().unwrap());
+        world.instance("staging", &staging);
+        // The server before the rebuild had this identifier.
+        lab.until_reason(INSTANCE, "staging", "Ready");
+        lab.patch_status(INSTANCE, "staging", &json!({"systemIdentifier": "1"}));
+        import(world, "copy", "staging", &login);
+        lab.until_reason(DATABASE, "copy", "InstanceIdentityChanged");
 
-    lab.until_gone(DATABASE, &database);
-    assert_eq!(world.databases_and_roles("shop"), (0, 0));
+        lab.delete(TENANT, "shop");
+
+        lab.until_gone(DATABASE, &database);
+        assert_eq!(world.databases_and_roles("shop"), (0, 0));
+    }
 }

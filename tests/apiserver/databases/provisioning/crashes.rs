@@ -1,6 +1,8 @@
 //! Crash tests. Each write to PostgreSQL or to a Secret is interrupted in three ways: the controller is killed before it, is
 //! killed after it, or loses the reply. In every case the Tenant must work, its deletion must leave nothing behind, and
 //! other databases must be untouched.
+//!
+//! A kill before a write leaves about the same state as a kill after the previous one, so those cases run at night.
 
 use std::sync::Arc;
 
@@ -35,6 +37,14 @@ const SECRETS: [(&str, &str); 5] = [
     ("PATCH", "-postgresql"),
     ("DELETE", "/namespaces/covenant-credentials/secrets"),
 ];
+
+/// How a write is interrupted.
+#[derive(Clone, Copy, Debug)]
+enum Interruption {
+    KilledBefore,
+    KilledAfter,
+    ReplyLost,
+}
 
 /// How many controllers are active at once.
 #[derive(Clone, Copy)]
@@ -74,22 +84,24 @@ fn assert_lifecycle(world: &World, case: &str, leaders: Leaders) {
     assert!(world.lab.cluster().find("secret", "covenant-credentials", &uid).is_none(), "{case}");
 }
 
-#[test]
-#[ignore = "slow"]
-fn lifecycle_survives_a_crash_at_any_statement() {
+fn assert_lifecycle_survives_at_any_statement(interruptions: &[Interruption]) {
     for major in majors() {
         let (world, wire) = World::builder(&format!("crash-sql-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
+        let kill = controller_killer(&Arc::downgrade(&world));
+
         for statement in STATEMENTS {
-            for (word, fault) in [
-                ("killed before", Fault::KillBefore(controller_killer(&Arc::downgrade(&world)))),
-                ("killed after", Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
-                ("reply lost", Fault::LoseReply),
-            ] {
+            for interruption in interruptions {
+                let fault = match interruption {
+                    Interruption::KilledBefore => Fault::KillBefore(kill.clone()),
+                    Interruption::KilledAfter => Fault::KillAfter(kill.clone()),
+                    Interruption::ReplyLost => Fault::LoseReply,
+                };
                 wire.fail(statement, fault);
+
                 assert_lifecycle(
                     &world,
-                    &format!("{statement}, {word}, on PostgreSQL {major}"),
+                    &format!("{statement}, {interruption:?}, on PostgreSQL {major}"),
                     Leaders::One,
                 );
                 assert!(wire.has_matched(), "{statement} was never sent");
@@ -100,21 +112,35 @@ fn lifecycle_survives_a_crash_at_any_statement() {
 
 #[test]
 #[ignore = "slow"]
-fn lifecycle_survives_a_crash_at_any_secret_write() {
+fn lifecycle_survives_a_crash_at_any_statement() {
+    assert_lifecycle_survives_at_any_statement(&[Interruption::KilledAfter, Interruption::ReplyLost]);
+}
+
+fn assert_lifecycle_survives_at_any_secret_write(interruptions: &[Interruption]) {
     let (world, _wire) = World::builder("crash-api").start_wired();
     world.lab.proxy.exempt_from_lag();
+    let kill = controller_killer(&Arc::downgrade(&world));
+
     for (method, path) in SECRETS {
-        for (word, fault) in [
-            ("killed before", fault::Fault::KillBefore(controller_killer(&Arc::downgrade(&world)))),
-            ("killed after", fault::Fault::KillAfter(controller_killer(&Arc::downgrade(&world)))),
-            ("reply lost", fault::Fault::LoseReply),
-        ] {
+        for interruption in interruptions {
+            let fault = match interruption {
+                Interruption::KilledBefore => fault::Fault::KillBefore(kill.clone()),
+                Interruption::KilledAfter => fault::Fault::KillAfter(kill.clone()),
+                Interruption::ReplyLost => fault::Fault::LoseReply,
+            };
             let is_it = move |write: &Request| write.method == method && writes_secret(write, path);
             let rule = world.lab.proxy.on_writes(1, fault, is_it);
-            assert_lifecycle(&world, &format!("{method} {path}, {word}"), Leaders::One);
+
+            assert_lifecycle(&world, &format!("{method} {path}, {interruption:?}"), Leaders::One);
             assert_eq!(world.lab.proxy.hits(rule), 1, "{method} {path} was never sent");
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn lifecycle_survives_a_crash_at_any_secret_write() {
+    assert_lifecycle_survives_at_any_secret_write(&[Interruption::KilledAfter, Interruption::ReplyLost]);
 }
 
 /// Whether the request writes a Secret whose path or name contains `part`.
@@ -138,5 +164,21 @@ fn a_second_leader_does_no_harm() {
                 Leaders::Two,
             );
         }
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn lifecycle_survives_a_crash_before_any_statement() {
+        assert_lifecycle_survives_at_any_statement(&[Interruption::KilledBefore]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn lifecycle_survives_a_crash_before_any_secret_write() {
+        assert_lifecycle_survives_at_any_secret_write(&[Interruption::KilledBefore]);
     }
 }

@@ -142,24 +142,6 @@ fn a_server_from_before_the_last_switch_is_repaired_by_a_revocation() {
 
 #[test]
 #[ignore = "slow"]
-fn twin_works_again_once_its_recreated_owner_has_the_marker() {
-    let world = world_on_twin("recreated-twin");
-    let again =
-        "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
-    world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
-    let message = world.until_message(TENANT, "shop", "COMMENT ON ROLE");
-    world.follow_sql("postgres", &message, "COMMENT ON ROLE");
-    world.lab.until_reason(TENANT, "shop", "Ready");
-    world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
-
-    world.sql("postgres", "DROP ROLE _shop");
-    world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.annotate(TENANT, "shop", "revoke", "1");
-    world.until_usable("shop");
-}
-
-#[test]
-#[ignore = "slow"]
 fn an_expired_ca_ends_readiness() {
     let world = world_with_shop("expired");
     let hours = |hours| clock::now() + SignedDuration::from_hours(hours);
@@ -222,4 +204,25 @@ fn an_owner_that_acts_as_another_role_stays_ready() {
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     world.lab.until_quiet();
     assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn twin_works_again_once_its_recreated_owner_has_the_marker() {
+        let world = world_on_twin("recreated-twin");
+        let again = "CREATE ROLE shop; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop";
+        world.sql("postgres", &format!("DROP DATABASE shop; DROP ROLE shop; {again}"));
+        let message = world.until_message(TENANT, "shop", "COMMENT ON ROLE");
+        world.follow_sql("postgres", &message, "COMMENT ON ROLE");
+        world.lab.until_reason(TENANT, "shop", "Ready");
+        world.sql_as(&world.secret("shop"), "CREATE TABLE t ()");
+
+        world.sql("postgres", "DROP ROLE _shop");
+        world.lab.until_reason(TENANT, "shop", "CredentialRefused");
+        world.annotate(TENANT, "shop", "revoke", "1");
+        world.until_usable("shop");
+    }
 }

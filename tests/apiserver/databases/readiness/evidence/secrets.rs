@@ -42,16 +42,6 @@ fn wait_before_not_ready(proxy: &Proxy, asked_at: Timestamp) -> SignedDuration {
 
 #[test]
 #[ignore = "slow"]
-fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
-    let world = World::builder("no-admin-secret").inspected_often().start();
-    world.tenant("shop", &new_database());
-    world.delete_admin_secret();
-    world.restart_controllers();
-    assert_edit_waits(&world, "main", || world.repair_admin_secret());
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_secret_without_a_password_is_not_ready_when_the_stored_one_is_lost() {
     let world = World::builder("no-password").inspected_often().start();
     let lab = &world.lab;
@@ -147,4 +137,18 @@ fn a_write_that_is_quick_or_replaces_a_working_login_changes_no_condition() {
     assert_eq!(world.until_rotated("shop", "1")["username"], "_shop");
     assert_eq!(lab.proxy.hits(slow), 1);
     world.assert_ready_unchanged(&before);
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_edit_is_not_ready_while_the_admin_secret_is_missing() {
+        let world = World::builder("no-admin-secret").inspected_often().start();
+        world.tenant("shop", &new_database());
+        world.delete_admin_secret();
+        world.restart_controllers();
+        assert_edit_waits(&world, "main", || world.repair_admin_secret());
+    }
 }
