@@ -4,7 +4,9 @@ use serde_json::Value;
 
 use super::identifier::{self, Purpose};
 use super::invalid;
-use crate::api::postgresql_tenant::delivery::{STANDARD_KEYS, Segment, placeholders, segments};
+use crate::api::postgresql_tenant::delivery::{
+    ENCODED_PASSWORD, ENCODED_USERNAME, STANDARD_KEYS, Segment, placeholders, segments,
+};
 use crate::api::{Message, names, raw, texts};
 use crate::format::name::label_value;
 use crate::format::{qualified_name, secret_key};
@@ -56,6 +58,47 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
     for (field, key, _) in entries(delivery, "annotations") {
         metadata_key(&field, key, findings);
     }
+}
+
+/// Warns of each URL in `spec.delivery.keys` that the first rotation would break. For a Tenant with `spec.rotation`.
+pub(super) fn warn_of_fixed_users(delivery: Option<&Value>, findings: &mut Findings) {
+    for (field, _, value) in entries(delivery, "keys") {
+        if is_url_with_fixed_user(value) {
+            let detail = format!(
+                "has a fixed user name, so this URL cannot log in after the first rotation; write ${{{ENCODED_USERNAME}}} \
+                 as its user"
+            );
+            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
+        }
+    }
+}
+
+/// Whether `template` is a URL whose `user:password@` takes the password from the Secret, but not the user name.
+fn is_url_with_fixed_user(template: &str) -> bool {
+    let Some((user, password)) = user_info(template) else { return false };
+
+    let is_password = |segment| matches!(segment, Segment::Placeholder("password" | ENCODED_PASSWORD));
+    let is_fixed = |segment| match segment {
+        Segment::Placeholder("username" | ENCODED_USERNAME) | Segment::Unclosed => false,
+        Segment::Placeholder(_) => true,
+        // The application may fill in a variable of its own, such as `$(DB_USER)`.
+        Segment::Text(text) => !text.contains(['$', '{']),
+    };
+    segments(password).into_iter().any(is_password)
+        && !user.is_empty()
+        && segments(user).into_iter().all(is_fixed)
+}
+
+/// The user and the password of a template that is a URL. Its scheme may be like `jdbc:postgresql`, or a placeholder.
+fn user_info(template: &str) -> Option<(&str, &str)> {
+    let (scheme, rest) = template.trim_start().split_once("://")?;
+    if scheme.is_empty() || !scheme.chars().all(|it| it.is_ascii_alphanumeric() || "+-._:${}".contains(it)) {
+        return None;
+    }
+
+    let authority = rest.split(['/', '?', '#', ' ', '\n']).next()?;
+    let (user_info, _host) = authority.rsplit_once('@')?;
+    user_info.split_once(':')
 }
 
 fn entries<'a>(
@@ -200,6 +243,53 @@ mod tests {
         }
         for value in ["database", "$hostname", "$(PORT)", "{{ .other }}", "$"] {
             assert_eq!(lines(json!({"keys": {"a": value}})), [""; 0]);
+        }
+    }
+
+    #[test]
+    fn a_url_with_a_fixed_user_is_a_warning_only_with_rotation() {
+        let warnings = |template: &str, rotation: Value| {
+            let keys = json!({"URL": template, "DB_USER": "${username}"});
+            let spec =
+                json!({"databaseRef": {"name": "shop"}, "rotation": rotation, "delivery": {"keys": keys}});
+            let findings = super::super::tenant::shape(&json!({"metadata": {"name": "shop"}, "spec": spec}));
+            assert!(!findings.has_errors(), "{template}");
+            findings.warnings().map(Finding::line).collect::<Vec<_>>()
+        };
+
+        for template in [
+            "postgres://canary:${password-encoded}@${host}/shop",
+            "postgresql+psycopg2://canary:${password}@${host}:${port}",
+            "${type}://${owner}:${password-encoded}@db/shop?application_name=${username}",
+            "jdbc:postgresql://canary@server:${password}@db/shop\n",
+        ] {
+            let found = warnings(template, json!({}));
+            let [line] = found.as_slice() else { panic!("{template}: {found:?}") };
+            assert!(
+                line.contains("keys[URL]") && line.ends_with("${username-encoded} as its user"),
+                "{line}"
+            );
+            assert!(!line.contains("canary"), "{line}");
+            assert_eq!(warnings(template, Value::Null), [""; 0]);
+        }
+
+        for template in [
+            "postgres://${username-encoded}:${password-encoded}@${host}/shop",
+            "postgres://${username}%40server:${password}@${host}/shop",
+            "postgres://$(DB_USER):${password}@${host}/shop",
+            "${password}",
+            "${uri}",
+            "postgres://${host}:${port}/shop?user=shop&password=${password-encoded}",
+            "postgres://shop@${host}:5432?password=${password}&note=a@b",
+            "postgres://shop:other@${host}/shop",
+            "redis://:${password}@cache",
+            "shop:${password}@tcp(db)/shop",
+            "user=shop password=${password} note=a://b:${password}@c",
+            "://",
+            "é://:@",
+            "",
+        ] {
+            assert_eq!(warnings(template, json!({})), [""; 0], "{template}");
         }
     }
 }

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::identifier::{self, Purpose};
 use super::{delivery, grants, hooks, locale, reference, rotation};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
-use crate::api::texts;
+use crate::api::{raw, texts};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -59,6 +59,9 @@ pub fn shape(object: &Value) -> Findings {
     }
     extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
+    if raw::object(object.get("spec"), "rotation").is_some() {
+        delivery::warn_of_fixed_users(tenant.delivery, &mut findings);
+    }
     rotation::validate(object, &mut findings);
     grants::validate(object, &tenant, &mut findings);
     hooks::validate(RuleId::TenantHook, object, &mut findings);
