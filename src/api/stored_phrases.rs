@@ -17,6 +17,17 @@ pub(crate) const AWAITS_LOGINS: &str = "Covenant waits for the logins that began
     up to the server's authentication_timeout, one minute by default.";
 /// Opens the note about a login that was under way during a revocation. `covenant revoke` repeats that note.
 pub(crate) const LOGIN_MAY_SURVIVE: &str = "A login could not be ended, and may survive";
+/// The ways in which a message of Ready says that a password may still work. `covenant status` keeps such a clause when it
+/// leaves out the rest of an old Event.
+pub(crate) const PASSWORD_WARNINGS: [&str; 7] = [
+    "password may still work",
+    "password may work",
+    "password still works",
+    "password stays valid",
+    "can still log in",
+    "both roles can log in",
+    LOGIN_MAY_SURVIVE,
+];
 
 /// Opens every message and Event about a pending drop, for as long as the database may still exist. Stored messages
 /// link to this heading of the manual, so the heading must keep its name and its page.

@@ -67,7 +67,9 @@ ready_reasons! {
         AccessDenied: Degraded
             => "ask a cluster administrator to bind the ClusterRole covenant-controller-secrets in this namespace",
         /// Unknown: the API server could not be reached, or returned an error. The request is retried.
-        APIError: Progressing => "Covenant retries automatically; if this persists, see the controller's log",
+        APIError: Progressing
+            => "Covenant retries automatically; if this persists, read the log of the Deployment covenant-controller, \
+                in the namespace where Covenant is installed",
         /// Unknown, reported only by `covenant check`: an object that the contract names is not in the input files, or lacks
         /// fields that are only set in a cluster.
         NotInInput: Progressing

@@ -24,6 +24,10 @@ pub(super) const UNCONFIRMED_POLICY: &str = "the Database cannot be read, so the
 /// Opens the warning for a Database whose deleted Tenant may not be bound to it.
 pub(super) const MAY_BE_DROPPED: &str = "The data may be dropped.";
 
+/// Shows the controller's Deployment and its namespace, wherever Covenant is installed.
+pub(super) const FIND_CONTROLLER: &str =
+    "kubectl get deployment -A -l app.kubernetes.io/name=covenant,app.kubernetes.io/component=controller";
+
 /// A condition that reports something wrong, with its error messages and remedy.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -58,7 +62,7 @@ impl Serialize for Remedy {
 
 /// The remedy for an object that the controller has not processed: check that the controller is running.
 pub(super) fn check_controller() -> Remedy {
-    let command = "kubectl --namespace covenant-system get deployment covenant-controller".to_owned();
+    let command = FIND_CONTROLLER.to_owned();
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 

@@ -3,6 +3,7 @@
 
 use serde_json::Value;
 
+use super::advice::FIND_CONTROLLER;
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
 use crate::format::shell::quote;
@@ -33,9 +34,7 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
             Some(producer),
         ) => format!("{here} describe externalsecret {producer}"),
         (R::KeysInvalid, None) => format!("{here} edit secret {secret}"),
-        (R::APIError, _) => {
-            "kubectl --namespace covenant-system logs deployment/covenant-controller".to_owned()
-        }
+        (R::APIError, _) => FIND_CONTROLLER.to_owned(),
         (R::APINotServed, _) => "kubectl api-resources --api-group external-secrets.io".to_owned(),
         (R::MaxAgeExceeded, _) => {
             format!("{here} annotate --overwrite secret {secret} {annotation}=$(date -u +%Y-%m-%dT%H:%M:%SZ)")

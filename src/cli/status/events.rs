@@ -6,8 +6,9 @@ use std::fmt::Write as _;
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::resolved;
+use super::resolved::{self, Outcome};
 use crate::api::Kind;
+use crate::api::stored_phrases::{DROP_PENDING, NOTE_SEPARATOR, PASSWORD_WARNINGS};
 use crate::cli::exit::printable;
 use crate::cli::json::{conditions, text_at};
 use crate::cli::layout::{Style, fault};
@@ -46,11 +47,12 @@ impl Events {
     pub(super) fn warnings_of(&self, kind: Kind, object: &Value, style: Style, now: Timestamp) -> String {
         let conditions = conditions(object);
         let events = self.about(object);
+
         let mut lines = Vec::new();
-        for (event, is_resolved) in events.iter().zip(resolved::among(kind, object, &events)) {
+        for (event, outcome) in events.iter().zip(resolved::among(kind, object, &events)) {
             let is_shown = conditions.iter().any(|condition| condition.reason == text_at(event, "/reason"));
-            if text_at(event, "/type") == "Warning" && !is_resolved && !is_shown {
-                lines.push(line(event, &[], now));
+            if text_at(event, "/type") == "Warning" && outcome != Outcome::Resolved && !is_shown {
+                lines.push(line(event, outcome, &[], now));
             }
         }
         section("Warnings", &lines, style)
@@ -66,19 +68,12 @@ impl Events {
     }
 }
 
-/// Formats each of an object's `events`. One whose problem is over loses its message, because that advice may now do harm.
+/// Formats each of an object's `events`.
 fn lines(kind: Kind, object: &Value, events: &[&Value], now: Timestamp) -> Vec<String> {
     let conditions = conditions(object);
     let messages: Vec<&str> = conditions.iter().map(|condition| condition.message.as_str()).collect();
-    let mut lines = Vec::new();
-    for (event, is_resolved) in events.iter().zip(resolved::among(kind, object, events)) {
-        if is_resolved {
-            lines.push(format!("{} (resolved)", summary(event, now)));
-        } else {
-            lines.push(line(event, &messages, now));
-        }
-    }
-    lines
+    let outcomes = resolved::among(kind, object, events);
+    events.iter().zip(outcomes).map(|(event, outcome)| line(event, outcome, &messages, now)).collect()
 }
 
 /// Formats the last of `lines` under a heading. Empty if there are none.
@@ -98,16 +93,37 @@ fn section(heading: &str, lines: &[String], style: Style) -> String {
     output
 }
 
-/// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. Omits the Event's message if it repeats one of
-/// `condition_messages`.
-fn line(event: &Value, condition_messages: &[&str], now: Timestamp) -> String {
+/// Formats an Event as `Warning KeysInvalid, 5m ago, 3 times: …`. One that is out of date loses its message, because that
+/// advice may now do harm. What `condition_messages` say already is left out too.
+fn line(event: &Value, outcome: Outcome, condition_messages: &[&str], now: Timestamp) -> String {
     let summary = summary(event, now);
-    let message = text_at(event, "/message");
-    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(message));
+    let message = match outcome {
+        Outcome::Open => text_at(event, "/message").to_owned(),
+        Outcome::Replaced => match password_warnings(text_at(event, "/message")) {
+            Some(warnings) => warnings,
+            None => return summary,
+        },
+        Outcome::Resolved => return format!("{summary} (resolved)"),
+    };
+
+    let is_repeat = |other: &&str| !other.is_empty() && (message.contains(other) || other.contains(&message));
     if condition_messages.iter().any(is_repeat) {
         return summary;
     }
+
+    let has_drop_warning = condition_messages.iter().any(|other| other.starts_with(DROP_PENDING));
+    let message = if has_drop_warning { message.trim_start_matches(DROP_PENDING) } else { &message };
     format!("{summary}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+/// The clauses of `message` that say that a password may still work, if it has any. The next reason need not repeat them.
+fn password_warnings(message: &str) -> Option<String> {
+    let separated = message.replace(NOTE_SEPARATOR, "; ").replace(". ", "; ").replace(": ", "; ");
+    let is_warning = |clause: &&str| PASSWORD_WARNINGS.iter().any(|phrase| clause.contains(phrase));
+    let clauses = separated.split("; ").map(|clause| clause.trim_end_matches('.'));
+
+    let warnings: Vec<&str> = clauses.filter(is_warning).collect();
+    if warnings.is_empty() { None } else { Some(format!("{}.", warnings.join("; "))) }
 }
 
 /// Formats an Event without its message.
@@ -190,9 +206,9 @@ mod tests {
     fn an_event_of_the_older_api_has_its_time_and_count() {
         let event = json!({"type": "Normal", "reason": "Bound", "message": "is bound", "count": 2,
             "lastTimestamp": "2026-10-08T08:30:00Z", "eventTime": null});
-        assert_eq!(line(&event, &["waits"], now()), "Normal Bound, 2d ago, 2 times: is bound");
+        assert_eq!(line(&event, Outcome::Open, &["waits"], now()), "Normal Bound, 2d ago, 2 times: is bound");
         assert_eq!(
-            line(&event, &["is bound."], now()),
+            line(&event, Outcome::Open, &["is bound."], now()),
             "Normal Bound, 2d ago, 2 times",
             "the object says it itself"
         );

@@ -76,7 +76,7 @@ pub(super) fn text(
     texts.extend(others.iter().map(Block::text));
     if are_several {
         let reports: Vec<_> = subjects.iter().map(|subject| &subject.report).collect();
-        texts.push(most_urgent(&alarms) + &style.line(&text::counts(&reports)));
+        texts.push(most_urgent(&alarms, &others) + &style.line(&text::counts(&reports)));
     }
     texts.join("\n")
 }
@@ -129,13 +129,19 @@ fn blocks(
     blocks
 }
 
-/// Repeats the first line of the worst alarm, because a long list scrolls it off the screen.
-fn most_urgent(alarms: &[Block]) -> String {
-    let mut headlines = alarms.iter().flat_map(|block| &block.headlines);
+/// Repeats the first line of the worst alarm, or else of a lost database, because a long list scrolls it off the screen.
+fn most_urgent(alarms: &[Block], others: &[Block]) -> String {
+    let (urgent, place): (Vec<&Block>, _) = if alarms.is_empty() {
+        (others.iter().filter(|block| block.urgency == Urgency::DatabaseLost).collect(), "above")
+    } else {
+        (alarms.iter().collect(), "at the top")
+    };
+
+    let mut headlines = urgent.iter().flat_map(|block| &block.headlines);
     let Some(worst) = headlines.next() else { return String::new() };
     match headlines.count() {
         0 => format!("Most urgent: {worst}"),
-        others => format!("Most urgent, with {others} more at the top: {worst}"),
+        more => format!("Most urgent, with {more} more {place}: {worst}"),
     }
 }
 

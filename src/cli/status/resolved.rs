@@ -1,5 +1,5 @@
-//! Decides which Events report a problem that is over. That needs proof, because some Warnings report something lasting that
-//! no condition repeats, such as ChangeUnconfirmed.
+//! Decides which Events are out of date. To call a problem resolved needs proof, because some Warnings report something
+//! lasting that no condition repeats, such as ChangeUnconfirmed.
 
 use serde_json::Value;
 
@@ -14,16 +14,28 @@ use crate::api::postgresql_tenant::grants::GrantReason;
 use crate::cli::json::{conditions, text_at};
 use crate::status::stored;
 
-/// Whether the problem of each of an object's `events` is over. They are ordered from the oldest to the newest.
-pub(super) fn among(kind: Kind, object: &Value, events: &[&Value]) -> Vec<bool> {
+/// What has become of the state that an Event reports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// Nothing shows that it has ended.
+    Open,
+    /// Ready has another reason now. The problem may be over, or only hidden by a worse one, as an outage hides a taken name.
+    Replaced,
+    /// The problem is over.
+    Resolved,
+}
+
+/// The outcome of each of an object's `events`. They are ordered from the oldest to the newest.
+pub(super) fn among(kind: Kind, object: &Value, events: &[&Value]) -> Vec<Outcome> {
     let status = Status { kind, object, conditions: conditions(object) };
     let last_recovery = events.iter().rposition(|event| is_recovery(kind, event));
-    let mut resolved = Vec::new();
+
+    let mut outcomes = Vec::new();
     for (position, event) in events.iter().enumerate() {
         let was_ready_since = last_recovery.is_some_and(|recovery| position < recovery);
-        resolved.push(status.shows_end_of(text_at(event, "/reason"), was_ready_since));
+        outcomes.push(status.outcome(text_at(event, "/reason"), was_ready_since));
     }
-    resolved
+    outcomes
 }
 
 /// Whether the Event says that its object has become Ready again.
@@ -50,11 +62,37 @@ struct Status<'a> {
 }
 
 impl Status<'_> {
-    /// Whether each part of the status that can have `reason` is in order now. False if no part can have it.
-    fn shows_end_of(&self, reason: &str, was_ready_since: bool) -> bool {
+    fn outcome(&self, reason: &str, was_ready_since: bool) -> Outcome {
         if self.conditions.iter().any(|condition| condition.reason == reason) {
+            Outcome::Open
+        } else if self.shows_end_of(reason, was_ready_since) {
+            Outcome::Resolved
+        } else if self.has_replaced(reason) {
+            Outcome::Replaced
+        } else {
+            Outcome::Open
+        }
+    }
+
+    /// Whether `reason`, which no condition has now, was one of Ready and has given way to another.
+    fn has_replaced(&self, reason: &str) -> bool {
+        // The Event Released says what became of the former team's password, which outlasts the phase.
+        if health(self.kind, reason).is_none() || reason == DatabaseReason::Released.as_str() {
             return false;
         }
+
+        // RotationComplete can have the reason DeliveryPending too, and Ready says nothing about that.
+        let has_rotation =
+            self.conditions.iter().any(|it| it.type_ == DatabaseCondition::RotationComplete.as_str());
+        if has_rotation && self.proves_end_of_rotation_problem(reason) == Some(false) {
+            return false;
+        }
+
+        self.conditions.iter().any(|condition| condition.type_ == READY)
+    }
+
+    /// Whether each part of the status that can have `reason` is in order now. False if no part can have it.
+    fn shows_end_of(&self, reason: &str, was_ready_since: bool) -> bool {
         let mut proofs = Vec::new();
         if health(self.kind, reason).is_some_and(|health| health != Health::Healthy) {
             proofs.push(was_ready_since || self.holds(READY));

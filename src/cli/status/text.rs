@@ -6,7 +6,7 @@ use super::advice::{Remedy, check_controller};
 use super::headline;
 use super::report::Report;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
-use crate::api::stored_phrases::NOTE_SEPARATOR;
+use crate::api::stored_phrases::{DROP_PENDING, NOTE_SEPARATOR};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Style, fault, remedy};
 use crate::rules::secret_contract::state::has_note;
@@ -29,6 +29,7 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
         text.extend(faults.map(|found| message_lines(found, CONDITION_INDENT, style)));
         return format!("{text}{}{notes}", remedy_lines(&check_controller(), CONDITION_INDENT, style));
     }
+
     if report.is_deleted {
         text.push_str("  It is being deleted.\n");
     } else if report.is_outdated {
@@ -41,6 +42,14 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
     for (label, detail) in details {
         let _ = writeln!(text, "  {label}: {}", printable(detail));
     }
+
+    text + &problem_lines(report, style) + &notes
+}
+
+/// Formats each problem with its remedy.
+fn problem_lines(report: &Report, style: Style) -> String {
+    let mut text = String::new();
+    let mut has_warned_of_drop = false;
     for problem in &report.problems {
         let mut indentation = CONDITION_INDENT;
         // Print no heading for the Ready condition: the start of the report already shows it.
@@ -52,13 +61,21 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
             text.push_str(&fault(&heading, CONDITION_INDENT, style.width));
             indentation = ERROR_INDENT;
         }
+
         for found in &problem.faults {
-            let found = if problem.condition == READY { without_pending_note(found, report) } else { found };
+            let mut found =
+                if problem.condition == READY { without_pending_note(found, report) } else { found };
+            // Ready and DropStarted both open with this warning.
+            if let Some(rest) = found.strip_prefix(DROP_PENDING) {
+                if has_warned_of_drop {
+                    found = rest.trim_start();
+                }
+                has_warned_of_drop = true;
+            }
             text.push_str(&message_lines(found, indentation, style));
         }
         text.extend(problem.remedy.iter().map(|step| remedy_lines(step, indentation, style)));
     }
-    text.push_str(&notes);
     text
 }
 
@@ -293,7 +310,7 @@ mod tests {
         assert!(text.starts_with("SecretContract shop/web was Ready before its last change\n"), "{text}");
         object["status"] = json!({});
         let (text, ready) = of_contract(&object, 100);
-        assert!(!ready && text.contains("covenant-controller"), "{text}");
+        assert!(!ready && text.contains("kubectl get deployment -A"), "{text}");
     }
 
     #[test]

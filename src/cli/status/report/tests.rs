@@ -136,3 +136,19 @@ fn ready_tenant_still_reports_an_unreachable_server() {
     assert_eq!((problem.condition.as_str(), problem.counts_for_ready), ("ServerReachable", false));
     assert_eq!((problem.faults.as_slice(), &problem.remedy), (&["no answer".to_owned()][..], &None));
 }
+
+#[test]
+fn advice_about_the_controller_assumes_no_namespace() {
+    let ready = serde_json::json!({"type": "Ready", "status": "Unknown", "reason": "APIError"});
+    let report = Report::of(Kind::SecretContract, &serde_json::json!({"status": {"conditions": [ready]}}));
+    let of_log = report.problems[0].remedy.as_ref().unwrap();
+    assert!(of_log.step.ends_with("in the namespace where Covenant is installed"), "{of_log:?}");
+
+    let deployment = include_str!("../../../../manifests/controller/deployment.yaml");
+    let (metadata, _) = deployment.split_once("\nspec:").unwrap();
+    for remedy in [of_log, &advice::check_controller()] {
+        let selector =
+            remedy.command.as_ref().unwrap().strip_prefix("kubectl get deployment -A -l ").unwrap();
+        assert!(selector.split(',').all(|label| metadata.contains(&label.replace('=', ": "))), "{selector}");
+    }
+}

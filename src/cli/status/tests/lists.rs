@@ -94,3 +94,17 @@ fn an_object_is_referred_only_to_its_own_instance() {
     ];
     assert_eq!(list(&objects, None).matches("refuses the connection").count(), 2);
 }
+
+#[test]
+fn a_list_without_an_alarm_ends_with_its_lost_database() {
+    let ending = |objects: &[Object]| list(objects, None).lines().rev().nth(1).unwrap().to_owned();
+    let lost = |kind| ready(kind, "polls").failing("DatabaseLost", "The database no longer exists.");
+    let headline = "PostgreSQLTenant shop/polls is not Ready: DatabaseLost";
+
+    assert_eq!(ending(&[waiting("a"), lost(PostgreSQLTenant)]), format!("Most urgent: {headline}"));
+    assert_eq!(
+        ending(&[lost(PostgreSQLDatabase), lost(PostgreSQLTenant)]),
+        format!("Most urgent, with 1 more above: {headline}")
+    );
+    assert_eq!(ending(&["a", "b"].map(waiting)), "");
+}

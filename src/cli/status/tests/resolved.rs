@@ -1,8 +1,11 @@
-//! An Event loses its advice only if its problem is provably over.
+//! An Event loses its advice if its problem is provably over, or if Ready has another reason now.
 
 use serde_json::json;
 
-use super::objects::{NOT_REVOKED, Object, contract, database, event, grant, tenant};
+use super::objects::{NOT_REVOKED, Object, contract, database, event, grant, output, ready, tenant};
+use crate::api::Kind;
+use crate::api::conditions::{ContractReason, DatabaseReason, InstanceReason, TenantReason};
+use crate::api::stored_phrases::DROP_PENDING;
 
 const ADVICE: &str = "kubectl delete secret orders";
 
@@ -45,8 +48,10 @@ fn a_lasting_or_unproven_problem_keeps_its_text() {
         (database(), "GroupRetained"),
         (database().failing("Released", "It was kept."), "RetirementPending"),
         (contract().with("PodsCurrent", "True", "AllPodsCurrent", "All are."), "ImmutableSecretReplaced"),
-        (tenant().failing("InstanceNotReady", "It is down."), "SecretNameTaken"),
-        (edited.clone(), "SecretNameTaken"),
+        (database().failing("ServerNotObserved", "It is verified next."), "Released"),
+        (tenant().failing("InstanceNotReady", "It is down."), "OfALaterVersion"),
+        (tenant().failing("InstanceNotReady", "It is down."), ""),
+        (tenant().set("status", "conditions", json!([])), "SecretNameTaken"),
         (edited, "RevocationPending"),
         (tenant().set("status", "conditions", json!([])), "RevocationPending"),
         (tenant().asking("1"), "RevocationPending"),
@@ -66,7 +71,80 @@ fn a_lasting_or_unproven_problem_keeps_its_text() {
 fn a_later_recovery_is_proof_even_if_another_problem_has_followed() {
     let refused = tenant().failing("CredentialRefused", "The password is wrong.");
     assert!(!keeps_advice(&refused, "SecretNameTaken", Some(11)));
-    assert!(keeps_advice(&refused, "SecretNameTaken", Some(9)));
     assert!(keeps_advice(&refused, "CredentialRefused", Some(11)));
     assert!(keeps_advice(&refused, "ChangeUnconfirmed", Some(11)));
+}
+
+/// The output for `object` with one Warning: when it is named, and in a list.
+fn outputs(object: &Object, reason: &str, message: &str) -> [String; 2] {
+    let uid = object.json["metadata"]["uid"].as_str().unwrap();
+    let events = [event(uid, 10, "Warning", reason, message)];
+    let other = ready(Kind::SecretContract, "other");
+    [object.output(Some(&events)), output(vec![object.subject(), other.subject()], Some(&events))]
+}
+
+#[test]
+fn a_replaced_reason_of_ready_loses_its_advice_and_is_not_called_resolved() {
+    let kinds: [(Kind, Vec<&str>); 4] = [
+        (Kind::SecretContract, ContractReason::ALL.iter().map(|it| it.as_str()).collect()),
+        (Kind::PostgreSQLInstance, InstanceReason::ALL.iter().map(|it| it.as_str()).collect()),
+        (Kind::PostgreSQLDatabase, DatabaseReason::ALL.iter().map(|it| it.as_str()).collect()),
+        (Kind::PostgreSQLTenant, TenantReason::ALL.iter().map(|it| it.as_str()).collect()),
+    ];
+    for (kind, reasons) in kinds {
+        for old in reasons.iter().filter(|reason| **reason != "Released") {
+            for new in reasons.iter().filter(|reason| *reason != old) {
+                let object = ready(kind, "orders").failing(new, "This is next.");
+                for text in outputs(&object, old, ADVICE) {
+                    assert!(text.contains(&format!("    Warning {old}, 50m ago\n")), "{text}");
+                    assert!(!text.contains(ADVICE) && !text.contains("(resolved)"), "{text}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn an_earlier_recovery_or_an_outdated_status_proves_nothing() {
+    let refused = tenant().failing("CredentialRefused", "The password is wrong.");
+    let edited = tenant().set("metadata", "generation", json!(2));
+    let events = [
+        event("orders", 9, "Normal", "Ready", "It works."),
+        event("orders", 10, "Warning", "SecretNameTaken", ADVICE),
+    ];
+    for object in [refused, edited] {
+        let text = object.output(Some(&events));
+        assert!(text.ends_with("    Warning SecretNameTaken, 50m ago\n"), "{text}");
+    }
+}
+
+#[test]
+fn a_replaced_reason_keeps_its_warning_of_a_password() {
+    let object = database().failing("ConflictOnDelete", "It may be another one.");
+    for (message, warning) in [
+        (
+            format!("{DROP_PENDING} The drop is waiting; the password may still work. To cancel: {ADVICE}"),
+            "the password may still work.",
+        ),
+        (format!("It is down. Run: {ADVICE} Note: {NOT_REVOKED}"), NOT_REVOKED),
+        (format!("Take it over; the password stays valid: {ADVICE}"), "the password stays valid."),
+    ] {
+        for text in outputs(&object, "ServerUnreachable", &message) {
+            let unwrapped = text.replace("\n      ", " ");
+            assert!(unwrapped.contains(&format!("ServerUnreachable, 50m ago: {warning}\n")), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_blocked_drop_has_its_warning_once_and_twice_for_programs() {
+    let [blocked, started, renamed] =
+        ["It is blocked.", "It has started.", "It was renamed."].map(|text| format!("{DROP_PENDING} {text}"));
+    let object =
+        database().failing("DropBlocked", &blocked).with("DropStarted", "True", "Dropping", &started);
+
+    let text = object.output(Some(&[event("orders", 10, "Normal", "RenamedForDrop", &renamed)]));
+    assert_eq!(text.matches("#undo-a-deletion").count(), 1, "{text}");
+    assert!(text.contains("\n    It has started.\n") && text.ends_with("ago: It was renamed.\n"), "{text}");
+    assert_eq!(json!(object.subject().report).to_string().matches(DROP_PENDING).count(), 2);
 }
