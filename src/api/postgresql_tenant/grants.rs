@@ -111,7 +111,7 @@ closed_words! {
         /// Waiting: the guest (the Tenant that the grant names) has no verified role of its own yet.
         GuestNotReady => "ask the team that receives the grant to check the Ready condition of their Tenant",
         /// Waiting: the granting Tenant's database or login cannot be used now.
-        OwnerNotReady => "check the Ready condition of the granting Tenant and of its Database",
+        OwnerNotReady => "do what the grant's message on the granting Tenant says",
         /// Waiting: the guest (the Tenant that the grant names) is on another Instance.
         OtherInstance => "create the guest Tenant on the same Instance as the granting Tenant",
         /// Waiting: the database of the granting Tenant or of the receiving Tenant is imported, and Covenant does not

@@ -1,8 +1,9 @@
 //! Decides when a guest's access ends, and when a guest is admitted. `grants` decides whose.
 
 use super::{Action, Cause, ClusterView, Duties, Duty, Scope, ServerView, State};
+use crate::api::conditions::DatabaseReason;
 use crate::api::postgresql_tenant::grants::GrantReason;
-use crate::controller::database::grants::{Comparison, GrantReport, Obstacle};
+use crate::controller::database::grants::{Comparison, GrantReport, Obstacle, database_fails};
 use crate::controller::database::server::{DatabasePrivileges, GrantCatalog, Membership};
 
 /// How many batches of tables one backend call prepares. The Database's other duties and its status wait that long.
@@ -176,7 +177,19 @@ pub(super) fn report(
         return None;
     }
     let comparison = build_comparison(cluster, server)?;
-    Some(comparison.report(duties.obstacle(Duty::EndGrants), duties.obstacle(Duty::Admit)))
+    Some(comparison.report(duties.obstacle(Duty::EndGrants), admit_obstacle(duties).as_ref()))
+}
+
+/// Why no guest is admitted. If the owner is not ready, this gives the cause, unless the owner's Ready condition has it.
+fn admit_obstacle(duties: &Duties) -> Option<Obstacle> {
+    let obstacle = duties.obstacle(Duty::Admit)?;
+    if obstacle.reason == GrantReason::OwnerNotReady
+        && let Some(Cause::Failed(reason, cause)) = duties.cause(Duty::Provision)
+        && !matches!(reason, DatabaseReason::CredentialRefused | DatabaseReason::DatabaseLost)
+    {
+        return Some(database_fails(cause));
+    }
+    Some(obstacle.clone())
 }
 
 impl Duties {

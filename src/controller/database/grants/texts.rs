@@ -8,7 +8,11 @@ use crate::controller::database::server::{
     CatalogDatabase, DatabasePrivileges, GuestRole, Relation, marked_uid, prepared_marker, replaced_marker,
 };
 use crate::format::sql::{identifier, literal};
+use crate::rules::commands;
 use crate::rules::text::first_of;
+
+/// The size limit for a Database's cause. It leaves room for [`no_consent_when_unprepared`] around it.
+const CAUSE_BYTES: usize = 640;
 
 /// The message for a reason that needs no details.
 pub(super) const fn default_message(reason: GrantReason) -> &'static str {
@@ -46,6 +50,19 @@ pub(super) const fn default_message(reason: GrantReason) -> &'static str {
         }
         _ => "The server has not confirmed this change yet.",
     }
+}
+
+/// What a guest reads for OwnerNotReady. The owner's message may quote its Database, which is not the guest's business.
+pub(crate) const ASK_THE_OWNER: &str = "Covenant cannot update access to the shared database now. Ask the team of the granting Tenant to check why.";
+
+/// The obstacle for an owner whose Database has a problem that the owner's Ready condition may not show. A team cannot read
+/// its Database, so this repeats the `cause` with its next step.
+pub(crate) fn database_fails(cause: &str) -> Obstacle {
+    let message = format!(
+        "Covenant cannot update access until this Tenant's PostgreSQLDatabase is repaired: {}",
+        commands::cut(cause.to_owned(), CAUSE_BYTES)
+    );
+    Obstacle::new(GrantReason::OwnerNotReady, message)
 }
 
 /// The message for a guest that has not named this database yet, once the group roles have their privileges.

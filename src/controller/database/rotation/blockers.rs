@@ -2,6 +2,8 @@
 //! returned as a message that includes the fix.
 
 use super::{Consumer, Logins, MAX_LISTED, Waiting};
+use crate::api::postgresql_tenant::requests::Request;
+use crate::controller::database::objects::Metadata;
 use crate::controller::database::server::twin_name;
 use crate::format::sql::identifier;
 use crate::rules::text::listed;
@@ -53,6 +55,19 @@ pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
         "The user name changes with each rotation, but these Pods read only the password: {}. Give them the key username \
          or uri too, or use ${{username}} in spec.delivery.keys. Then replace the Pods, even finished ones.",
         listed(lacking.into_iter(), MAX_LISTED)
+    ))
+}
+
+/// The other way out of [`username_blocker`], for a Tenant that is on its twin. Pods with the name of `owner` are locked out
+/// then, and a revocation goes back to that role. The switch itself stays blocked, because Pods may have the twin's name.
+pub(crate) fn way_back(owner: &str, current: &str, tenant: &Metadata, pods: &[Consumer]) -> Option<String> {
+    if current == owner || !pods.iter().any(|pod| pod.lacks_username) {
+        return None;
+    }
+    Some(format!(
+        "If those Pods always log in as {owner:?}, you can instead go back to that role with this command, which ends all \
+         sessions, and then restart all clients for the new password: {}",
+        Request::Revoke.on_tenant(&tenant.namespace, &tenant.name)
     ))
 }
 

@@ -30,8 +30,8 @@ mod retirement;
 mod state;
 mod waiting;
 
-pub(super) use blockers::username_blocker;
 pub use blockers::{name_blocker, switch_blockers};
+pub(super) use blockers::{username_blocker, way_back};
 pub use consumers::Consumer;
 pub use differences::{Logins, Parameter, RoleSettings};
 pub use requests::RotationPlanner;

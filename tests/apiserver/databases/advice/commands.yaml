@@ -42,7 +42,7 @@ withCommands:
     covenant hand-back: a_restore_needs_no_list_for_each_database
     covenant reopen: a_database_is_repaired_released_and_abandoned_by_its_messages
     covenant \{\} pgdb: a_database_is_repaired_released_and_abandoned_by_its_messages
-    delete pgdb: a_database_that_was_never_provisioned_is_not_handed_back
+    delete pgdb: advice_goes_with_its_reason_and_a_taken_role_has_a_way_out
   Database/Conflict: &conflict
     FORMER_UID: the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed
     COMMENT ON ROLE: a_role_and_database_that_were_created_again_are_ready_only_with_a_password
@@ -77,6 +77,8 @@ withCommands:
   Tenant/ExtensionNotAvailable:
     CREATE EXTENSION: an_extension_that_an_administrator_has_installed_is_noticed
   Tenant/DatabaseNotAccessible:
+    # Only the granting Tenant is shown this command, in its status.grants.
+    covenant \{\} pgdb: a_grant_names_the_fault_of_its_database_to_the_host_alone
     REVOKE CREATE ON SCHEMA|GRANTED BY|COMMENT ON ROLE: the_statements_in_a_grants_message_remove_its_obstacle
     REVOKE CONNECT ON DATABASE \{database\}: the_statements_in_a_grants_message_remove_its_obstacle
     GRANT CONNECT: the_statements_for_an_instance_and_a_reader_remove_their_causes
@@ -88,6 +90,7 @@ withCommands:
     create rolebinding: missing_permissions_name_the_role_to_bind
 
   Rotation/RotationBlocked:
+    covenant \{\} pgt: a_team_with_a_fixed_user_name_is_led_back_from_the_twin
     RENAME TO: each_blocker_is_reported_and_rotation_resumes_after_it_is_removed
     ^ALTER ROLE \S+( IN DATABASE \S+)?$|FROM CURRENT|NOREPLICATION:
       the_statements_in_the_message_unblock_the_rotation_and_keep_the_applications_settings

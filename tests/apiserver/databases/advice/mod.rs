@@ -2,3 +2,4 @@
 
 mod coverage;
 mod repairs;
+mod ways_out;

@@ -17,7 +17,7 @@ use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Durability, Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::rotation::{Logins, Rotation, switch_blockers};
+use crate::controller::database::rotation::{Logins, Rotation, switch_blockers, way_back};
 use crate::controller::database::server::{CatalogRole, marker, other_login, twin_name};
 use crate::process::clock;
 
@@ -48,19 +48,22 @@ impl Worker<'_> {
             let created = CatalogRole { is_member_of_owner: true, ..CatalogRole::default() };
             self.configure_role(connection, &twin, &created).await?;
         }
+
         let session = connection.admin_session().await?;
         let pods = self.list_consumer_pods().await?;
         // Someone else's role has the twin's name. `None` reports that, instead of comparing settings.
         if ownership.twin.found.is_some() && !ownership.twin.is_ours() {
             return Ok(switch_blockers(owner, None, &pods));
         }
+
         let current = &session.role_settings(&credential.username, database).await?;
         let next = &session.role_settings(&self.other_login(credential), database).await?;
-        Ok(switch_blockers(
-            owner,
-            Some(Logins { database, is_shared: shared.is_some(), owner, current, next }),
-            &pods,
-        ))
+        let logins = Logins { database, is_shared: shared.is_some(), owner, current, next };
+        let mut blockers = switch_blockers(owner, Some(logins), &pods);
+        if let Some(tenant) = self.tenant {
+            blockers.extend(way_back(owner, &credential.username, &tenant.metadata, &pods));
+        }
+        Ok(blockers)
     }
 
     /// Rotates to the login role that is not in use: enables it with the stored new password, tests it, and stores it as the

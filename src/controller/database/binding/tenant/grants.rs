@@ -9,7 +9,7 @@ use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
 use crate::api::postgresql_tenant::requests::Request;
 use crate::controller::database::binding::step::{EventReason, Step, StepName};
-use crate::controller::database::grants::{Obstacle, entries};
+use crate::controller::database::grants::{ASK_THE_OWNER, Obstacle, entries};
 use crate::controller::database::objects::{Database, Tenant};
 use crate::rules::text::first_of;
 
@@ -164,6 +164,7 @@ pub(super) fn find_received_grant<'a>(
             entry.message,
             Request::Revoke.on_tenant(&name.namespace, &name.name)
         )),
+        Some(entry) if entry.reason == GrantReason::OwnerNotReady.as_str() => waits(ASK_THE_OWNER),
         Some(entry) if !entry.is(GrantState::Active) => waits(&entry.message),
         Some(entry) if entry.access == access.as_str() && entry.role.as_ref() == Some(&own.login_role) => {
             Ok(entry)

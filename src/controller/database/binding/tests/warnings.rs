@@ -7,7 +7,7 @@ use crate::api::conditions::{DatabaseReason, MAX_MESSAGE_BYTES};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::TenantRef;
-use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::api::stored_phrases::{AWAITS_LOGINS, PASSWORD_WARNINGS};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::{Observation, Operation, Status, Step, StepName, pending, texts};
 use crate::controller::database::duties::login_advice;
@@ -133,5 +133,35 @@ fn a_revocation_that_waits_for_a_login_leaves_room_for_the_advice_about_public()
 
         let command = format!("REVOKE CONNECT, TEMPORARY ON DATABASE \"{name}\" FROM PUBLIC");
         assert!(message.contains(&command) && message.contains(AWAITS_LOGINS), "{message}");
+    }
+}
+
+#[test]
+fn a_database_that_never_became_ready_is_to_be_deleted_unless_it_points_to_data() {
+    let advice = |database: Database| {
+        let former = database.tenant_ref.clone().unwrap();
+        texts::released(&database, &former, &database.status, false, None)
+    };
+    let unused = || made().on_record("t1").released("Retain", true);
+
+    assert!(advice(unused()).ends_with("kubectl delete pgdb tenant-t1"), "{}", advice(unused()));
+    for database in [
+        Database { credential_uid: Some("d0".into()), ..unused() },
+        Database { former_uid: Some("d0".into()), ..unused() },
+    ] {
+        assert!(advice(database).contains("No revocation is recorded"));
+    }
+}
+
+/// `covenant status` finds these warnings in an old Event by their words.
+#[test]
+fn warnings_of_a_password_have_a_known_phrase() {
+    for message in [
+        texts::drop_waits("no answer", &deleted()),
+        texts::NOT_REVOKED.to_owned(),
+        texts::password_is_inherited(String::new()).text,
+        texts::PASSWORD_CHANGED.to_owned(),
+    ] {
+        assert!(PASSWORD_WARNINGS.iter().any(|phrase| message.contains(phrase)), "{message}");
     }
 }

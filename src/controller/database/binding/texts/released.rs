@@ -19,14 +19,18 @@ pub(crate) fn released(
 ) -> String {
     let name = &database.metadata.name;
     let former = tenant(former);
-    // The former Tenant never got a Secret, so advise deleting the Database. That advice is given only if a new Tenant is
-    // waiting for the names, or provisioning had begun.
-    if database.was_never_ready() && (is_awaited || database.has_provisioning_record()) {
+
+    // These annotations outlast an erased status, and point to a password or to data on the server.
+    let may_have_lost_its_record = !database.has_provisioning_record()
+        && (database.credential_uid.is_some() || database.former_uid.is_some());
+    // The former Tenant never got a Secret, so advise deleting the Database.
+    if database.was_never_ready() && (is_awaited || !may_have_lost_its_record) {
         return format!(
             "{former} {NEVER_READY} Deleting this object drops nothing on the server. To free the names: \
              kubectl delete pgdb {name}"
         );
     }
+
     let revoke = format!(" To lock the former team out: {}", Request::Revoke.on_database(name));
     let reopen = format!(" To re-open it for other tenants: covenant reopen pgdb/{name}");
     let kept = |access: &str| format!("the database was kept. {access}");
@@ -47,6 +51,7 @@ pub(crate) fn released(
         // Do not claim that nothing was provisioned: the record may have been lost in a restore from backup.
         ("nothing was dropped. No revocation is recorded since then.".to_owned(), reopen)
     };
+
     if is_awaited {
         return format!(
             "{former} is gone, and {state} A new tenant of this name waits for a hand-back. If it is the same team's, run: \

@@ -55,13 +55,14 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
 }
 
 #[test]
-fn an_existing_role_or_database_leads_to_the_take_over() {
+fn an_existing_role_or_database_leads_to_the_take_over_or_to_other_names() {
     let ownership = settle(orders(), &catalog("none"), &[], false);
     let found = CatalogDatabase { owner: "postgres".to_owned(), ..CatalogDatabase::default() };
     for message in
         [ownership.conflict(&ownership.owner, &orders()).unwrap(), ownership.foreign_database(&found)]
     {
         assert!(message.contains("docs/databases/take-over.md") && message.len() <= 300, "{message}");
+        assert!(message.contains("other names for database and loginRole"), "{message}");
         assert!(message.ends_with("covenant explain Conflict"), "{message}");
     }
 }
