@@ -20,6 +20,7 @@ mod roots;
 mod scan;
 mod scan_checks;
 mod scan_references;
+mod scan_restarts;
 mod scan_values;
 mod startup;
 mod terminal;

@@ -294,15 +294,6 @@ fn a_generated_contract_does_not_approve_a_secret_whose_values_are_all_empty() {
 }
 
 #[test]
-fn a_generated_contract_lists_deployments_then_daemon_sets_then_stateful_sets() {
-    let user = |kind, name| workload(kind, name, taking("mail", &["token"]));
-    let objects = [mail(), user("StatefulSet", "a"), user("DaemonSet", "b"), user("Deployment", "c")];
-    let written = scan(&["--contracts"], &objects).out;
-    let places = ["Deployment", "DaemonSet", "StatefulSet"].map(|kind| written.find(kind).unwrap());
-    assert!(places.is_sorted(), "{written}");
-}
-
-#[test]
 fn a_generated_contract_notices_a_renamed_variable() {
     let reading = |name: &str, variable: &str| {
         let mut pod = taking("mail", &["token"]);

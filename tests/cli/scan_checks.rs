@@ -371,7 +371,7 @@ fn only_a_sealed_secret_that_patches_keeps_other_keys() {
     for (annotation, expected) in [("managed", "error KeyNotMade"), ("patch", "")] {
         let metadata = json!({"annotations": {format!("sealedsecrets.bitnami.com/{annotation}"): "true"}});
         let sealed = json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": "mail"},
-            "spec": {"encryptedData": {"TOKEN": "AA=="}, "template": {"metadata": metadata}}});
+            "spec": {"encryptedData": {"TOKEN": "AAEA"}, "template": {"metadata": metadata}}});
         assert_eq!(found(&[], &[sealed, web(taking("mail", &["LOGIN"]))]), expected);
     }
 }

@@ -148,13 +148,16 @@ fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() 
 
 #[test]
 fn a_generated_contract_keeps_the_form_of_urls_and_json_objects() {
-    let url = json!({"pattern": "^[A-Za-z][A-Za-z0-9+.:-]*://"});
+    let url = json!({"pattern": "^[A-Za-z][A-Za-z0-9+.:_-]*://"});
     let object = json!({"format": "JSON"});
     let pem = certificate(4000).0;
     for (value, mut rule, has_policy) in [
         ("postgresql://app:a^b@CANARY/app", url.clone(), true),
         ("jdbc:postgresql://CANARY/app", url.clone(), true),
+        ("SASL_SSL://CANARY:9094", url.clone(), true),
+        ("postgresql://app:${CANARY}@db/app", url.clone(), true),
         ("https://CANARY\n", url, false),
+        (r#"{"type": "service_account", "private_key": "CANARY"}"#, object.clone(), true),
         (r#"{"a": "CANARY"}"#, object.clone(), true),
         ("{\"a\": \"CANARY\"}\n", object.clone(), true),
         (r#"{"CANARY": "<no value>"}"#, object, false),
@@ -176,6 +179,80 @@ fn a_generated_contract_keeps_the_form_of_urls_and_json_objects() {
         let checked = |value: &str| check_input(&["-q", "-"], &(text(&objects(value)) + &written));
         assert!(checked(value).out.contains("1 Ready"), "{value}");
         assert_eq!(checked("Error: permission denied").code, i32::from(has_form), "{value}");
+    }
+}
+
+#[test]
+fn a_generated_contract_accepts_the_next_right_value() {
+    let encrypted =
+        r#"{"data": "ENC[AES256_GCM,data:Q0FO,iv:dXA=,tag:dGFn,type:str]", "sops": {"version": "3.9.0"}}"#;
+    for (key, scanned, next) in [
+        ("a", encrypted, "CANARY"),
+        ("a", "ref+vault://shop/db#/password", "CANARY"),
+        ("a", "secretref+awssecrets://shop/db", "CANARY"),
+        ("a", "op://shop/db/password", "CANARY"),
+        ("a", "{}", "level: debug"),
+        ("a", " {\n}\n", "level: debug"),
+        ("settings.yaml", r#"{"level": "info"}"#, "level: debug"),
+        ("SETTINGS_YML", r#"{"level": "info"}"#, "level: debug"),
+        ("a", "SSL://kafka:9093", "SASL_SSL://kafka:9094"),
+        ("a", "postgresql+psycopg://db/app", "postgresql+psycopg_async://db/app"),
+    ] {
+        let objects = |value: &str| [secret("app", json!({key: value})), mounting_whole("app")];
+        let written = scan(&["--contracts"], &objects(scanned)).out;
+        let checked = check_input(&["-q", "-"], &(text(&objects(next)) + &written));
+        assert!(checked.code == 0 && checked.out.contains("1 Ready"), "{scanned}: {}", checked.out);
+    }
+}
+
+fn sealed(value: &Value) -> Value {
+    json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": "db"},
+        "spec": {"encryptedData": {"a": ciphertext(530), "host": value}}})
+}
+
+/// What kubeseal writes with a key of 4,096 bits, with `length` bytes after the two that announce 512.
+fn ciphertext(length: usize) -> String {
+    STANDARD.encode([vec![2, 0], vec![7; length]].concat())
+}
+
+#[test]
+fn a_value_of_a_sealed_secret_must_look_sealed() {
+    let whole = ciphertext(530);
+    let (start, end) = whole.split_at(64);
+    let cases = [
+        (json!("CANARY.example.test"), WARNING),
+        (json!(STANDARD.encode("db.example.test")), WARNING),
+        (json!("CANARY12"), WARNING),
+        (json!(ciphertext(511)), WARNING),
+        (json!(format!("{start} {end}")), WARNING),
+        (json!("AA=="), WARNING),
+        (json!(""), WARNING),
+        (json!("CANARY é".repeat(1 << 17)), WARNING),
+        (json!(ciphertext(512)), ""),
+        (json!(format!("{start}\r\n{end}\n")), ""),
+        (json!(ciphertext(3 << 18)), ""),
+        (json!("${SEALED_HOST}"), ""),
+        (json!("Ag{{ .Values.host }}"), ""),
+        (json!("ENC[AES256_GCM,data:Q0FO,iv:dXA=,tag:dGFn,type:str]"), ""),
+        (json!(5432), ""),
+        (json!(null), ""),
+        (json!({"CANARY": ["CANARY"]}), ""),
+    ];
+    for (number, (value, expected)) in cases.into_iter().enumerate() {
+        assert_eq!(found(&[], &[sealed(&value), taking_whole("db")]), expected, "case {number}");
+    }
+}
+
+#[test]
+fn a_value_that_is_not_sealed_is_located_and_never_shown() {
+    let mut object = sealed(&json!("CANARY.example.test"));
+    let line = text(&[object.clone()]).lines().position(|line| line.contains("CANARY")).unwrap() + 1;
+    assert_eq!(scan(&["-o", "json"], &[object.clone()]).json()["findings"][0]["line"], line);
+
+    // `scan` fails if the output has the value. In flow style, a comma makes a key of the rest of a value.
+    object["spec"]["encryptedData"]["CANARY!"] = json!("");
+    for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
+        assert!(scan(&["-o", format], &[object.clone()]).out.contains("is not sealed"), "{format}");
     }
 }
 

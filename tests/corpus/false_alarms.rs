@@ -53,6 +53,8 @@ fn passwords_that_resemble_a_mistake_get_no_error() {
         "[ \"'][ -~]{8,40}[ \"']",
         "\"[A-Za-z0-9]{8,40}\"",
         "[!-~]{4,20}%!([a-z]?\\()?[!-~]{4,20}",
+        "[!-~]{4,20}%![!-~]\\([!-~]{4,20}",
+        "postgres://app:[A-Za-z0-9]{1,9}(<nil>|%3Cnil%3E)[A-Za-z0-9]{0,9}@db/app",
     ];
     let mut runner = TestRunner::deterministic();
     for _ in 0..EACH {

@@ -1,5 +1,7 @@
 //! `--contracts`: prints the generated contracts as YAML.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::collect::Scan;
@@ -11,7 +13,7 @@ use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::report::{self as shared, Entry};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
-use crate::rules::scan::ScanReason;
+use crate::rules::scan::{Contract, Estate, Row, ScanReason, SecretName};
 use crate::rules::text::{counted, first_of};
 
 #[derive(Serialize)]
@@ -36,34 +38,21 @@ struct Metadata<'a> {
 /// `metadata.namespace`. Otherwise, a contract omits that field if its workload does, so that both end up in the same
 /// namespace.
 pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
-    let kind = Kind::SecretContract;
-    let api_version = kind.api_version();
     let mut text = String::new();
-    for contract in scan.roots.iter().flat_map(|root| root.estate.contracts(&root.estate.rows())) {
-        let has_namespace = implied != Some(&contract.name.namespace)
-            || scan.sources.get(&contract.user.id).is_none_or(|source| source.has_namespace);
-        let namespace = has_namespace.then_some(contract.name.namespace.as_str());
-        let metadata = Metadata { name: &contract.name.name, namespace };
-        let manifest =
-            Manifest { api_version: &api_version, kind: kind.as_str(), metadata, spec: &contract.spec };
-        if !contract.implausible_keys.is_empty() {
-            tell(format!(
-                "contract {} has no policy.requirePlausibleValues, because the current value of {} would \
-                 fail that check; correct the value, then add the policy",
-                quote_bounded(&contract.name.name),
-                first_of(contract.implausible_keys.iter().map(|key| quote_bounded(key)), 6),
-            ));
+    for root in scan.roots.iter() {
+        let rows = root.estate.rows();
+        let contracts = root.estate.contracts(&rows);
+        for contract in &contracts {
+            let has_namespace = implied != Some(&contract.name.namespace)
+                || scan.sources.get(&contract.user.id).is_none_or(|source| source.has_namespace);
+            tell_omissions(contract);
+            text += "---\n";
+            text += &yaml(contract, has_namespace)?;
         }
-        for (workload, why) in &contract.omitted_workloads {
-            tell(format!(
-                "contract {} does not list {workload}, because {why}",
-                quote_bounded(&contract.name.name)
-            ));
-        }
-        text += "---\n";
-        text += &offer_min_validity(&serde_saphyr::to_string(&manifest).map_err(Failure::internal)?);
+        tell_risks_of_restarts(&root.estate, &rows, &contracts);
     }
     crate::cli::stdout::print(&text)?;
+
     let report = scan.report(&Config::default(), false);
     // Warn on standard error if the scan could not see everything, because the printed list of contracts may then be
     // incomplete. These finding reasons indicate that case.
@@ -80,6 +69,7 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
             tell(format!("{}{}", position(entry, finding), finding.message));
         }
     }
+
     let errors =
         report.findings.iter().filter(|finding| finding.severity == Severity::Error.as_str()).count();
     if errors > 0 {
@@ -91,6 +81,62 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
         tell("no Secret needs a contract");
     }
     Ok(if report.entries.iter().any(Entry::is_unreadable) { Code::Unusable } else { Code::Good })
+}
+
+fn yaml(contract: &Contract, has_namespace: bool) -> Result<String, Failure> {
+    let kind = Kind::SecretContract;
+    let api_version = kind.api_version();
+    let namespace = has_namespace.then_some(contract.name.namespace.as_str());
+    let metadata = Metadata { name: &contract.name.name, namespace };
+    let manifest =
+        Manifest { api_version: &api_version, kind: kind.as_str(), metadata, spec: &contract.spec };
+    Ok(offer_min_validity(&serde_saphyr::to_string(&manifest).map_err(Failure::internal)?))
+}
+
+/// Says what a contract leaves out, and why.
+fn tell_omissions(contract: &Contract) {
+    let name = quote_bounded(&contract.name.name);
+    if !contract.implausible_keys.is_empty() {
+        tell(format!(
+            "contract {name} has no policy.requirePlausibleValues, because the current value of {} would \
+             fail that check; correct the value, then add the policy",
+            first_of(contract.implausible_keys.iter().map(|key| quote_bounded(key)), 6),
+        ));
+    }
+    for (workload, why) in &contract.omitted_workloads {
+        tell(format!("contract {name} does not list {workload}, because {why}"));
+    }
+}
+
+/// Says what a user should know about each Secret before turning `restartOnChange` on in its contracts.
+fn tell_risks_of_restarts(estate: &Estate, rows: &[Row<'_>], contracts: &[Contract]) {
+    let mut by_secret: BTreeMap<SecretName, Vec<&str>> = BTreeMap::new();
+    for Contract { name, spec, .. } in contracts {
+        let secret = SecretName::new(&name.namespace, &spec.secret_ref.name);
+        by_secret.entry(secret).or_default().push(&name.name);
+    }
+
+    let generators = &estate.facts.definitions.password_generators;
+    for row in rows {
+        let Some(names) = by_secret.get(row.secret) else { continue };
+        if let Some(maker) =
+            row.makers.iter().map(|maker| &maker.object).find(|it| generators.contains(&it.id))
+        {
+            tell(format!(
+                "{maker} generates a new password for {} at each refresh (refreshInterval, by default 1h), which \
+                 restartOnChange would roll out; to keep the password, set refreshPolicy: CreatedOnce",
+                row.secret
+            ));
+        }
+        if names.len() > 1 {
+            tell(format!(
+                "{} gets {} ({}); with restartOnChange, they restart their workloads independently, in no common order",
+                row.secret,
+                counted(names.len(), "contract"),
+                first_of(names.iter().map(|name| quote_bounded(name)), 6),
+            ));
+        }
+    }
 }
 
 /// Adds `minValidity` to the rule of `tls.crt`, as a comment: the right value depends on when the certificate is renewed.

@@ -4,22 +4,26 @@
 //! 1234. A correct URL with a port and an `@` in its path or query looks very similar, so ambiguous cases are not reported.
 
 /// The rule of [`has_scheme`], as the `pattern` of a contract.
-pub(crate) const SCHEME_PATTERN: &str = "^[A-Za-z][A-Za-z0-9+.:-]*://";
+pub(crate) const SCHEME_PATTERN: &str = "^[A-Za-z][A-Za-z0-9+.:_-]*://";
 
 /// Whether the text is one URL whose password has `#`, `/`, `?`, `@`, a space or a stray `%`.
 pub(super) fn has_unescaped_password(text: &str) -> bool {
     let Some((scheme, rest)) = text.split_once("://") else { return false };
     let is_template = ["{{", "${", "$(", "%(", ":%s@"].iter().any(|opening| rest.contains(opening));
     let is_more_than_one_url = rest.contains('\n') || rest.contains("://");
-    if !is_scheme(scheme) || is_template || is_more_than_one_url {
+    // RFC 3986 allows no `_` in a scheme, so a program that accepts one may not need percent-encoding either.
+    let is_standard = is_scheme(scheme) && !scheme.contains('_');
+    if !is_standard || is_template || is_more_than_one_url {
         return false;
     }
+
     let (authority, tail) = split_authority(rest);
     let Some((user, after_colon)) = authority.split_once(':') else { return false };
     // In `[::1]:5432` and `a:5432,b:5432`, the first colon does not begin a password.
     if user.starts_with('[') || starts_with_port(after_colon) {
         return false;
     }
+
     match after_colon.rsplit_once('@') {
         Some((password, host)) => is_parsed_password_unescaped(password, host, tail),
         None => is_password_taken_for_port(after_colon, tail),
@@ -70,10 +74,19 @@ pub(crate) fn has_scheme(text: &str) -> bool {
     text.split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme))
 }
 
-/// Whether the text is a URL scheme, including compound ones such as `postgresql+asyncpg` and `jdbc:postgresql`.
+/// The password as it is written in the URL. `None` if the text is no URL, or has no password.
+pub(super) fn password(text: &str) -> Option<&str> {
+    let (scheme, rest) = text.split_once("://")?;
+    let (authority, _) = split_authority(rest);
+    let (login, _) = authority.rsplit_once('@')?;
+    let (_, password) = login.split_once(':')?;
+    is_scheme(scheme).then_some(password)
+}
+
+/// Whether the text is a URL scheme, including those like `postgresql+asyncpg`, `jdbc:postgresql` and `SASL_SSL`.
 fn is_scheme(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_alphabetic())
-        && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "+-.:".contains(letter))
+        && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "+-.:_".contains(letter))
 }
 
 /// Splits the text at the first `/`, `?` or `#`, which is where a URL parser ends the authority.
@@ -148,6 +161,7 @@ mod tests {
             "mysql://app:pa#ss@tcp(db:3306)/app",
             "mysql://app:p@ss@tcp(db:3306)/app",
             "app:p@ss@db/app",
+            "postgresql+psycopg_async://app:pa#ss@db/app",
             "see https://app:a b@db",
             "a: https://app:a\nb: me@example.com",
         ] {

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use super::collect::Facts;
 use super::collect::form::Form;
 use super::collect::values::Suspicion;
 use super::makers::Maker;
@@ -48,13 +49,13 @@ type Keys<'a> = BTreeMap<&'a str, bool>;
 /// of the Secret.
 type Consumer<'a> = (&'a User, Vec<&'a str>);
 
-/// Generates contracts for the Secrets in `rows`, with names that differ from those of the `existing` contracts.
-pub(super) fn generate(existing: &BTreeSet<SecretName>, rows: &[Row<'_>]) -> Vec<Contract> {
-    let mut taken = existing.clone();
+/// Generates contracts for the Secrets in `rows`, with names that differ from those of the existing contracts.
+pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Vec<Contract> {
+    let mut taken = facts.injection.defined.clone();
     let mut contracts = Vec::new();
     let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
     for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
-        let specs = specs(row);
+        let specs = specs(facts, row);
         let is_alone = specs.len() == 1;
         for (user, spec, omitted_workloads) in specs {
             let secret = &row.secret.name;
@@ -79,7 +80,7 @@ pub(super) fn generate(existing: &BTreeSet<SecretName>, rows: &[Row<'_>]) -> Vec
 /// The workloads that a contract does not list, each with the reason.
 type Omitted = Vec<(ObjectRef, String)>;
 
-fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
+fn specs<'a>(facts: &Facts, row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
     let mut specs = Vec::new();
     for ((keys, pulls), consumers) in consumers(row) {
         let base = spec(row, &keys);
@@ -92,14 +93,18 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
                 Err(why) => omitted.push((user.object.clone(), why)),
             }
         }
+
         for part in named.chunks(limits::WORKLOADS) {
+            let mut ordered = Vec::from_iter(part);
+            ordered.sort_by_key(|(user, reference)| restart_rank(facts, user, reference));
+
             let mut spec = base.clone();
-            spec.workload_refs = part.iter().map(|(_, reference)| reference.clone()).collect();
-            spec.workload_refs.sort_by_key(restart_rank);
+            spec.workload_refs = ordered.into_iter().map(|(_, reference)| reference.clone()).collect();
             spec.policy.get_or_insert_default().require_workload_reference = Some(true);
             let spec = with_env_names(spec, part);
             specs.extend(part.first().map(|(user, _)| (*user, spec, std::mem::take(&mut omitted))));
         }
+
         if named.is_empty()
             && let Some((user, _)) = consumers.first()
         {
@@ -110,12 +115,18 @@ fn specs<'a>(row: &'a Row<'_>) -> Vec<(&'a User, SecretContractSpec, Omitted)> {
 }
 
 /// Workloads restart in the order of `workloadRefs`, and a stuck one holds back the rest. A Deployment is the safest place to
-/// try a new value. One dead node can stall a DaemonSet, and a StatefulSet gives up a Pod before it has the next.
-fn restart_rank(reference: &WorkloadRef) -> u8 {
+/// try a new value, above all one whose rollout stops if its new Pods fail. One dead node can stall a DaemonSet, and a
+/// StatefulSet gives up a Pod before it has the next.
+fn restart_rank(facts: &Facts, user: &User, reference: &WorkloadRef) -> u8 {
+    let includes_init = reference.include_init_containers == Some(true);
+    let protection = facts.users.protections.get(&user.object.identity());
+    let is_protected = protection.is_some_and(|it| it.covers(&reference.containers, includes_init));
+
     match WorkloadKind::from_word(&reference.kind) {
-        WorkloadKind::Deployment => 1,
-        WorkloadKind::DaemonSet => 2,
-        WorkloadKind::StatefulSet => 3,
+        WorkloadKind::Deployment if is_protected => 1,
+        WorkloadKind::Deployment => 2,
+        WorkloadKind::DaemonSet => 3,
+        WorkloadKind::StatefulSet => 4,
         // These kinds are never restarted.
         _ => 0,
     }

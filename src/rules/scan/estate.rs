@@ -135,7 +135,7 @@ impl Estate {
     /// Generates contracts for the Secrets in `rows`. Names of existing contracts are avoided, so applying the result
     /// overwrites nothing.
     pub fn contracts(&self, rows: &[Row<'_>]) -> Vec<Contract> {
-        contracts::generate(&self.facts.injection.defined, rows)
+        contracts::generate(&self.facts, rows)
     }
 
     /// The fields of an object that a finding may point to. The caller looks up their lines while it still has the object.

@@ -40,7 +40,7 @@ closed_words! {
         /// a line break or have quotes or spaces around them, URL passwords that are not percent-encoded, and base64 applied
         /// twice. It also covers certificates and private keys that are malformed, swapped, expired or mismatched, and
         /// values in the cluster that SOPS has not decrypted. Further cases are null values, variables that are not UTF-8,
-        /// pull Secrets without a login, and truncated OpenSSH keys.
+        /// pull Secrets without a login, truncated OpenSSH keys, and values in a SealedSecret that are not sealed.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.

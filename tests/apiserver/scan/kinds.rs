@@ -166,11 +166,11 @@ fn failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster: &Cluster
     let sealed = |text| {
         object("bitnami.com/v1", "SealedSecret", "keys", json!({"spec": {"encryptedData": {"a": text}}}))
     };
-    let mut stored = sealed("old");
+    let mut stored = sealed("AAEA");
     stored["spec"]["defaulted"] = json!(true);
     stored["status"] = json!({"conditions": [{"type": "Synced", "status": "False"}]});
     create(cluster, "operator", &[stored]);
-    for (text, expected) in [("old", &["error SecretNotMade user"][..]), ("sealed again", &[])] {
+    for (text, expected) in [("AAEA", &["error SecretNotMade user"][..]), ("AAEB", &[])] {
         let input = format!("{}\n---\n{}", sealed(text), app("user", json!({"secretRef": {"name": "keys"}})));
         let run = covenant(
             cluster.kubeconfig(),

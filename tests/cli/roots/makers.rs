@@ -45,7 +45,7 @@ fn only_the_annotations_that_reach_a_secret_copy_it() {
     let sealed = |template: &str| {
         format!(
             "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {{name: mail}}\n\
-             spec: {{encryptedData: {{token: AgAA}}, template: {{metadata: {{{template}}}}}}}"
+             spec: {{encryptedData: {{token: AAEA}}, template: {{metadata: {{{template}}}}}}}"
         )
     };
     for (maker, code) in [
@@ -71,7 +71,7 @@ fn a_renamed_sealed_secret_cannot_be_decrypted_unless_its_scope_is_wider() {
         let sealed = format!(
             "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\n\
              metadata: {{name: prod-mail, annotations: {{sealedsecrets.bitnami.com/{scope}: 'true'}}}}\n\
-             spec: {{encryptedData: {{token: AgAA}}, template: {{metadata: {{name: mail}}}}}}"
+             spec: {{encryptedData: {{token: AAEA}}, template: {{metadata: {{name: mail}}}}}}"
         );
         scan("sealed", &[&deployment("web", "prod-mail", "token"), &sealed], &[]).1
     };

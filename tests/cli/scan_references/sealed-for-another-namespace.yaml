@@ -5,7 +5,7 @@ apiVersion: bitnami.com/v1alpha1
 kind: SealedSecret
 metadata: {name: app-keys, namespace: c09}
 spec:
-  encryptedData: {token: AgBbWFkZS11cCBjaXBoZXJ0ZXh0IG1hZGUtdXAgY2lwaGVydGV4dCBtYWRlLXVwIGNpcGhlcnRleHQgbWFkZS11cCBjaXBoZXJ0ZXh0IA==}
+  encryptedData: {token: AAZtYWRlLXVwIGNpcGhlcnRleHQ=}
   template:
     metadata: {name: app-keys, namespace: c09-main}
 ---

@@ -46,6 +46,7 @@ use super::{Finding, ObjectRef, Row, SecretName};
 const CHECKS: &[Check] = &[
     Check::Object(template_field::check),
     Check::Object(sealed_secret::check),
+    Check::Object(sealed_secret::unsealed_values),
     Check::Object(refused_secret::check),
     Check::Object(not_injected::variables),
     Check::Object(container_start::mounts),

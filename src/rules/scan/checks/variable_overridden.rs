@@ -8,15 +8,10 @@ use crate::go::quote::quote_bounded;
 use crate::rules::facts::{EnvFrom, EnvFromSource};
 use crate::rules::scan::collect::environment::{Environment, Setting};
 use crate::rules::scan::collect::row::row_of;
-use crate::rules::scan::unknown::may_be;
-use crate::rules::scan::{Finding, ScanReason, SecretName, User};
+use crate::rules::scan::{Finding, Row, ScanReason, SecretName, User};
 
 /// What one entry of `envFrom` or `env` does to a variable.
 enum Write<'a> {
-    Secret {
-        name: &'a str,
-        key: &'a str,
-    },
     Empty(Place<'a>),
     /// The entry sets another value, or may do so.
     Other,
@@ -33,7 +28,9 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (user, pod) in scope.facts.users.with_pod_details() {
         for environment in &pod.environments {
-            let mut names: BTreeSet<_> = environment.variables.keys().cloned().collect();
+            let emptied =
+                environment.variables.iter().filter(|(_, it)| matches!(it.last(), Some(Setting::Empty)));
+            let mut names: BTreeSet<_> = emptied.map(|(name, _)| name.clone()).collect();
             for source in &environment.sources {
                 let keys = empty_keys(scope, user, source).into_iter().flatten();
                 names.extend(keys.map(|key| format!("{}{key}", source.prefix)));
@@ -45,14 +42,10 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
 }
 
 fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variable: &str) -> Option<Finding> {
-    let mut writes = writes(scope, user, environment, variable).rev();
-    let Write::Empty(place) = writes.next()? else { return None };
-    let (row, key) = writes.find_map(|write| {
-        let Write::Secret { name, key } = write else { return None };
-        let row = row_of(scope.rows, &SecretName::new(&user.object.namespace, name))?;
-        let has_value = row.lists(key) && row.content.is_none_or(|content| !content.empty.contains(key));
-        has_value.then_some((row, key))
-    })?;
+    // This order matters for speed. Few variables come from a Secret, and only for those are the other sources searched.
+    let (row, key) = secret_with_value(scope, user, environment, variable)?;
+    let Write::Empty(place) = last_write(scope, user, environment, variable)? else { return None };
+
     let (place, remedy) = match place {
         Place::Env => ("env".to_owned(), "remove the empty entry"),
         Place::ConfigMap(name) => (
@@ -76,36 +69,58 @@ fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variabl
     )
 }
 
-/// The entries that may set `variable`, in the kubelet's order.
-fn writes<'a>(
-    scope: &'a Scope<'_>,
-    user: &'a User,
+/// The last Secret that is known to give `variable` a value, and its key.
+fn secret_with_value<'a>(
+    scope: &Scope<'a>,
+    user: &User,
     environment: &'a Environment,
     variable: &'a str,
-) -> impl DoubleEndedIterator<Item = Write<'a>> {
-    let of_sources = environment.sources.iter().filter_map(move |from| {
-        let key = variable.strip_prefix(&from.prefix)?;
-        match &from.source {
-            EnvFromSource::Secret(name) => write_of_secret(scope, user, name, key),
-            EnvFromSource::ConfigMap(name) => write_of_config_map(scope, user, name, key),
-        }
+) -> Option<(&'a Row<'a>, &'a str)> {
+    let of_sources = environment.sources.iter().filter_map(|from| match &from.source {
+        EnvFromSource::Secret(name) => Some((name, variable.strip_prefix(&from.prefix)?)),
+        EnvFromSource::ConfigMap(_) => None,
     });
-    let of_env = environment.variables.get(variable).into_iter().flatten().map(|setting| match setting {
-        Setting::SecretKey { secret, key } => Write::Secret { name: secret, key },
-        Setting::Empty => Write::Empty(Place::Env),
-        Setting::Other => Write::Other,
-    });
-    of_sources.chain(of_env)
+    let of_env =
+        environment.variables.get(variable).into_iter().flatten().filter_map(|setting| match setting {
+            Setting::SecretKey { secret, key } => Some((secret, key.as_str())),
+            Setting::Empty | Setting::Other => None,
+        });
+
+    of_sources.chain(of_env).rev().find_map(|(name, key)| {
+        let row = row_of(scope.rows, &SecretName::new(&user.object.namespace, name))?;
+        let has_value = row.lists(key) && row.content.is_none_or(|content| !content.empty.contains(key));
+        has_value.then_some((row, key))
+    })
+}
+
+/// The last entry that may set `variable`. The kubelet applies `envFrom` first, and then `env`.
+fn last_write<'a>(
+    scope: &Scope<'a>,
+    user: &User,
+    environment: &'a Environment,
+    variable: &str,
+) -> Option<Write<'a>> {
+    match environment.variables.get(variable).and_then(|settings| settings.last()) {
+        Some(Setting::Empty) => Some(Write::Empty(Place::Env)),
+        Some(Setting::SecretKey { .. } | Setting::Other) => Some(Write::Other),
+        None => environment.sources.iter().rev().find_map(|from| {
+            let key = variable.strip_prefix(&from.prefix)?;
+            match &from.source {
+                EnvFromSource::Secret(name) => write_of_secret(scope, user, name, key),
+                EnvFromSource::ConfigMap(name) => write_of_config_map(scope, user, name, key),
+            }
+        }),
+    }
 }
 
 /// What a Secret in `envFrom` does to the variable of `key`. `None` if it is certain not to have that key.
-fn write_of_secret<'a>(scope: &'a Scope<'_>, user: &User, name: &'a str, key: &'a str) -> Option<Write<'a>> {
+fn write_of_secret<'a>(scope: &Scope<'a>, user: &User, name: &str, key: &str) -> Option<Write<'a>> {
     // The values of a chart that nothing deploys are meant to be replaced.
     let are_values_final = scope.root.chart.is_none();
     match row_of(scope.rows, &SecretName::new(&user.object.namespace, name)) {
         Some(row) if row.lacks(key) => None,
         Some(row) if are_values_final && row.has_empty(key) => Some(Write::Empty(Place::Secret(row.secret))),
-        _ => Some(Write::Secret { name, key }),
+        _ => Some(Write::Other),
     }
 }
 
@@ -113,7 +128,7 @@ fn write_of_secret<'a>(scope: &'a Scope<'_>, user: &User, name: &'a str, key: &'
 fn write_of_config_map<'a>(scope: &Scope<'_>, user: &User, name: &'a str, key: &str) -> Option<Write<'a>> {
     match scope.facts.context.config_map_keys.get(&SecretName::new(&user.object.namespace, name)) {
         Some(keys) if keys.empty.contains(key) => Some(Write::Empty(Place::ConfigMap(name))),
-        Some(keys) if !keys.all.iter().any(|written| may_be(written, key)) => None,
+        Some(keys) if !keys.may_have(key) => None,
         _ => Some(Write::Other),
     }
 }

@@ -65,7 +65,11 @@ impl Content {
 }
 
 fn forms(secret: &SecretFacts) -> BTreeMap<String, Form> {
-    secret.data.iter().filter_map(|(key, value)| Some((key.clone(), Form::of(value.expose())?))).collect()
+    secret
+        .data
+        .iter()
+        .filter_map(|(key, value)| Some((key.clone(), Form::of(key, value.expose())?)))
+        .collect()
 }
 
 fn implausible_keys(secret: SecretFacts, now: Timestamp) -> BTreeSet<String> {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::rules::scan::makers::{Maker, has_issuer, of_certificates};
+use crate::rules::scan::unknown::{is_unknown, may_be};
 use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
 
 #[derive(Debug, Default)]
@@ -24,9 +25,21 @@ pub(crate) struct Context {
 
 #[derive(Debug)]
 pub(crate) struct ConfigMapKeys {
-    pub all: Vec<String>,
+    /// Sorted.
+    all: Vec<String>,
+    /// The keys that hold a placeholder.
+    unknown: Vec<String>,
     /// The keys whose value is empty.
     pub empty: BTreeSet<String>,
+}
+
+impl ConfigMapKeys {
+    /// Whether the ConfigMap can have `key` once all placeholders are replaced.
+    pub fn may_have(&self, key: &str) -> bool {
+        let candidates = if is_unknown(key) { &self.all } else { &self.unknown };
+        self.all.binary_search_by(|written| written.as_str().cmp(key)).is_ok()
+            || candidates.iter().any(|written| may_be(written, key))
+    }
 }
 
 /// A ListenerSet that names no issuer. cert-manager then takes that of its Gateway.
@@ -76,13 +89,16 @@ impl Context {
 
     fn add_config_map(&mut self, name: SecretName, object: &Value) {
         let data = object.get("data").and_then(Value::as_object).into_iter().flatten();
-        let all: Vec<_> = data.clone().map(|(key, _)| key.clone()).collect();
+        let mut all: Vec<_> = data.clone().map(|(key, _)| key.clone()).collect();
+        all.sort_unstable();
+        let unknown = all.iter().filter(|key| is_unknown(key)).cloned().collect();
         let empty = data.filter(|(_, value)| *value == "").map(|(key, _)| key.clone()).collect();
+
         // A ConfigMap without data is usually filled by a controller, so its keys are unknown.
         if all.is_empty() {
             self.config_map_keys.remove(&name);
         } else {
-            self.config_map_keys.insert(name.clone(), ConfigMapKeys { all, empty });
+            self.config_map_keys.insert(name.clone(), ConfigMapKeys { all, unknown, empty });
         }
         self.config_maps.insert(name);
     }
@@ -96,4 +112,30 @@ impl Context {
 fn is_remote(destination: Option<&Value>) -> bool {
     word(destination, "server") != Some("https://kubernetes.default.svc")
         && word(destination, "name") != Some("in-cluster")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_config_map_may_have_a_key_that_it_lists_or_that_fits_a_placeholder() {
+        let name = SecretName::new("shop", "settings");
+        let mut context = Context::default();
+        context
+            .add_config_map(name.clone(), &json!({"data": {"PORT": "80", "HOST": "db", "DB_${ENV}": "a"}}));
+
+        for (key, expected) in [
+            ("HOST", true),
+            ("PORT", true),
+            ("DB_TEST", true),
+            ("HO${REST}", true),
+            ("TOKEN", false),
+            ("TOKEN_${ENV}", false),
+        ] {
+            assert_eq!(context.config_map_keys[&name].may_have(key), expected, "{key}");
+        }
+    }
 }

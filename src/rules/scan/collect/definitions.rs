@@ -5,9 +5,11 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use serde_json::Value;
 
+use crate::rules::facts::ExternalSecretFacts;
 use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::scan::makers::{Maker, Makers, has_row};
-use crate::rules::scan::{Identity, ObjectRef, SecretName, template};
+use crate::rules::scan::pointer::value_at;
+use crate::rules::scan::{Identity, ObjectRef, SecretName, items_at, template, word_at};
 
 #[derive(Debug, Default)]
 pub(crate) struct Definitions {
@@ -23,6 +25,8 @@ pub(crate) struct Definitions {
     /// The keys that each ExternalSecret fetches but does not write to its Secret, because its template omits them. Indexed
     /// by `ObjectRef::id`.
     pub replaced_keys: HashMap<usize, BTreeSet<String>>,
+    /// The ExternalSecrets that generate a new password at each refresh, by `ObjectRef::id`.
+    pub password_generators: HashSet<usize>,
 }
 
 /// A maker's manifest that replaces an earlier one with other content.
@@ -83,6 +87,13 @@ impl Definitions {
         }
     }
 
+    /// Records an ExternalSecret that keeps generating new passwords. Does nothing for other objects.
+    pub(super) fn add_generator(&mut self, object: &Value, reference: &ObjectRef) {
+        if reference.is_external_secret() && regenerates_password(object) {
+            self.password_generators.insert(reference.id);
+        }
+    }
+
     /// Whether a maker has the same spec in the cluster as in the input. The cluster's copy may have extra fields, because the
     /// API server adds defaults.
     pub(super) fn has_same_spec(&self, stored: &Value, reference: &ObjectRef) -> bool {
@@ -110,6 +121,18 @@ pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
         makers.into_iter().map(|maker| (maker.secret, maker.keys)).collect::<Vec<_>>()
     };
     !fingerprints(manifest).is_subset(&fingerprints(stored)) || keys(manifest) != keys(stored)
+}
+
+/// Whether an ExternalSecret takes a `Password` generator, and rewrites its Secret periodically.
+fn regenerates_password(object: &Value) -> bool {
+    let is_generator = |source| word_at(source, "/sourceRef/generatorRef/kind") == Some("Password");
+    let is_immutable = value_at(object, "/spec/target/immutable") == Some(&Value::Bool(true));
+    if is_immutable || !items_at(object, "/spec/dataFrom").any(is_generator) {
+        return false;
+    }
+
+    let facts = ExternalSecretFacts::of_object(object);
+    facts.refresh_policy.as_deref() != Some("OnChange") && facts.single_sync_setting().is_none()
 }
 
 /// The keys of a Secret's manifest that have no value. An encrypted manifest has none: its text is what SOPS wrote, and not

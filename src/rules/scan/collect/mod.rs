@@ -108,6 +108,7 @@ impl Facts {
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
         self.tenants.add(object, reference, &self.makers);
         self.definitions.add_template(object, reference, &self.makers);
+        self.definitions.add_generator(object, reference);
         if !self.settings.is_cluster {
             self.definitions.add(object, reference, &self.makers, replaced.first());
             let sure = mentions.references.iter().filter(|it| it.confidence <= Confidence::MaybeUnused);

@@ -17,6 +17,7 @@ use crate::rules::scan::pointer::value_at;
 use crate::rules::scan::references::{Confidence, Mentions};
 use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Identity, ObjectRef, SecretName, Use, User};
+use crate::rules::secret_contract::protection::Protection;
 
 #[derive(Debug, Default)]
 pub(crate) struct Users {
@@ -30,6 +31,8 @@ pub(crate) struct Users {
     pub unnamed_references: BTreeSet<SecretName>,
     /// The details of the pod templates that have any.
     pub pods: BTreeMap<Identity, PodDetails>,
+    /// What protects the rollout of each workload. Only `--contracts` collects it.
+    pub protections: BTreeMap<Identity, Protection>,
     pub pod_templates: usize,
     owners: Owners,
 }
@@ -144,6 +147,7 @@ impl Facts {
         let known = User::with_injection(object, reference, inject);
         let is_known = known.is_some();
         let mut user = known.unwrap_or_else(|| User::without_uses(object, reference));
+
         if !is_known && source == Source::Input && has_row(reference.group(), &reference.kind) {
             // Do not count an object as a user of the Secret that it creates. For example, a Certificate's `secretName`
             // names the Secret to write, not a Secret to read.
@@ -162,6 +166,7 @@ impl Facts {
             }
             return Collected::default();
         }
+
         self.users.pod_templates += usize::from(user.workload.is_some());
         if !self.admit(object, &mut user, source) {
             return Collected { is_relevant: true, ..Collected::default() };
@@ -169,11 +174,16 @@ impl Facts {
         if source == Source::Cluster {
             self.users.only_in_cluster.insert(identity.clone());
         }
+
         let invalid = invalid::extract(object, &mut user.uses);
         match PodDetails::of_user(object, &user) {
             Some(details) => self.users.pods.insert(identity.clone(), details),
             None => self.users.pods.remove(&identity),
         };
+        if self.settings.contracts_at.is_some() && user.workload.is_some() {
+            self.users.protections.insert(identity.clone(), Protection::of_object(object));
+        }
+
         // Pod templates are large, and only `--contracts` needs them later.
         let workload =
             if self.settings.contracts_at.is_some() { user.workload.clone() } else { user.workload.take() };

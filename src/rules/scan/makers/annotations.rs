@@ -1,8 +1,11 @@
 //! Recognizes annotations that ask an operator to create a Secret, copy it, or add keys to it.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::{Maker, Reach, Role, named};
+use crate::rules::scan::pointer::value_at;
 use crate::rules::scan::word;
 
 /// The keys that the Secret of an issued certificate always has.
@@ -20,6 +23,9 @@ const ISSUERS: [&str; 2] = ["cert-manager.io/issuer", "cert-manager.io/cluster-i
 
 /// A boolean annotation that asks cert-manager for a certificate from its default issuer.
 const DEFAULT_ISSUER: &str = "kubernetes.io/tls-acme";
+
+/// An annotation with the comma-separated names of the listeners for which cert-manager issues no certificate.
+const IGNORED_LISTENERS: &str = "cert-manager.io/ignore-tls-listeners";
 
 /// Annotations that ask Reflector, kubernetes-replicator or kubed to copy a Secret to other namespaces.
 const COPIED: [&str; 4] = [
@@ -46,6 +52,12 @@ pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
     };
     ISSUERS.iter().any(|name| annotations.get(name).is_some())
         || annotations.get(DEFAULT_ISSUER).is_some_and(|value| !is_false(value))
+}
+
+/// The names of the listeners of a Gateway or a ListenerSet that cert-manager is told to skip.
+pub(super) fn ignored_listeners(object: &Value) -> BTreeSet<&str> {
+    let names = word(value_at(object, "/metadata/annotations"), IGNORED_LISTENERS);
+    names.into_iter().flat_map(|names| names.split(',')).map(str::trim).collect()
 }
 
 /// The Secrets that `annotations` ask an operator to create. `tls` is the TLS section that belongs to these annotations,

@@ -232,10 +232,14 @@ pub(in crate::rules::scan) fn has_issuer(object: &Value) -> bool {
 }
 
 /// The Secrets that cert-manager creates for an Ingress, Gateway or ListenerSet with an issuer. cert-manager skips TLS blocks
-/// without hosts and listeners without a host name.
+/// without hosts, listeners without a host name, and the listeners that an annotation excludes.
 pub(in crate::rules::scan) fn of_certificates(object: &Value) -> Vec<Maker> {
     let blocks = items_at(object, "/spec/tls").filter(|block| items_at(block, "/hosts").next().is_some());
-    let listeners = items_at(object, "/spec/listeners").filter(|it| word_at(it, "/hostname").is_some());
+    let ignored = annotations::ignored_listeners(object);
+    let listeners = items_at(object, "/spec/listeners")
+        .filter(|it| word_at(it, "/hostname").is_some())
+        .filter(|it| word_at(it, "/name").is_none_or(|name| !ignored.contains(name)));
+
     let own = word_at(object, "/metadata/namespace");
     let secrets = blocks.filter_map(of_tls_block).chain(listeners.flat_map(of_listener));
     let local = secrets.filter(|(namespace, _)| namespace.is_none() || *namespace == own);

@@ -106,6 +106,31 @@ fn operators_make_the_secrets_that_their_specs_ask_for() {
 }
 
 #[test]
+fn cert_manager_skips_the_listeners_that_it_is_told_to_ignore() {
+    let listener = |name: &str, secret: &str| json!({"name": name, "hostname": "a.example.com", "tls": {"certificateRefs": [{"name": secret}]}});
+    let listeners = [listener("own", "own"), listener("public", "shared"), listener("second", "shared")];
+    for (ignored, expected) in [
+        ("", ["?", "?"]),
+        ("own", ["-", "?"]),
+        ("owner,pub", ["?", "?"]),
+        ("public,own", ["-", "?"]),
+        ("public, second", ["?", "-"]),
+    ] {
+        let annotations =
+            json!({"cert-manager.io/issuer": "acme", "cert-manager.io/ignore-tls-listeners": ignored});
+        let fields = json!({"metadata": {"annotations": annotations}, "spec": {"listeners": listeners}});
+        for kind in ["Gateway", "ListenerSet"] {
+            let objects = [object("gateway.networking.k8s.io/v1", kind, fields.clone())];
+            assert_eq!(
+                ["own", "shared"].map(|name| keys(&objects, "shop", name)),
+                expected,
+                "{kind} {ignored}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_tenant_of_an_existing_database_makes_its_secret_whatever_the_instance() {
     let spec = json!({"spec": {"databaseRef": {"name": "legacy"}}});
     let tenant = [object("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLTenant", spec)];

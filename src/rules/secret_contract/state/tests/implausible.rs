@@ -153,6 +153,23 @@ fn only_a_tls_secret_must_have_plain_pem_and_its_leaf_first() {
 }
 
 #[test]
+fn an_rsa_key_without_line_breaks_is_not_taken_for_another_key() {
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_RSA_SHA256).unwrap();
+    let certificate = rcgen::CertificateParams::default().self_signed(&key).unwrap().pem();
+    for separator in [" ", ""] {
+        let one_line = key.serialize_pem().replace('\n', separator);
+        assert_reports(&of_pair(TLS, &certificate, &one_line), &[], &[("tls.key", OneLinePem)], separator);
+        assert_reports(&of_pair("Opaque", &certificate, &one_line), &[], &[], separator);
+    }
+    assert_reports(
+        &of_pair(TLS, &certificate, Pair::new().key),
+        &[("tls.key", Mismatched)],
+        &[],
+        "other key",
+    );
+}
+
+#[test]
 fn an_opaque_secret_has_a_pair_only_if_the_contract_covers_both_keys() {
     let Pair { certificate, .. } = &Pair::new();
     let foreign = Pair::new().key;
@@ -185,6 +202,12 @@ fn the_error_of_a_go_template_is_a_violation() {
         "\"db:%!d(string=80)\"",
         "db:%!s(MISSING)",
         "db%!(EXTRA int=1)",
+        "postgres://app:x%!@(MISSING)db/app",
+        "postgres://app:x%!@(string=db)/app",
+        "postgres://app:<nil>@db/app",
+        "redis://:%3Cnil%3E@cache:6379",
+        "postgresql+psycopg_async://app:%3Cno+value%3E@db/app",
+        "postgres://app:%3Cno%20value%3E@db/app",
         r#"{"login": {"token": "<no value>"}}"#,
     ] {
         assert_reports(&of_value(json!({"name": "a"}), value), &[("a", TemplateError)], &[], value);
@@ -194,6 +217,12 @@ fn the_error_of_a_go_template_is_a_violation() {
         "x7%!s(kQ=1)",
         "x7%!(kQ)",
         "%!",
+        "x7%!@(kQ)",
+        "x7%!é",
+        "x7<nil>kQ",
+        "app:<nil>@db",
+        "postgres://app:x7%3Cnil%3EkQ@db/app",
+        "postgres://app:pw@db/app?application_name=%3Cno+value%3E",
         "no value",
         "host: db\nunused: <no value>\n",
         "host: db\nunused: %!s(<nil>)",
@@ -202,6 +231,39 @@ fn the_error_of_a_go_template_is_a_violation() {
     ] {
         assert_reports(&of_value(json!({"name": "a"}), value), &[], &[], value);
     }
+}
+
+#[test]
+fn the_error_of_a_template_in_a_pull_secret_counts_only_where_a_login_uses_it() {
+    const NIL: &str = "%!s(<nil>)";
+    let auth = STANDARD.encode("app:pw");
+    for (registry, login, is_usable) in [
+        ("example.com", json!({"username": "app", "password": "pw", "email": NIL, "auth": auth}), true),
+        ("example.com", json!({"username": "app", "password": "pw", "Email": "<no value>"}), true),
+        ("example.com", json!({"auth": auth, "serveraddress": NIL, "expires": 7}), true),
+        ("example.com", json!({"username": NIL, "auth": auth}), true),
+        ("example.com", json!({"username": NIL, "password": "pw"}), false),
+        ("example.com", json!({"username": "app", "Password": NIL, "auth": ""}), false),
+        ("example.com", json!({"password": NIL, "auth": STANDARD.encode(format!("app:{NIL}"))}), false),
+        ("example.com", json!({"auth": "<no value>"}), false),
+        ("example.com", json!({"auth": auth, "identitytoken": NIL}), false),
+        ("example.com", json!({"registrytoken": NIL}), false),
+        ("example.com", json!(NIL), false),
+        (NIL, json!({"auth": auth}), false),
+    ] {
+        let logins = json!({registry: login});
+        let config = json!({"auths": logins});
+        for (key, value) in
+            [(".dockerconfigjson", &config), ("config.json", &config), (".dockercfg", &logins)]
+        {
+            let violations: Problems<'_> = if is_usable { &[] } else { &[(key, TemplateError)] };
+            let value = value.to_string();
+            assert_reports(&of_value(json!({"name": key}), &value), violations, &[], &value);
+        }
+    }
+
+    let other = json!({"email": NIL}).to_string();
+    assert_reports(&of_value(json!({"name": "a"}), &other), &[("a", TemplateError)], &[], &other);
 }
 
 #[test]
