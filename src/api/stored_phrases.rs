@@ -33,6 +33,9 @@ pub(crate) const PASSWORD_WARNINGS: [&str; 7] = [
 /// link to this heading of the manual, so the heading must keep its name and its page.
 pub(crate) const DROP_PENDING: &str = "The data will be dropped; if the deletion was a mistake, follow \
     docs/postgresql-change.md#undo-a-deletion at once.";
+/// Is in the Ready message of a Database that a drop has marked. Controllers before 0.1.2 ignore the mark, so only this phrase
+/// shows that the data is closed. The manual's drop with `kubectl` looks for it too.
+pub(crate) const DROP_UNFINISHED: &str = "No tenant can bind the database, because its drop is unfinished.";
 /// Follows the Tenant's name in the message of a Released Database that has never been ready.
 pub(crate) const NEVER_READY: &str =
     "was deleted before its database was ready, so it cannot be handed back.";
@@ -83,6 +86,7 @@ mod tests {
             "The data will be dropped; if the deletion was a mistake, follow \
              docs/postgresql-change.md#undo-a-deletion at once."
         );
+        assert_eq!(DROP_UNFINISHED, "No tenant can bind the database, because its drop is unfinished.");
         assert_eq!(NEVER_READY, "was deleted before its database was ready, so it cannot be handed back.");
         assert_eq!(LAST_SEEN, "When last seen,");
         assert_eq!(OTHER_ROLES, "At the last check, other roles could connect:");

@@ -8,6 +8,7 @@ use super::tenant::delivered_name;
 use super::{invalid, stored};
 use crate::api::names::{DELIVERY_SUFFIX, TENANT_DATABASE_PREFIX};
 use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::api::postgresql_database::effective::EffectiveDatabase;
 use crate::api::postgresql_instance::effective::EffectiveInstance;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
@@ -218,6 +219,7 @@ fn database_ref(
         let is_own = !bound_to.is_empty() && bound_to == stored::uid(object);
         let is_available = bound_to.is_empty()
             && stored::phase(database) == DatabasePhase::Available.as_str()
+            && !is_marked_for_drop(database)
             && !stored::is_deleting(database);
         is_own || is_available
     });

@@ -225,6 +225,8 @@ fn a_database_that_cannot_be_bound_has_one_warning_whatever_the_reason() {
     assert_eq!(missing, text(&[database("legacy", "a", "a")]));
     assert_eq!(missing, text(&[bound_to(available.clone(), "other")]));
     assert_eq!(missing, text(&[with(available.clone(), json!({"status": {"phase": "Released"}}))]));
+    let mark = json!({crate::api::names::DROP_REQUESTED_ANNOTATION: ""});
+    assert_eq!(missing, text(&[with(available.clone(), json!({"metadata": {"annotations": mark}}))]));
     let long = with(available, json!({"spec": {"instanceRef": {"name": "i".repeat(240)}}}));
     assert_eq!(
         found(TENANT, &existing("shop", "legacy"), None, &[long]),

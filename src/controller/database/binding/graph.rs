@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::claims::Lease;
 use super::index::{Index, Link};
+use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::controller::ObjectName;
 use crate::controller::database::objects::{
     Database, Instance, Metadata, ObjectKey, Resource, Target, Tenant,
@@ -88,6 +89,28 @@ impl Object {
     }
 }
 
+/// One version of an object, with the part of it that the released type [`Database`] has no field for.
+pub(crate) struct Version {
+    pub(crate) object: Object,
+    pub(crate) is_marked_for_drop: bool,
+}
+
+impl Version {
+    /// Parses a stored object; `None` if its metadata is incomplete.
+    pub(crate) fn of_stored(resource: Resource, stored: &Value, installation: &Installation) -> Option<Self> {
+        Some(Self {
+            object: Object::of_stored(resource, stored, installation)?,
+            is_marked_for_drop: resource == Resource::Database && is_marked_for_drop(stored),
+        })
+    }
+}
+
+impl From<Object> for Version {
+    fn from(object: Object) -> Self {
+        Self { object, is_marked_for_drop: false }
+    }
+}
+
 impl Database {
     /// Whether this Database is on `instance` and uses the same database name or the same role name.
     fn shares_names(&self, instance: &str, database: &str, login_role: &str) -> bool {
@@ -103,6 +126,9 @@ const GONE: usize = 256;
 pub struct Graph {
     objects: BTreeMap<ObjectKey, Object>,
     index: Index,
+    /// The Databases whose cached version is marked for a drop. A binding's precondition is that version, so the mark must
+    /// change only together with it.
+    marked_for_drop: BTreeSet<ObjectKey>,
     /// The UIDs of recently deleted objects, so that a late response does not bring one back.
     gone: VecDeque<String>,
 }
@@ -115,10 +141,17 @@ impl Graph {
     }
 
     /// Caches `object`, unless this or a newer version is already known. Returns the related objects to enqueue.
-    pub fn put(&mut self, mut object: Object) -> BTreeSet<ObjectKey> {
+    pub fn put(&mut self, object: Object) -> BTreeSet<ObjectKey> {
+        self.put_version(object.into())
+    }
+
+    /// Like [`Self::put`], for an object that may be marked for a drop.
+    pub(crate) fn put_version(&mut self, version: Version) -> BTreeSet<ObjectKey> {
+        let Version { mut object, is_marked_for_drop } = version;
         if !self.is_unseen(object.metadata()) {
             return BTreeSet::new();
         }
+
         let key = object.metadata().key();
         let before = self.objects.get(&key);
         if let Some(before) = before {
@@ -138,7 +171,13 @@ impl Graph {
                 .flat_map(|version| self.affected_objects(version))
                 .collect(),
         };
+
         self.index.replace(&key, before, Some(&object));
+        if is_marked_for_drop {
+            self.marked_for_drop.insert(key.clone());
+        } else {
+            self.marked_for_drop.remove(&key);
+        }
         self.objects.insert(key, object);
         concerned
     }
@@ -151,8 +190,11 @@ impl Graph {
         if self.objects.get(key).is_none_or(|known| known.metadata().uid != uid) {
             return BTreeSet::new();
         }
+
         let removed = self.objects.remove(key);
         self.index.replace(key, removed.as_ref(), None);
+        self.marked_for_drop.remove(key);
+
         match removed {
             Some(Object::Lease(lease)) => {
                 // Deleting a Lease frees a database or role name that any object may be waiting for, so enqueue all objects.
@@ -263,6 +305,11 @@ impl Graph {
             Some(Object::Database(database)) => Some(database),
             _ => None,
         }
+    }
+
+    /// Whether the cached version of the Database is marked for a drop, so that no Tenant may bind it.
+    pub(super) fn is_marked_for_drop(&self, database: &Database) -> bool {
+        self.marked_for_drop.contains(&database.metadata.key())
     }
 
     pub(super) fn lease(&self, name: &str) -> Option<&Lease> {

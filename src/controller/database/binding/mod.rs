@@ -65,6 +65,7 @@ mod texts;
 pub use claims::Lease;
 pub use context::Context;
 pub(crate) use evidence::{LoginResult, ReadyEvidence};
+pub(crate) use graph::Version;
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
 pub(crate) use guests::Sharing;

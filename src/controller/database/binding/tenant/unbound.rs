@@ -189,12 +189,14 @@ fn report_already_assigned(planner: &Planner<'_>, database: &Database, name: &st
     planner.report_pending(reason, message)
 }
 
-/// Whether an unbound Database looks free to bind: its phase is Available, no Tenant's status refers to it, and its Instance
-/// is usable. A status can be stale or forged, so the caller must also check that the database was verified on the server.
+/// Whether an unbound Database looks free to bind: its phase is Available, no Tenant's status refers to it, no drop has marked
+/// it, and its Instance is usable. A status can be stale or forged, so the caller must also check that the database was
+/// verified on the server.
 fn reports_available(planner: &Planner<'_>, database: &Database, instance: &Instance) -> bool {
     let Database { metadata, status, .. } = database;
     planner.graph.referrers(database).next().is_none()
         && !metadata.is_deleting
+        && !planner.graph.is_marked_for_drop(database)
         && database.fault.is_none()
         && status.release.is_none()
         && database.recorded_tenant().is_none()

@@ -24,6 +24,7 @@ mod simulation;
 mod tenant_writes;
 mod tenants;
 mod undisturbed;
+mod unfinished_drop;
 mod users;
 #[cfg(feature = "controller")]
 mod warnings;

@@ -185,7 +185,7 @@ fn other(name: &str, on_server: &str) -> Database {
     Database { metadata: metadata(Resource::Database, name, "d5"), database, login_role, ..legacy() }
 }
 
-fn put_claims(graph: &mut Graph, claims: Claims, own: Option<&Database>) {
+pub(super) fn put_claims(graph: &mut Graph, claims: Claims, own: Option<&Database>) {
     for (kind, state) in [ClaimKind::Database, ClaimKind::Role].into_iter().zip(claims) {
         let holder = match &state {
             ClaimState::Free => continue,

@@ -1,0 +1,95 @@
+//! The planners' steps for a Database that a drop has marked.
+
+use super::build::*;
+use super::world::{database_step, held, put_claims};
+use crate::api::conditions::ConditionStatus;
+use crate::api::stored_phrases::{DROP_UNFINISHED, unbindable_for_now};
+use crate::controller::database::binding::{
+    self, Context, Crds, Graph, Object, Observation, ReadyEvidence, Step, Version, texts,
+};
+use crate::controller::database::objects::Database;
+
+fn version(database: &Database, resource_version: &str, is_marked_for_drop: bool) -> Version {
+    let mut database = database.clone();
+    database.metadata.resource_version = resource_version.into();
+    Version { object: Object::Database(database.into()), is_marked_for_drop }
+}
+
+fn graph(database: &Database, is_marked: bool) -> Graph {
+    let mut graph = Graph::default();
+    graph.put(Object::Instance(instance().into()));
+    graph.put_version(version(database, "7", is_marked));
+    put_claims(&mut graph, held(), Some(database));
+    graph
+}
+
+fn context(observation: Observation) -> Context {
+    Context { observation, crds: Crds::Installed, ..Context::default() }
+}
+
+/// The step of a Tenant that is about to bind the Database `legacy`.
+fn rival_step(graph: &Graph) -> Step {
+    let rival = tenant_for_legacy().binding();
+    binding::tenant::plan(&rival, graph, &context(verified()), &ReadyEvidence::default(), now())
+}
+
+#[test]
+fn no_tenant_binds_a_database_whose_cached_version_is_marked() {
+    let database = available();
+    let mut graph = graph(&database, false);
+    // An older version, or the same one again, must change neither the object nor its mark.
+    for (resource_version, is_marked, binds) in
+        [("6", true, true), ("9", true, false), ("8", false, false), ("9", false, false), ("10", false, true)]
+    {
+        graph.put_version(version(&database, resource_version, is_marked));
+        let step = shown(&rival_step(&graph));
+        assert_eq!(step.ends_with("BindDatabase"), binds, "{resource_version}: {step}");
+    }
+}
+
+#[test]
+fn a_tenant_cannot_tell_a_marked_database_from_a_missing_one() {
+    let [marked, missing] = [graph(&available(), true), Graph::default()].map(|graph| rival_step(&graph));
+    assert_eq!(shown(&marked), "BackToPending Pending/NotAvailable");
+    assert_eq!(message(&marked), message(&missing));
+}
+
+#[test]
+fn the_message_follows_the_mark_also_while_the_instance_is_not_ready() {
+    let mut unready = instance();
+    unready.metadata.resource_version = "8".into();
+    unready.status.conditions = vec![condition("ServerUnreachable", ConditionStatus::False)];
+    let notes = format!(" Note: kept. Note: {}", unbindable_for_now("main"));
+    let unfinished = texts::drop_unfinished();
+
+    for (stored, is_marked, expected) in [
+        (texts::AVAILABLE, true, Some(unfinished.as_str())),
+        (&unfinished, false, Some(texts::AVAILABLE)),
+        (&unfinished, true, None),
+    ] {
+        let mut database = available();
+        database.status.conditions[0].message = format!("{stored}{notes}");
+        let mut graph = graph(&database, is_marked);
+        graph.put(Object::Instance(unready.clone().into()));
+
+        let step = database_step(&database, &graph, &context(Observation::NotYet), now());
+
+        let written = step.as_write().map(|_| message(&step));
+        assert_eq!(written, expected.map(|start| format!("{start}{notes}")));
+    }
+}
+
+#[test]
+fn the_mark_changes_the_message_but_neither_the_phase_nor_the_reason() {
+    let down = Observation::Unreachable { message: "No answer.".into() };
+    let reopened = legacy().released("Retain", true).phase("Released", "Released");
+    for (database, observation) in [(available(), verified()), (legacy(), down), (reopened, verified())] {
+        let context = context(observation);
+        let [marked, plain] = [true, false]
+            .map(|is_marked| database_step(&database, &graph(&database, is_marked), &context, now()));
+
+        assert_eq!(shown(&marked), shown(&plain));
+        assert!(message(&marked).contains(&texts::drop_unfinished()), "{marked:?}");
+        assert!(!message(&plain).contains(DROP_UNFINISHED), "{plain:?}");
+    }
+}
