@@ -35,9 +35,9 @@ pub(super) enum AnyCommand {
     Public(Command),
     /// Drop the data of a Released or Available Database for good, and delete the object.
     ///
-    /// Checks that no Tenant wants the Database, and asks for confirmation. Then re-opens it, sets its reclaimPolicy to
-    /// Delete, deletes it, and waits for the drop. If the command stops halfway, run it again. You need the ClusterRole
-    /// covenant-resource-admin, or its permissions.
+    /// Checks that no Tenant wants the Database, and asks for confirmation. Then closes it to all Tenants, sets its
+    /// reclaimPolicy to Delete, deletes it, and waits for the drop. If the command stops halfway, run it again, or cancel the
+    /// drop with covenant reopen. You need the ClusterRole covenant-resource-admin, or its permissions.
     ///
     /// Example: covenant drop pgdb/NAME --dry-run
     // The help lists it after `hand-back`.
@@ -133,6 +133,8 @@ pub enum Command {
     ///
     /// Asks for confirmation, then waits until the Database is Available, or with --for until it is bound. You need the
     /// RBAC verb reopen, and with --for the permission to list the Tenants of all namespaces.
+    ///
+    /// This also cancels an unfinished covenant drop, and then sets the reclaimPolicy to Retain.
     ///
     /// Example: covenant reopen pgdb/NAME --for sales/orders
     #[command(after_long_help = REQUEST_EXIT_CODES)]

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use kube::Client;
 use serde_json::Value;
 
-use super::plan::drop::checks::{Surroundings, instance_of};
+use super::plan::drop::checks::Surroundings;
+use super::plan::drop::view::DatabaseView;
 use super::plan::objects::{Objects, Peer, Target, uid};
 use super::plan::waiting::require_alone;
 use crate::api::Kind;
@@ -39,6 +40,11 @@ pub(super) async fn get(client: &Client, target: &Target) -> Result<Option<Value
         Err(error) if error.code() == Some(404) && error.object.is_some() => Ok(None),
         read => read.map(Some).map_err(|error| error.failure),
     }
+}
+
+/// Like [`get`], for the Database of a drop.
+pub(super) async fn view(client: &Client, target: &Target) -> Result<Option<DatabaseView>, ReadFailure> {
+    Ok(get(client, target).await?.map(DatabaseView::of))
 }
 
 fn collection(target: &Target) -> String {
@@ -104,13 +110,14 @@ pub(super) async fn all_tenants(client: &Client, database: &Target) -> Result<Ve
 }
 
 /// Reads what the drop of `database` depends on.
-pub(super) async fn surroundings(client: &Client, database: &Value) -> Result<Surroundings, Failure> {
+pub(super) async fn surroundings(client: &Client, database: &DatabaseView) -> Result<Surroundings, Failure> {
     let kind = Kind::PostgreSQLTenant;
     let tenants = objects::list(client, &objects::collection(kind, None), &[]).await;
     let tenants = tenants.map_err(|failure| unreadable(kind, "list", None, failure))?;
-    let target = instance_of(database);
+
+    let target = &database.instance;
     let instance =
-        get(client, &target).await.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
+        get(client, target).await.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     Ok(Surroundings { tenants, instance })
 }
 

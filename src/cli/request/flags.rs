@@ -32,7 +32,7 @@ pub struct PasswordFlags {
 /// Flags of `covenant reopen`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ReopenFlags {
-    /// The Released Database.
+    /// The Released Database, or one whose drop is unfinished.
     #[arg(value_name = "pgdb/NAME", required = true)]
     pub(super) target: Option<String>,
 
@@ -70,6 +70,9 @@ pub struct HandBackFlags {
 
 /// Flags of `covenant drop`.
 #[derive(Clone, Debug, clap::Args)]
+#[command(mut_arg("timeout", |timeout| timeout.help(
+    "How long to wait until the data is dropped. If the Database is not deleted by then, the drop stays unfinished"
+)))]
 pub(crate) struct DropFlags {
     /// The Released or Available Database, by the name of the object.
     #[arg(value_name = "pgdb/NAME", required = true)]

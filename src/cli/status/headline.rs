@@ -3,6 +3,7 @@
 use super::advice::Problem;
 use super::alarm::Alarm;
 use super::report::Report;
+use super::unfinished_drop;
 use crate::api::Kind;
 use crate::api::conditions::{
     ConditionStatus, DatabaseCondition, DatabaseReason, PasswordChangeReason, RotationReason,
@@ -95,6 +96,7 @@ pub(super) fn word(report: &Report) -> &str {
     match worst {
         Some(problem) => &problem.reason,
         None if report.is_outdated => "Unknown",
+        None if report.is_ready() && report.caveat == Some(unfinished_drop::CAVEAT) => "DropUnfinished",
         None => report.reason.as_deref().unwrap_or("Unknown"),
     }
 }

@@ -24,6 +24,7 @@ pub(super) mod sync_guard;
 #[cfg(test)]
 mod tests;
 mod text;
+pub(super) mod unfinished_drop;
 mod wait;
 
 use std::time::Duration;

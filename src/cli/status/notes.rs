@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::revocation;
 use super::subject::Subject;
+use super::{revocation, unfinished_drop};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
@@ -112,6 +113,10 @@ fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&
         Kind::SecretContract | Kind::PostgreSQLInstance => return,
     };
     report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
+
+    if *kind == Kind::PostgreSQLDatabase {
+        unfinished_drop::add_to(report, object);
+    }
     if mistakes(*kind, object).iter().any(|mistake| mistake.is_request) {
         report.caveat = Some(IGNORED_REQUEST);
     }
@@ -178,6 +183,7 @@ fn how_to_drop(database: &Value) -> Option<String> {
         || status.hand_back_pending == Some(true)
         || status.was_released_unverified()
         || is_deleting(database)
+        || is_marked_for_drop(database)
     {
         return None;
     }

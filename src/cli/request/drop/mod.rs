@@ -4,33 +4,35 @@ mod pace;
 mod verdict;
 mod writes;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kube::Client;
-use serde_json::Value;
 
 use self::pace::Pace;
 use self::writes::Writer;
+use super::announce::Announcer;
 use super::api;
 use super::confirm::confirm;
 use super::flags::CommonFlags;
-use super::plan::drop::checks::{check_deletion, check_surroundings};
+use super::plan::drop::checks::{check_deletion, check_surroundings, is_being_released};
 use super::plan::drop::steps::Agreement;
+use super::plan::drop::view::DatabaseView;
 use super::plan::drop::{outcome, question};
-use super::plan::objects::{Objects, Target, uid};
-use super::wait::say;
+use super::plan::objects::Target;
+use super::wait::{PAUSE, say};
 use crate::cli::exit::{Code, Failure, tell};
-use crate::cli::json::is_deleting;
 use crate::cli::read_errors::unreadable;
 use crate::cli::server::{Server, failed_read};
 use crate::cli::status::controller::outage;
 use crate::rules::facts::ReadFailure;
 
 const DRY_RUN: &str = "This was a dry run. Nothing was changed.";
+/// How long the command waits for a release that is in progress. One takes about two seconds.
+const RELEASE_WAIT: Duration = Duration::from_secs(15);
 
 pub(super) fn run(server: &Server, target: &Target, flags: &CommonFlags) -> Result<Code, Failure> {
     let client = server.client();
-    let found = server.wait(api::get(client, target));
+    let found = server.wait(Box::pin(read_after_release(client, target, RELEASE_WAIT.min(flags.timeout))));
     let found = found.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     let events = server.wait(api::events(client, target));
     let events = events.map_err(|failure| unreadable_events(target, failure))?;
@@ -39,41 +41,71 @@ pub(super) fn run(server: &Server, target: &Target, flags: &CommonFlags) -> Resu
         let uid = outcome::latest_uid(&events).ok_or_else(|| api::missing(server, "drop", target))?;
         return server.wait(verdict::report(client, target, uid));
     };
-    let Some(agreement) = check_and_ask(server, target, &database, flags)? else {
-        if flags.dry_run {
-            say(&format!("{target}: its drop has begun, so this only waits for it."))?;
-            return say(DRY_RUN).map(|()| Code::Good);
-        }
-        return server.wait(Box::pin(complete(client, target, &database, None, flags.timeout)));
-    };
+
+    let agreement = check_and_ask(server, target, &database, flags)?;
     if flags.dry_run {
+        if agreement.is_none() {
+            say(&format!("{target}: its drop has begun, so this only waits for it."))?;
+        }
         return say(DRY_RUN).map(|()| Code::Good);
     }
-    server.wait(Box::pin(complete(client, target, &database, Some(&agreement), flags.timeout)))
+    server.wait(Box::pin(complete(client, target, &database, agreement.as_ref(), flags.timeout)))
+}
+
+/// Reads the Database. If its Tenant has just been deleted, first gives the controller up to `limit` to release it.
+async fn read_after_release(
+    client: &Client,
+    target: &Target,
+    limit: Duration,
+) -> Result<Option<DatabaseView>, ReadFailure> {
+    let deadline = Instant::now() + limit;
+    let mut announcer = Announcer::default();
+    loop {
+        let Some(database) = api::view(client, target).await? else { return Ok(None) };
+        let Some(holder) = &database.holder else { return Ok(Some(database)) };
+
+        // If the Tenant cannot be read, the checks decide at once.
+        let tenant = api::get(client, &holder.target).await;
+        let is_releasing = tenant.is_ok_and(|tenant| is_being_released(&database, tenant.as_ref()));
+        if !is_releasing || Instant::now() >= deadline {
+            return Ok(Some(database));
+        }
+
+        announcer.announce(target, &format!("the controller to release it from {}", holder.target));
+        tokio::time::sleep(PAUSE).await;
+    }
 }
 
 /// Makes all checks, and gets the user's consent. Returns `None` if the drop has begun already. Changes nothing.
 fn check_and_ask(
     server: &Server,
     target: &Target,
-    database: &Value,
+    database: &DatabaseView,
     flags: &CommonFlags,
 ) -> Result<Option<Agreement>, Failure> {
     let refusal = |why: String| api::refusal(target, &why);
     let surroundings = server.wait(api::surroundings(server.client(), database));
     let surroundings =
         surroundings.map_err(|why| Failure::unusable(format!("{target} was not changed: {why}")))?;
-    if is_deleting(database) {
+
+    if database.is_deleting {
         return check_deletion(database, &surroundings.tenants).map(|()| None).map_err(refusal);
     }
+
     let agreement = Agreement::of(database).map_err(refusal)?;
     check_surroundings(database, &surroundings).map_err(refusal)?;
     if let Some(outage) = outage(server) {
         return Err(refusal(outage));
     }
-    let objects = Objects::new(target.kind, database.clone());
-    let rehearsal = server.wait(writes::rehearse(server.client(), &objects));
-    rehearsal.map_err(|error| api::rejection(target, None, &error))?;
+
+    let rehearsal = server.wait(writes::rehearse(server.client(), database));
+    let rehearsed = rehearsal.map_err(|error| api::rejection(target, None, &error))?;
+    if !rehearsed.is_marked() {
+        let why = "the cluster would not store the annotation drop-requested, which keeps Tenants from the data. Check \
+            its mutating admission policies";
+        return Err(refusal(why.to_owned()));
+    }
+
     let effect = format!("{target}: {}", question::effect(database, &surroundings));
     if flags.dry_run {
         say(&effect)?;
@@ -88,15 +120,15 @@ fn check_and_ask(
 async fn complete(
     client: &Client,
     target: &Target,
-    database: &Value,
+    database: &DatabaseView,
     agreement: Option<&Agreement>,
     timeout: Duration,
 ) -> Result<Code, Failure> {
     let mut pace = Pace::new(target, timeout)?;
     if let Some(agreement) = agreement {
-        Writer::new(client, target, uid(database)).delete(agreement, &mut pace).await?;
+        Writer::new(client, target, database).delete(agreement, &mut pace).await?;
     }
-    verdict::follow(client, target, uid(database), &mut pace).await
+    verdict::follow(client, target, &database.uid, &mut pace).await
 }
 
 fn unreadable_events(target: &Target, failure: ReadFailure) -> Failure {

@@ -46,7 +46,7 @@ async fn until_finished(
     pace: &mut Pace<'_>,
 ) -> Result<(), String> {
     loop {
-        let progress = match pace.interruptible(api::get(client, target)).await? {
+        let progress = match pace.interruptible(api::view(client, target)).await? {
             Ok(found) => found.and_then(|database| deletion_progress(uid, &database)),
             Err(failure) => Some(Progress::Pending(format!("the API server: {failure}"))),
         };

@@ -1,7 +1,8 @@
 //! The three writes of a drop, and the way back if the last one is not made.
 //!
 //! Each write has a precondition on the version that was checked. A Tenant binds a Database by writing to it, so none can
-//! have bound the version that is deleted.
+//! have bound the version that is deleted. The first write marks the Database, so that no Tenant gets the data if the command
+//! stops. Older controllers ignore that mark, so the writes do not rely on it.
 
 use std::time::Duration;
 
@@ -9,17 +10,18 @@ use kube::Client;
 use serde_json::{Value, json};
 
 use super::pace::Pace;
+use crate::api::names::DROP_REQUESTED_ANNOTATION;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::cli::exit::{Failure, tell};
-use crate::cli::json::{is_deleting, text_at};
 use crate::cli::request::api;
 use crate::cli::request::plan::drop::checks::check_surroundings;
 use crate::cli::request::plan::drop::outcome;
-use crate::cli::request::plan::drop::steps::{Agreement, Step, policy_to_replace};
-use crate::cli::request::plan::objects::{Objects, Target, uid};
-use crate::cli::request::plan::reopen;
+use crate::cli::request::plan::drop::steps::{Agreement, Stage, Step};
+use crate::cli::request::plan::drop::view::DatabaseView;
+use crate::cli::request::plan::objects::Target;
 use crate::cli::request::plan::request::Progress;
 use crate::cluster::request::{FailureClass, RequestError};
+use crate::process::clock::now;
 use crate::rules::facts::ReadFailure;
 
 /// How many writes may meet a newer version. The controller's own status writes cause a few such conflicts.
@@ -30,12 +32,21 @@ const RESTORE_PAUSE: Duration = Duration::from_secs(1);
 /// How long the command still tries to put the former policy back after a second Ctrl-C.
 const LAST_RESTORE_WAIT: Duration = Duration::from_secs(5);
 
-fn policy_patch(policy: &str) -> Value {
-    json!({"spec": {"reclaimPolicy": policy}})
+/// The result of a write that has not failed.
+enum Written<T> {
+    /// With the API server's answer.
+    Accepted(T),
+    /// The write met a newer version, so the Database has to be read again.
+    Conflict,
 }
 
-fn version(database: &Value) -> &str {
-    text_at(database, "/metadata/resourceVersion")
+/// Closes the Database to all Tenants, and re-opens it if it is Released. One write does both, so no stop comes between them.
+fn mark_patch() -> Value {
+    json!({"metadata": {"annotations": {DROP_REQUESTED_ANNOTATION: now().to_string()}}, "spec": {"tenantRef": null}})
+}
+
+fn delete_policy_patch() -> Value {
+    json!({"spec": {"reclaimPolicy": ReclaimPolicy::Delete.as_str()}})
 }
 
 /// Whether the API server may have carried the request out, or may still do so.
@@ -43,15 +54,14 @@ fn is_unanswered(error: &RequestError) -> bool {
     matches!(error.class(), FailureClass::Server | FailureClass::Transport)
 }
 
-/// Checks with dry runs that the cluster would accept the first patch and the deletion.
-pub(super) async fn rehearse(client: &Client, objects: &Objects) -> Result<(), RequestError> {
-    let patch = if objects.object.pointer("/spec/tenantRef").is_some() {
-        reopen::patch()
-    } else {
-        policy_patch(ReclaimPolicy::Delete.as_str())
-    };
-    api::patch(client, objects, patch, true).await?;
-    api::rehearse_delete(client, objects).await
+/// Checks with dry runs that the cluster would accept the writes. Returns the Database as the first one would store it.
+pub(super) async fn rehearse(client: &Client, database: &DatabaseView) -> Result<DatabaseView, RequestError> {
+    let marked = api::patch(client, &database.objects, mark_patch(), true).await?;
+    if !database.is_policy_frozen() {
+        api::patch(client, &database.objects, delete_policy_patch(), true).await?;
+    }
+    api::rehearse_delete(client, &database.objects).await?;
+    Ok(DatabaseView::of(marked))
 }
 
 /// Makes the writes, and remembers what has to be undone or reported if the command stops.
@@ -59,6 +69,8 @@ pub(super) struct Writer<'a> {
     client: &'a Client,
     target: &'a Target,
     uid: &'a str,
+    /// Whether the command has set or seen the mark.
+    was_marked: bool,
     /// The policy to put back, once the command may have replaced it.
     former_policy: Option<String>,
     /// The version on which a write without an answer depends. That write can land for as long as the version is current.
@@ -68,11 +80,12 @@ pub(super) struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    pub(super) const fn new(client: &'a Client, target: &'a Target, uid: &'a str) -> Self {
+    pub(super) fn new(client: &'a Client, target: &'a Target, agreed: &'a DatabaseView) -> Self {
         Self {
             client,
             target,
-            uid,
+            uid: &agreed.uid,
+            was_marked: agreed.is_marked(),
             former_policy: None,
             unanswered: None,
             may_have_deleted: false,
@@ -101,89 +114,103 @@ impl<'a> Writer<'a> {
         Err(self.failure("interrupted again", &self.unknown_state()))
     }
 
+    fn stage(&self) -> Stage {
+        if self.former_policy.is_some() {
+            Stage::PolicySet
+        } else if self.was_marked {
+            Stage::Marked
+        } else {
+            Stage::Agreed
+        }
+    }
+
     /// Makes the writes that are missing. Fails with the reason to stop.
     async fn advance(&mut self, agreement: &Agreement, pace: &mut Pace<'_>) -> Result<(), String> {
-        let mut has_reopened = false;
         loop {
-            let is_policy_set = self.former_policy.is_some();
-            let database = match pace.interruptible(api::get(self.client, self.target)).await? {
+            let stage = self.stage();
+            let database = match pace.interruptible(api::view(self.client, self.target)).await? {
                 Ok(found) => found.ok_or("someone else has deleted it in the meantime")?,
-                Err(failure) if is_policy_set => return Err(format!("it cannot be read: {failure}")),
+                Err(failure) if stage == Stage::PolicySet => {
+                    return Err(format!("it cannot be read: {failure}"));
+                }
                 Err(failure) => {
                     pace.wait(Progress::Pending(format!("the API server: {failure}"))).await?;
                     continue;
                 }
             };
-            let step = agreement.next_step(&database, is_policy_set)?;
+            self.was_marked |= database.is_marked();
+
+            let step = agreement.next_step(&database, stage)?;
             if let Step::Wait(progress) = step {
                 pace.wait(progress).await?;
                 continue;
             }
-            // A Tenant may have appeared while the user read the question, or since the last write.
+
+            // A Tenant may have appeared, or the Instance may have failed, since the last check.
             let surroundings = pace.interruptible(api::surroundings(self.client, &database)).await?;
             check_surroundings(&database, &surroundings.map_err(|failure| failure.to_string())?)?;
             pace.check_interrupt().await?;
-            let objects = Objects::new(self.target.kind, database);
-            if step == Step::Delete {
-                if self.set_policy_and_delete(objects, pace).await? {
-                    return Ok(());
-                }
-            } else if has_reopened {
-                return Err(
-                    "something has put spec.tenantRef back. If Git manages the Database, pause its sync"
-                        .to_owned(),
-                );
-            } else {
-                let result = api::patch(self.client, &objects, reopen::patch(), false).await;
-                has_reopened = self.accepted("re-opening it", &objects, result)?.is_some();
+
+            if step == Step::Mark {
+                let result = api::patch(self.client, &database.objects, mark_patch(), false).await;
+                let written = self.classify("marking it for the drop", &database, result)?;
+                self.was_marked = matches!(written, Written::Accepted(_));
+            } else if let Written::Accepted(()) = self.set_policy_and_delete(database, pace).await? {
+                return Ok(());
             }
         }
     }
 
-    /// Returns false after a conflict. No other request comes between the two writes, to keep that time short.
-    async fn set_policy_and_delete(&mut self, mut objects: Objects, pace: &Pace<'_>) -> Result<bool, String> {
-        if let Some(former) = policy_to_replace(&objects.object) {
-            let patch = policy_patch(ReclaimPolicy::Delete.as_str());
+    /// No other request comes between the two writes, to keep that time short.
+    async fn set_policy_and_delete(
+        &mut self,
+        mut database: DatabaseView,
+        pace: &Pace<'_>,
+    ) -> Result<Written<()>, String> {
+        if let Some(former) = database.policy_to_replace() {
             // Remember the policy first, because a second Ctrl-C can cancel the request after it has landed.
             let remembered = self.former_policy.replace(former.to_owned());
-            let result = api::patch(self.client, &objects, patch, false).await;
+            let result = api::patch(self.client, &database.objects, delete_policy_patch(), false).await;
             if result.as_ref().is_err_and(|error| !is_unanswered(error)) {
                 self.former_policy = remembered;
             }
-            let Some(stored) = self.accepted("setting the policy Delete", &objects, result)? else {
-                return Ok(false);
+
+            database = match self.classify("setting the policy Delete", &database, result)? {
+                Written::Accepted(stored) => DatabaseView::of(stored),
+                Written::Conflict => return Ok(Written::Conflict),
             };
-            if policy_to_replace(&stored).is_some() {
+            if database.policy_to_replace().is_some() {
                 return Err(
                     "the cluster did not store the policy Delete. Check its mutating admission policies"
                         .to_owned(),
                 );
             }
-            objects.object = stored;
             pace.check_interrupt().await?;
         }
-        let result = api::delete(self.client, &objects).await;
+
+        let result = api::delete(self.client, &database.objects).await;
         self.may_have_deleted = result.as_ref().is_err_and(is_unanswered);
-        Ok(self.accepted("deleting it", &objects, result)?.is_some())
+        self.classify("deleting it", &database, result)
     }
 
-    /// Returns the answer to the write `what`, or `None` if the Database has to be read again.
-    fn accepted<T>(
+    /// Fails with the reason to stop, unless the write `what` was accepted or may be tried again.
+    fn classify<T>(
         &mut self,
         what: &str,
-        objects: &Objects,
+        database: &DatabaseView,
         result: Result<T, RequestError>,
-    ) -> Result<Option<T>, String> {
+    ) -> Result<Written<T>, String> {
         let error = match result {
-            Ok(answer) => return Ok(Some(answer)),
+            Ok(answer) => return Ok(Written::Accepted(answer)),
             Err(error) => error,
         };
+
         if error.class() == FailureClass::Conflict && self.conflicts < MAX_CONFLICTS {
             self.conflicts += 1;
-            return Ok(None);
+            return Ok(Written::Conflict);
         }
         if is_unanswered(&error) {
-            self.unanswered = Some(version(&objects.object).to_owned());
+            self.unanswered = Some(database.version.clone());
         }
         Err(format!("{what} failed: {error}"))
     }
@@ -191,21 +218,24 @@ impl<'a> Writer<'a> {
     /// Puts the policy back, and fails with the Database's state. Succeeds if only the answer to the deletion was lost.
     async fn give_up(&self, cause: &str) -> Result<(), Failure> {
         let restored = self.restore_policy().await;
-        let read = api::get(self.client, self.target).await;
-        let read = read.map(|found| found.filter(|database| uid(database) == self.uid));
-        let is_deleted = read.as_ref().is_ok_and(|found| found.as_ref().is_none_or(is_deleting));
+
+        let read = api::view(self.client, self.target).await;
+        let read = read.map(|found| found.filter(|database| database.uid == self.uid));
+        let is_deleted =
+            read.as_ref().is_ok_and(|found| found.as_ref().is_none_or(|database| database.is_deleting));
         if is_deleted && self.may_have_deleted {
             return Ok(());
         }
+
         if let Err(error) = restored {
             tell(format!("warning: the former policy of {} could not be put back: {error}", self.target));
         }
         Err(self.failure(cause, &self.describe(read)))
     }
 
-    fn describe(&self, read: Result<Option<Value>, ReadFailure>) -> String {
+    fn describe(&self, read: Result<Option<DatabaseView>, ReadFailure>) -> String {
         match read {
-            Ok(Some(database)) if self.unanswered.as_deref() == Some(version(&database)) => format!(
+            Ok(Some(database)) if self.unanswered.as_deref() == Some(database.version.as_str()) => format!(
                 "The cluster may still carry that request out, so check the Database again later. As of now: {}",
                 outcome::state(&database)
             ),

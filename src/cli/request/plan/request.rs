@@ -31,6 +31,11 @@ pub(crate) trait Plan {
 
     /// Returns how far the request is. Call it with every version that is read or written, in order.
     fn observe(&mut self, objects: &Objects) -> Progress;
+
+    /// What the user must learn about the last observed version, even if the request never completes. Returns it only once.
+    fn take_news(&mut self) -> Option<String> {
+        None
+    }
 }
 
 /// How far a request is.

@@ -4,6 +4,7 @@ mod first_lines;
 mod lists;
 mod objects;
 mod resolved;
+mod unfinished_drop;
 
 use super::*;
 

@@ -2,19 +2,15 @@
 
 use serde_json::Value;
 
-use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, DatabaseCondition};
-use crate::api::names::{ABANDON_ANNOTATION, CONFIRMED_INSTANCE_ANNOTATION};
+use super::view::DatabaseView;
+use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
+use crate::api::names::ABANDON_ANNOTATION;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release};
-use crate::cli::json::{annotation, is_deleting, text_at};
-use crate::cli::request::plan::objects::{
-    Target, current_ready, has_hand_back_request, phase, tenant_uid, uid, unmet, with_cause,
-};
+use crate::cli::json::is_deleting;
+use crate::cli::request::plan::objects::{current_ready, uid};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::format::shell::quote;
-use crate::status::stored;
 
 /// What a drop depends on besides the Database.
 pub(crate) struct Surroundings {
@@ -24,42 +20,31 @@ pub(crate) struct Surroundings {
     pub(crate) instance: Option<Value>,
 }
 
-pub(super) fn target_of(database: &Value) -> Target {
-    Target::of(Kind::PostgreSQLDatabase, database)
-}
-
-pub(crate) fn instance_of(database: &Value) -> Target {
-    Target::new(Kind::PostgreSQLInstance, "", text_at(database, "/spec/instanceRef/name"))
-}
-
-/// The Tenant in `spec.tenantRef`.
-pub(super) fn holder_of(database: &Value) -> Target {
-    let namespace = text_at(database, "/spec/tenantRef/namespace");
-    Target::new(Kind::PostgreSQLTenant, namespace, text_at(database, "/spec/tenantRef/name"))
-}
-
-/// The record of the last Tenant's deletion. A re-opening moves it to another field, but does not change it.
-pub(super) fn latest_release(status: &PostgreSQLDatabaseStatus) -> Option<&Release> {
-    status.release.as_ref().or(status.last_release.as_ref())
+/// Whether the holder is leaving, and the controller has yet to release the Database. `tenant` has the holder's name.
+pub(crate) fn is_being_released(database: &DatabaseView, tenant: Option<&Value>) -> bool {
+    let Some(holder) = &database.holder else { return false };
+    let is_in_use = tenant.is_some_and(|tenant| uid(tenant) == holder.uid && !is_deleting(tenant));
+    !is_in_use && !database.is_deleting && database.phase() != DatabasePhase::Released
 }
 
 /// Fails unless nobody uses the Database, and the controller would drop its data.
-pub(super) fn check_database(database: &Value) -> Result<(), String> {
-    let target = target_of(database);
-    let status: PostgreSQLDatabaseStatus = stored(database);
-    if Effect::of_object(database).is_none() {
+pub(super) fn check_database(database: &DatabaseView) -> Result<(), String> {
+    let DatabaseView { target, status, .. } = database;
+    if database.effect.is_none() {
         return Err(
             "this version of covenant cannot read its policy or status. Use the version of the controller"
                 .to_owned(),
         );
     }
-    if has_hand_back_request(database) || status.hand_back_pending == Some(true) {
+
+    if database.wants_hand_back || status.hand_back_pending == Some(true) {
         return Err(format!(
             "it is being handed back to a Tenant. To follow that: {}",
             target.command("status")
         ));
     }
-    require_unused(database, &status)?;
+    require_unused(database)?;
+
     if status.was_released_unverified() {
         return Err(format!(
             "it never became ready, so no team has had its password. To free its names, which drops nothing on the \
@@ -72,19 +57,18 @@ pub(super) fn check_database(database: &Value) -> Result<(), String> {
             until then. Covenant verifies it when it is handed back or re-opened; see docs/operate/backup-and-restore.md"
             .to_owned());
     }
+
     require_unabandoned(database)?;
-    match unmet(database, DatabaseCondition::LoginVerified) {
-        Some(login) => Err(with_cause("its last check failed, which must be repaired first", Some(login))),
-        None => Ok(()),
-    }
+    require_working_login(database)
 }
 
 /// Fails unless the Database is Released, Available, or on its way from the one to the other.
-fn require_unused(database: &Value, status: &PostgreSQLDatabaseStatus) -> Result<(), String> {
-    let phase = DatabasePhase::from_word(phase(database)).unwrap_or(DatabasePhase::Pending);
-    let is_reserved = database.pointer("/spec/tenantRef").is_some();
+fn require_unused(database: &DatabaseView) -> Result<(), String> {
+    let status = &database.status;
+    let phase = database.phase();
+    let is_reserved = database.holder.is_some();
     let is_unused = match phase {
-        DatabasePhase::Released if is_reserved => status.release_of(tenant_uid(database)).is_some(),
+        DatabasePhase::Released if is_reserved => database.release_of_holder().is_some(),
         // The controller has not seen the re-opening yet.
         DatabasePhase::Released => status.release.is_some(),
         DatabasePhase::Pending => {
@@ -96,12 +80,13 @@ fn require_unused(database: &Value, status: &PostgreSQLDatabaseStatus) -> Result
     if is_unused {
         return Ok(());
     }
-    let status_command = target_of(database).command("status");
-    if is_reserved {
+
+    let status_command = database.target.command("status");
+    if let Some(holder) = &database.holder {
         return Err(format!(
             "it belongs to {}, and its phase is {phase}. If the data is to go, have that Tenant deleted first. If it is \
              gone already, check what is delaying the release: {status_command}",
-            holder_of(database)
+            holder.target
         ));
     }
     Err(format!(
@@ -109,28 +94,59 @@ fn require_unused(database: &Value, status: &PostgreSQLDatabaseStatus) -> Result
     ))
 }
 
-fn require_unabandoned(database: &Value) -> Result<(), String> {
-    if annotation(database, ABANDON_ANNOTATION).is_none() {
+fn require_unabandoned(database: &DatabaseView) -> Result<(), String> {
+    if !database.is_abandoned {
         return Ok(());
     }
     Err(format!(
         "it has the annotation abandon, which keeps the data. Ask the person who set it. If the data is to go after \
          all, remove the annotation: kubectl annotate pgdb {} {ABANDON_ANNOTATION}-",
-        quote(&target_of(database).name)
+        quote(&database.target.name)
     ))
 }
 
-/// Fails if a Tenant wants the Database, or if its server cannot be used.
-pub(crate) fn check_surroundings(database: &Value, surroundings: &Surroundings) -> Result<(), String> {
-    let waiting = waiting_for(&target_of(database), &surroundings.tenants);
-    if !waiting.is_empty() {
+/// Fails with the way out if the last check of a Released Database has failed. It would not become Available.
+fn require_working_login(database: &DatabaseView) -> Result<(), String> {
+    let Some(login) = database.condition(DatabaseCondition::LoginVerified) else { return Ok(()) };
+    if login.status == ConditionStatus::True {
+        return Ok(());
+    }
+
+    let target = &database.target;
+    let way_out = match DatabaseReason::from_word(&login.reason) {
+        Some(DatabaseReason::CredentialRefused) if database.is_import => {
+            "Ask an administrator of the PostgreSQL server to check that the role may log in, and put its current \
+             password into the credential that spec.credentialRef names"
+                .to_owned()
+        }
+        Some(DatabaseReason::CredentialRefused) => format!(
+            "If the role is disabled, ask an administrator of the PostgreSQL server to give it LOGIN. Otherwise set a \
+             new password before the drop: {}",
+            target.command("revoke")
+        ),
+        Some(DatabaseReason::DatabaseLost) => format!(
+            "Covenant cannot drop it. If the data is to go, ask an administrator of the PostgreSQL server to drop what \
+             is left of the database and its roles, and delete the object: kubectl delete pgdb {}",
+            quote(&target.name)
+        ),
+        _ => format!("Repair that first. For details: {}", target.command("status")),
+    };
+    Err(format!("its last check failed ({}): {} {way_out}", login.reason, login.message))
+}
+
+/// Fails if a Tenant wants a Database whose drop has not begun, or if its server cannot be used.
+pub(crate) fn check_surroundings(database: &DatabaseView, surroundings: &Surroundings) -> Result<(), String> {
+    // Any team can name any Database, so a waiting Tenant must not be able to keep a drop from finishing.
+    let waiting = waiting_for(&database.target, &surroundings.tenants);
+    if !waiting.is_empty() && !database.is_marked() {
         return Err(format!(
-            "it is named in spec.databaseRef of {}, which would get the data. If the data is to go, ask the team to \
+            "it is named in spec.databaseRef of {}, which waits for the data. If the data is to go, ask the team to \
              delete each such Tenant, and check that no GitOps tool recreates it",
             titles(&waiting)
         ));
     }
-    let title = instance_of(database);
+
+    let title = &database.instance;
     let Some(instance) = &surroundings.instance else {
         return Err(format!(
             "there is no {title}, which Covenant needs to reach the server. Create it again first"
@@ -142,9 +158,9 @@ pub(crate) fn check_surroundings(database: &Value, surroundings: &Surroundings) 
             title.command("status")
         ));
     }
-    let recorded = text_at(database, "/status/instanceUID");
-    let confirmed = annotation(database, CONFIRMED_INSTANCE_ANNOTATION).and_then(Value::as_str);
-    if recorded != uid(instance) && confirmed != Some(uid(instance)) {
+
+    let trusted = [database.status.instance_uid.as_deref(), database.confirmed_instance_uid.as_deref()];
+    if !trusted.contains(&Some(uid(instance))) {
         return Err(format!(
             "{title} was created again, and may lead to another server. If it is the same server, first set the Database's \
              annotation confirmed-instance-uid; see docs/reference/annotations.md"
@@ -154,15 +170,18 @@ pub(crate) fn check_surroundings(database: &Value, surroundings: &Surroundings) 
 }
 
 /// For a Database that is being deleted already: fails unless waiting leads to a drop.
-pub(crate) fn check_deletion(database: &Value, tenants: &[Value]) -> Result<(), String> {
-    let status_command = target_of(database).command("status");
-    if tenants.iter().any(|tenant| uid(tenant) == tenant_uid(database) && !is_deleting(tenant)) {
+pub(crate) fn check_deletion(database: &DatabaseView, tenants: &[Value]) -> Result<(), String> {
+    let status_command = database.target.command("status");
+    if let Some(holder) = &database.holder
+        && tenants.iter().any(|tenant| uid(tenant) == holder.uid && !is_deleting(tenant))
+    {
         return Err(format!(
             "it is being deleted, but {} still uses it. To see what will happen to the data: {status_command}",
-            holder_of(database)
+            holder.target
         ));
     }
-    if Effect::of_object(database) != Some(Effect::Drops) {
+
+    if database.effect != Some(Effect::Drops) {
         return Err(format!(
             "it is being deleted already, with a policy or an annotation that prevents a drop. To follow the \
              deletion: {status_command}"

@@ -1,11 +1,14 @@
-//! Plans `covenant drop`, which re-opens a Database, sets its policy to Delete, and deletes it.
+//! Plans `covenant drop`, which marks and re-opens a Database, sets its policy to Delete, and deletes it.
 //!
 //! `checks` says why it must not, `question` what will be lost, `steps` which write is next, and `outcome` what became of
-//! the data.
+//! the data. They all read the Database through `view`.
 
+#[cfg(test)]
+mod cancellation_tests;
 pub(crate) mod checks;
 pub(crate) mod outcome;
 pub(crate) mod question;
 pub(crate) mod steps;
 #[cfg(test)]
 mod tests;
+pub(crate) mod view;

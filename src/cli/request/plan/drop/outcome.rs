@@ -2,17 +2,14 @@
 
 use serde_json::Value;
 
-use super::checks::{holder_of, target_of};
-use super::steps::policy_to_replace;
+use super::view::{DatabaseView, Mark};
 use crate::api::events::{ChangeKind, EventReason};
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::texts::STOP_A_DROP;
-use crate::cli::json::{is_deleting, text_at};
-use crate::cli::request::plan::objects::{phase, tenant_uid};
+use crate::cli::json::text_at;
+use crate::cli::status::unfinished_drop;
 use crate::format::shell::quote;
-use crate::status::stored;
 
 /// What the Events of a deleted Database show. That the object is gone proves nothing: a duplicate is spared, for example.
 #[derive(Debug, PartialEq, Eq)]
@@ -62,32 +59,42 @@ pub(crate) fn evidence(uid: &str, events: &[Value]) -> Evidence {
 }
 
 /// The state in which the command leaves a Database, and what to do about it.
-pub(crate) fn state(database: &Value) -> String {
-    let target = target_of(database);
-    let status: PostgreSQLDatabaseStatus = stored(database);
-    let release = status.release_of(tenant_uid(database));
+pub(crate) fn state(database: &DatabaseView) -> String {
+    let target = &database.target;
+    let release = database.release_of_holder();
     let is_released_for_drop =
         release.is_some_and(|release| release.policy.as_deref() == Some(ReclaimPolicy::Delete.as_str()));
-    if is_deleting(database) || is_released_for_drop {
+    if database.is_deleting || is_released_for_drop {
         return format!(
             "Its deletion goes on; {STOP_A_DROP}. To see what becomes of the data: {}",
             target.command("status")
         );
     }
+
     let again = format!("To try again: {}", target.command("drop"));
     if release.is_some() {
-        return format!("It is {}, and nothing was dropped. {again}", phase(database));
+        return format!("It is {}, and nothing was dropped. {again}", database.phase());
     }
-    let (state, next_step) = if database.pointer("/spec/tenantRef").is_some() {
+
+    let (state, next_step) = if let Some(holder) = &database.holder {
         let advice = "If that Tenant must not have the data, see docs/databases/move.md#if-another-tenant-got-the-database";
-        (format!("It belongs to {}", holder_of(database)), advice.to_owned())
-    } else if phase(database) == DatabasePhase::Available.as_str() {
+        (format!("It belongs to {}", holder.target), advice.to_owned())
+    } else if database.is_marked() {
+        let state = unfinished_drop::state(database.mark == Mark::Reported);
+        (state.to_owned(), unfinished_drop::ways_on(&target.name).join(". "))
+    } else if database.phase() == DatabasePhase::Available {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)
     } else {
         ("It is open, so any Tenant can take it with its data once it is Available".to_owned(), again)
     };
-    match policy_to_replace(database) {
+
+    match database.policy_to_replace() {
         Some(policy) => format!("Nothing was dropped. {state}. Its policy is {policy}. {next_step}"),
+        None if database.mark == Mark::Reported => {
+            format!(
+                "Nothing was dropped. {state}. Its policy is Delete, so deleting it drops the data. {next_step}"
+            )
+        }
         None => format!(
             "Nothing was dropped. {state}. Its policy is Delete, so deleting it or its Tenant drops the data. To prevent \
              that: kubectl patch pgdb {} --type merge -p '{{\"spec\":{{\"reclaimPolicy\":\"Retain\"}}}}'",

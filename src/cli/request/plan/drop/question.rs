@@ -2,33 +2,42 @@
 
 use serde_json::Value;
 
-use super::checks::{Surroundings, instance_of, latest_release};
+use super::checks::Surroundings;
+use super::view::DatabaseView;
 use crate::api::Kind;
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::cli::json::{is_deleting, text_at};
 use crate::cli::request::plan::hand_back::asks_for;
-use crate::cli::request::plan::objects::{Target, is_import};
-use crate::cli::request::plan::waiting::titles;
-use crate::status::stored;
+use crate::cli::request::plan::objects::Target;
+use crate::cli::request::plan::waiting::{titles, waiting_for};
 
-pub(crate) fn effect(database: &Value, surroundings: &Surroundings) -> String {
-    let status: PostgreSQLDatabaseStatus = stored(database);
+pub(crate) fn effect(database: &DatabaseView, surroundings: &Surroundings) -> String {
+    let status = &database.status;
     let mut sentences = vec![format!(
         "this drops the database {:?} on {}{}, with all its data, for good.",
-        text_at(database, "/spec/database"),
-        instance_of(database),
+        database.name,
+        database.instance,
         surroundings.instance.as_ref().map(address).unwrap_or_default()
     )];
-    let role = text_at(database, "/spec/loginRole");
-    sentences.push(if is_import(database) {
+
+    let role = &database.login_role;
+    sentences.push(if database.is_import {
         format!("The imported role {role:?} stays, with its password.")
     } else if let Some(twin) = &status.twin_role {
         format!("The roles {role:?} and {twin:?} are dropped too.")
     } else {
         format!("The role {role:?} is dropped too.")
     });
-    sentences.extend(former_tenant(database, &status, &surroundings.tenants));
+
+    sentences.extend(former_tenant(database, &surroundings.tenants));
+    let waiting = waiting_for(&database.target, &surroundings.tenants);
+    if !waiting.is_empty() {
+        sentences.push(format!(
+            "These Tenants name it in spec.databaseRef, and get nothing if you drop it: {}.",
+            titles(&waiting)
+        ));
+    }
+
     let guests: Vec<Target> = surroundings
         .tenants
         .iter()
@@ -55,18 +64,20 @@ fn address(instance: &Value) -> String {
 }
 
 /// The sentences about the last Tenant, and about a recreated one.
-fn former_tenant(database: &Value, status: &PostgreSQLDatabaseStatus, tenants: &[Value]) -> Vec<String> {
-    let release = latest_release(status);
+fn former_tenant(database: &DatabaseView, tenants: &[Value]) -> Vec<String> {
+    let release = database.latest_release();
     let Some(former) = release.and_then(|release| release.tenant_ref.as_ref()) else {
         return vec!["No former Tenant is recorded.".to_owned()];
     };
+
     let former = Target::new(Kind::PostgreSQLTenant, &former.namespace, &former.name);
     let time = release.and_then(|release| release.released_at.as_deref()).unwrap_or("an unknown time");
     let mut sentences = vec![format!("It belonged to {former} until {time}.")];
+
     let waits = |tenant: &Value| {
         Target::of(Kind::PostgreSQLTenant, tenant) == former
             && !is_deleting(tenant)
-            && asks_for(tenant, database)
+            && asks_for(tenant, &database.objects.object)
     };
     if tenants.iter().any(waits) {
         sentences.push(format!("A new {former} waits for this data, and will start empty instead."));
@@ -75,8 +86,8 @@ fn former_tenant(database: &Value, status: &PostgreSQLDatabaseStatus, tenants: &
 }
 
 /// A Tenant with `spec.databaseRef` does not name its Instance, so it counts on any.
-fn may_be_guest(tenant: &Value, database: &Value) -> bool {
+fn may_be_guest(tenant: &Value, database: &DatabaseView) -> bool {
     let instance = EffectiveTenant::of_object(tenant).instance();
-    text_at(tenant, "/spec/delivery/database") == text_at(database, "/spec/database")
-        && instance.is_none_or(|name| name == instance_of(database).name)
+    text_at(tenant, "/spec/delivery/database") == database.name
+        && instance.is_none_or(|name| name == database.instance.name)
 }

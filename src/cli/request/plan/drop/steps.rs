@@ -1,18 +1,13 @@
 //! Decides the next write of a drop.
 
-use serde_json::Value;
-
-use super::checks::{check_database, holder_of, latest_release};
-use crate::api::conditions::ConditionStatus;
-use crate::api::names::DATABASE_FINALIZER;
+use super::checks::check_database;
+use super::view::DatabaseView;
+use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_database::effective::ReclaimPolicy;
-use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, Release, ServerIdentity};
-use crate::api::raw;
-use crate::cli::json::{is_deleting, text_at};
-use crate::cli::request::plan::objects::{current_ready, phase, tenant_uid, uid, with_cause};
+use crate::api::postgresql_database::{Release, ServerIdentity};
+use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::cli::request::plan::objects::with_cause;
 use crate::cli::request::plan::request::Progress;
-use crate::status::stored;
 
 /// The data that the user agrees to drop. If any part changes, the Database may hold other data.
 pub(crate) struct Agreement {
@@ -21,10 +16,21 @@ pub(crate) struct Agreement {
     identity: Option<ServerIdentity>,
 }
 
+/// How far a drop has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Agreed,
+    /// The command has set or seen the mark. It never sets the mark again, so that removing it stops the drop.
+    Marked,
+    /// The command has set Delete. It must not wait then, because an older controller could bind a Tenant with that policy.
+    PolicySet,
+}
+
 /// What to do with one version of the Database.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    Reopen,
+    /// Set the annotation `drop-requested`, and re-open the Database if it is Released.
+    Mark,
     Wait(Progress),
     /// Set the policy Delete if necessary, and delete this version.
     Delete,
@@ -32,73 +38,90 @@ pub(crate) enum Step {
 
 impl Agreement {
     /// Fails with the reason if the Database must not be dropped.
-    pub(crate) fn of(database: &Value) -> Result<Self, String> {
+    pub(crate) fn of(database: &DatabaseView) -> Result<Self, String> {
         check_database(database)?;
-        let status: PostgreSQLDatabaseStatus = stored(database);
         Ok(Self {
-            uid: uid(database).to_owned(),
-            release: latest_release(&status).cloned(),
-            identity: status.identity,
+            uid: database.uid.clone(),
+            release: database.latest_release().cloned(),
+            identity: database.status.identity.clone(),
         })
     }
 
-    /// Fails with the reason if the command must stop. `is_policy_set` says that the command has set Delete. It must not
-    /// wait then, because a Tenant could bind the Database with that policy.
-    pub(crate) fn next_step(&self, database: &Value, is_policy_set: bool) -> Result<Step, String> {
-        if uid(database) != self.uid || is_deleting(database) {
-            return Err("someone else has deleted it in the meantime".to_owned());
-        }
-        let status: PostgreSQLDatabaseStatus = stored(database);
-        let is_reserved = database.pointer("/spec/tenantRef").is_some();
-        if is_reserved && (is_policy_set || status.release_of(tenant_uid(database)).is_none()) {
-            return Err(format!("{} has taken it in the meantime", holder_of(database)));
-        }
-        if latest_release(&status) != self.release.as_ref() {
-            return Err("a Tenant has used it in the meantime, so it may have other data now".to_owned());
-        }
-        if status.identity != self.identity {
-            return Err("it has come to refer to another database in the meantime".to_owned());
-        }
+    /// Fails with the reason if the command must stop.
+    pub(crate) fn next_step(&self, database: &DatabaseView, stage: Stage) -> Result<Step, String> {
+        let is_policy_set = stage == Stage::PolicySet;
+        self.require_same_data(database, is_policy_set)?;
         check_database(database)?;
-        if is_reserved {
-            return Ok(Step::Reopen);
+
+        if !database.is_marked() {
+            if stage == Stage::Agreed {
+                return Ok(Step::Mark);
+            }
+            let cause = if database.holder.is_some() {
+                "something has put spec.tenantRef back"
+            } else {
+                "its annotation drop-requested is gone, as after covenant reopen"
+            };
+            return Err(format!("{cause}. If Git manages the Database, pause its sync"));
         }
+
         // Without the finalizer, the object would vanish and leave the data.
-        if has_finalizer(database) && (is_policy_set || is_available(database)) {
+        if database.has_finalizer && (is_policy_set || is_available(database)) {
             return Ok(Step::Delete);
         }
         if is_policy_set {
             return Err("it has lost Covenant's finalizer in the meantime".to_owned());
         }
-        let awaited = with_cause("the controller to verify the database", current_ready(database));
-        Ok(Step::Wait(Progress::Pending(awaited).unless_blocked(database)))
+        Ok(Step::Wait(waiting("the controller to verify the database", database)))
+    }
+
+    fn require_same_data(&self, database: &DatabaseView, is_policy_set: bool) -> Result<(), String> {
+        if database.uid != self.uid || database.is_deleting {
+            return Err("someone else has deleted it in the meantime".to_owned());
+        }
+        if let Some(holder) = &database.holder
+            && (is_policy_set || database.release_of_holder().is_none())
+        {
+            return Err(format!("{} has taken it in the meantime", holder.target));
+        }
+        if database.latest_release() != self.release.as_ref() {
+            return Err("a Tenant has used it in the meantime, so it may have other data now".to_owned());
+        }
+        if database.status.identity != self.identity {
+            return Err("it has come to refer to another database in the meantime".to_owned());
+        }
+        Ok(())
     }
 }
 
-fn is_available(database: &Value) -> bool {
-    phase(database) == DatabasePhase::Available.as_str()
-        && current_ready(database).is_some_and(|ready| ready.status == ConditionStatus::True)
-}
-
-fn has_finalizer(database: &Value) -> bool {
-    raw::texts(database.get("metadata"), "finalizers").any(|finalizer| finalizer.value == DATABASE_FINALIZER)
-}
-
-/// The policy that the command has to replace with Delete. `None` if it is Delete already.
-pub(crate) fn policy_to_replace(database: &Value) -> Option<&str> {
-    match text_at(database, "/spec/reclaimPolicy") {
-        "" => Some(ReclaimPolicy::Retain.as_str()),
-        policy if policy == ReclaimPolicy::Delete.as_str() => None,
-        policy => Some(policy),
-    }
+fn is_available(database: &DatabaseView) -> bool {
+    database.phase() == DatabasePhase::Available
+        && database.ready.as_ref().is_some_and(|ready| ready.status == ConditionStatus::True)
 }
 
 /// What the deletion of the Database with this UID waits for. `None` once the controller has finished with it, even if
 /// another finalizer keeps the object.
-pub(crate) fn deletion_progress(deleted_uid: &str, database: &Value) -> Option<Progress> {
-    if uid(database) != deleted_uid || !has_finalizer(database) {
+pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView) -> Option<Progress> {
+    if database.uid != deleted_uid || !database.has_finalizer {
         return None;
     }
-    let awaited = with_cause("the controller to drop the database", current_ready(database));
-    Some(Progress::Pending(awaited).unless_blocked(database))
+    Some(waiting("the controller to drop the database", database))
+}
+
+/// Waits for `awaited`, and quotes the controller only if something is in the way. The messages of a drop that goes well warn
+/// of the drop that the user has just confirmed.
+fn waiting(awaited: &str, database: &DatabaseView) -> Progress {
+    let Some(ready) = &database.ready else { return Progress::Pending(awaited.to_owned()) };
+    if ready.message.contains(AWAITS_LOGINS) {
+        return Progress::Pending(format!("{awaited}. {AWAITS_LOGINS}"));
+    }
+
+    let is_passing = matches!(
+        DatabaseReason::from_word(&ready.reason),
+        Some(DatabaseReason::Available | DatabaseReason::ServerNotObserved | DatabaseReason::Dropping)
+    );
+    if is_passing && database.condition(DatabaseCondition::PasswordChangePending).is_none() {
+        return Progress::Pending(awaited.to_owned());
+    }
+    Progress::Pending(with_cause(awaited, Some(ready.clone()))).unless_blocked(&database.objects.object)
 }

@@ -2,19 +2,34 @@
 
 use serde_json::{Value, json};
 
-use super::checks::{Surroundings, check_deletion, check_surroundings};
+use super::checks::{Surroundings, check_deletion, check_surroundings, is_being_released};
 use super::outcome::{Evidence, evidence, latest_uid, state};
 use super::question::effect;
+use super::steps::Stage::{Agreed, Marked, PolicySet};
 use super::steps::{Agreement, deletion_progress};
+use super::view::DatabaseView;
 use crate::api::Kind;
 use crate::api::names::DATABASE_FINALIZER;
+use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_UNFINISHED};
 use crate::cli::request::plan::tests::objects;
 
 const RELEASE: &str = r#"{"policy":"Retain","releasedAt":"noon","completed":true,"tenantRef":{"namespace":"team","name":"shop","uid":"t"}}"#;
 const TAKEN: &str = r#"pgdb.spec.tenantRef={"namespace":"other","name":"rival","uid":"r"}"#;
+pub(super) const MARKED: &str = "pgdb.@drop-requested=now";
+
+fn database(stage: &str, edits: &str) -> DatabaseView {
+    DatabaseView::of(stored(stage, edits))
+}
+
+/// Like [`stored`], with this Ready message.
+pub(super) fn saying(message: &str, stage: &str, edits: &str) -> Value {
+    let mut database = stored(stage, edits);
+    database["status"]["conditions"][0]["message"] = message.into();
+    database
+}
 
 /// A verified Database in the state `stage`, after `edits`.
-fn database(stage: &str, edits: &str) -> Value {
+pub(super) fn stored(stage: &str, edits: &str) -> Value {
     let common = format!(
         r#"pgdb.metadata.finalizers=["{DATABASE_FINALIZER}"] pgdb.spec.reclaimPolicy=Retain pgdb.status.instanceUID=i
            pgdb.status.identity.databaseOID=7 pgdb.status.phase={stage}"#
@@ -45,8 +60,9 @@ fn verdict<T>(result: Result<T, String>) -> String {
 
 #[test]
 fn only_an_unused_and_verified_database_is_dropped() {
-    let refused_login =
-        r#"pgdb.status.conditions=[{"type":"LoginVerified","status":"False","reason":"DatabaseLost"}]"#;
+    let [lost, refused, unknown] = ["DatabaseLost", "CredentialRefused", "Later"].map(|reason| {
+        format!(r#"pgdb.status.conditions=[{{"type":"LoginVerified","status":"False","reason":"{reason}"}}]"#)
+    });
     for (stage, edits, expected) in [
         ("Released", "", "applies"),
         ("Released", "pgdb.spec.tenantRef=null", "applies"),
@@ -67,7 +83,10 @@ fn only_an_unused_and_verified_database_is_dropped() {
         ("Released", "pgdb.@hand-back=now", "handed back"),
         ("Released", "pgdb.spec.tenantRef=null pgdb.status.handBackPending=true", "handed back"),
         ("Released", "pgdb.@abandon=", "annotation abandon"),
-        ("Released", refused_login, "(DatabaseLost)"),
+        ("Released", &lost, "delete the object: kubectl delete pgdb tenant-t"),
+        ("Released", &refused, "before the drop: covenant revoke pgdb/tenant-t"),
+        ("Released", &format!("{refused} pgdb.spec.source=Import"), "that spec.credentialRef names"),
+        ("Released", &unknown, "(Later)"),
         ("Released", "pgdb.status.identity=null", "kubectl delete pgdb tenant-t"),
         ("Released", "pgdb.status.identity=null pgdb.status.release.completed=null", "after a restore"),
         ("Released", "pgdb.spec.reclaimPolicy=Archive", "cannot read"),
@@ -87,6 +106,8 @@ fn a_drop_needs_its_instance_and_no_waiting_tenant() {
     for (edits, wanted, instance, expected) in [
         ("", "other", Some(instance()), "applies"),
         ("", "tenant-t", Some(instance()), "spec.databaseRef of PostgreSQLTenant team/next"),
+        (MARKED, "tenant-t", Some(instance()), "spec.databaseRef of"),
+        (&format!("{MARKED} pgdb.spec.tenantRef=null"), "tenant-t", Some(instance()), "applies"),
         ("", "other", None, "there is no PostgreSQLInstance main"),
         ("", "other", with("/status/conditions/0/status", json!("False")), "not Ready"),
         ("", "other", with("/status", Value::Null), "not Ready"),
@@ -98,6 +119,29 @@ fn a_drop_needs_its_instance_and_no_waiting_tenant() {
         let verdict =
             verdict(check_surroundings(&database("Released", edits), &Surroundings { tenants, instance }));
         assert!(verdict.contains(expected), "{expected}: {verdict}");
+    }
+}
+
+#[test]
+fn only_the_release_of_a_deleted_tenant_is_awaited() {
+    let live = tenant("t", json!({}));
+    let mut leaving = live.clone();
+    leaving["metadata"]["deletionTimestamp"] = json!("now");
+    for (stage, edits, tenant, expected) in [
+        ("Bound", "", Some(&live), false),
+        ("Releasing", "", Some(&live), false),
+        ("Bound", "", Some(&leaving), true),
+        ("Releasing", "", None, true),
+        ("Releasing", "", Some(&tenant("recreated", json!({}))), true),
+        ("Releasing", "pgdb.metadata.deletionTimestamp=now", None, false),
+        ("Released", "", None, false),
+        ("Available", "", None, false),
+    ] {
+        assert_eq!(
+            is_being_released(&database(stage, edits), tenant),
+            expected,
+            "{stage} {edits} {tenant:?}"
+        );
     }
 }
 
@@ -119,30 +163,65 @@ fn a_deletion_is_awaited_only_if_it_leads_to_a_drop() {
 #[test]
 fn only_the_data_that_the_user_agreed_to_is_dropped() {
     let agreement = Agreement::of(&database("Released", "")).unwrap();
-    for (stage, edits, is_policy_set, expected) in [
-        ("Released", "", false, "Reopen"),
-        ("Released", "pgdb.spec.tenantRef=null", false, "Wait(Pending"),
-        ("Pending", "", false, "Wait(Pending"),
-        ("Pending", "pgdb.ready=Conflict", false, "Wait(Blocked"),
-        ("Available", "pgdb.metadata.generation=2", false, "Wait(Pending"),
-        ("Available", "pgdb.metadata.finalizers=null", false, "Wait(Pending"),
-        ("Available", "", false, "Ok(Delete)"),
-        ("Available", "pgdb.metadata.generation=2", true, "Ok(Delete)"),
-        ("Pending", "", true, "Ok(Delete)"),
-        ("Available", "pgdb.metadata.finalizers=null", true, "lost Covenant's finalizer"),
-        ("Available", TAKEN, false, "other/rival has taken it"),
-        ("Available", TAKEN, true, "other/rival has taken it"),
-        ("Released", "", true, "has taken it"),
-        ("Available", "pgdb.metadata.uid=other", true, "someone else has deleted it"),
-        ("Available", "pgdb.metadata.deletionTimestamp=now", true, "someone else has deleted it"),
-        ("Available", "pgdb.status.lastRelease.tenantRef.uid=r", true, "a Tenant has used it"),
-        ("Released", "pgdb.status.release.releasedAt=later", false, "a Tenant has used it"),
-        ("Available", "pgdb.status.identity.databaseOID=8", true, "another database"),
-        ("Available", "pgdb.@abandon=yes", true, "annotation abandon"),
-        ("Released", "pgdb.@hand-back=now", false, "handed back"),
+    for (stage, edits, progress, expected) in [
+        ("Released", "", Agreed, "Mark"),
+        ("Released", "pgdb.spec.tenantRef=null", Agreed, "Wait(Pending"),
+        ("Pending", "", Agreed, "Wait(Pending"),
+        ("Pending", "pgdb.ready=Conflict", Agreed, "Wait(Blocked"),
+        ("Available", "pgdb.metadata.generation=2", Agreed, "Wait(Pending"),
+        ("Available", "pgdb.metadata.finalizers=null", Agreed, "Wait(Pending"),
+        ("Available", "", Agreed, "Ok(Delete)"),
+        ("Available", "pgdb.metadata.generation=2", PolicySet, "Ok(Delete)"),
+        ("Pending", "", PolicySet, "Ok(Delete)"),
+        ("Available", "pgdb.metadata.finalizers=null", PolicySet, "lost Covenant's finalizer"),
+        ("Available", TAKEN, Agreed, "other/rival has taken it"),
+        ("Available", TAKEN, PolicySet, "other/rival has taken it"),
+        ("Released", "", PolicySet, "has taken it"),
+        ("Available", "pgdb.metadata.uid=other", PolicySet, "someone else has deleted it"),
+        ("Available", "pgdb.metadata.deletionTimestamp=now", PolicySet, "someone else has deleted it"),
+        ("Available", "pgdb.status.lastRelease.tenantRef.uid=r", PolicySet, "a Tenant has used it"),
+        ("Released", "pgdb.status.release.releasedAt=later", Agreed, "a Tenant has used it"),
+        ("Available", "pgdb.status.identity.databaseOID=8", PolicySet, "another database"),
+        ("Available", "pgdb.@abandon=yes", PolicySet, "annotation abandon"),
+        ("Released", "pgdb.@hand-back=now", Agreed, "handed back"),
     ] {
-        let step = format!("{:?}", agreement.next_step(&database(stage, edits), is_policy_set));
+        let marked = database(stage, &format!("{MARKED} {edits}"));
+        let step = format!("{:?}", agreement.next_step(&marked, progress));
         assert!(step.contains(expected), "{stage} {edits}: {step}");
+    }
+}
+
+#[test]
+fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
+    let agreement = Agreement::of(&database("Released", "")).unwrap();
+    for (stage, progress, expected) in [
+        ("Released", Agreed, "Ok(Mark)"),
+        ("Pending", Agreed, "Ok(Mark)"),
+        ("Available", Agreed, "Ok(Mark)"),
+        ("Released", Marked, "put spec.tenantRef back"),
+        ("Available", Marked, "drop-requested is gone"),
+        ("Available", PolicySet, "drop-requested is gone"),
+    ] {
+        let step = format!("{:?}", agreement.next_step(&database(stage, ""), progress));
+        assert!(step.contains(expected), "{stage} {progress:?}: {step}");
+    }
+}
+
+#[test]
+fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
+    let awaits_logins = format!("Alarm. {AWAITS_LOGINS}");
+    let revoking = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"ServerNotObserved"},{"type":"PasswordChangePending","status":"True"}]"#;
+    for (edits, message, is_quoted) in [
+        ("pgdb.ready=ServerNotObserved", "Alarm.", false),
+        ("pgdb.ready=Dropping", "Alarm.", false),
+        ("pgdb.ready=Dropping", &awaits_logins, false),
+        ("pgdb.ready=ServerUnreachable", "Alarm.", true),
+        ("pgdb.ready=DropBlocked", "Alarm.", true),
+        (revoking, "Alarm.", true),
+    ] {
+        let database = DatabaseView::of(saying(message, "Deleting", edits));
+        let progress = format!("{:?}", deletion_progress("d", &database));
+        assert_eq!(progress.contains("Alarm"), is_quoted, "{edits}: {progress}");
     }
 }
 
@@ -179,6 +258,11 @@ fn the_question_names_what_is_lost_and_whom_it_concerns() {
              have access: reports."
         );
     }
+
+    let tenants = vec![tenant("next", json!({"databaseRef": {"name": "tenant-t"}}))];
+    let unfinished = effect(&database("Available", MARKED), &Surroundings { tenants, instance: None });
+    assert!(unfinished.ends_with("get nothing if you drop it: PostgreSQLTenant team/next."), "{unfinished}");
+
     let import = database("Available", "pgdb.spec.source=Import pgdb.status.lastRelease=null");
     let effect = effect(&import, &Surroundings { tenants: Vec::new(), instance: None });
     assert!(effect.ends_with("stays, with its password. No former Tenant is recorded."), "{effect}");
@@ -234,5 +318,22 @@ fn a_stopped_drop_says_who_can_get_the_data() {
     ] {
         let state = state(&database(stage, edits));
         assert!(state.contains(expected), "{stage} {edits}: {state}");
+    }
+}
+
+#[test]
+fn a_stopped_drop_says_that_the_data_is_closed_only_if_the_controller_does() {
+    let deletes = format!("{MARKED} pgdb.spec.reclaimPolicy=Delete");
+    for (message, edits, is_closed, ending) in [
+        (DROP_UNFINISHED, MARKED, true, "If the data is to go, finish the drop: covenant drop pgdb/tenant-t"),
+        (DROP_UNFINISHED, &deletes, true, "covenant drop pgdb/tenant-t"),
+        (DROP_UNFINISHED, "", false, "To try again: covenant drop pgdb/tenant-t"),
+        ("It is free.", MARKED, false, "covenant drop pgdb/tenant-t"),
+        ("It is free.", &deletes, false, r#"{"reclaimPolicy":"Retain"}}'"#),
+    ] {
+        let state = state(&DatabaseView::of(saying(message, "Available", edits)));
+        assert_eq!(state.contains("no Tenant can bind"), is_closed, "{state}");
+        assert_eq!(state.contains("any Tenant can take"), !is_closed, "{state}");
+        assert!(state.ends_with(ending), "{state}");
     }
 }
