@@ -70,7 +70,7 @@ jobs:
           docker run --rm "covenant:$ARCH" --version
           docker build --target tool --output dist .
           docker save --output "dist/image-$ARCH.tar" "covenant:$ARCH"
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: {name: "linux-${{ matrix.arch }}", path: dist}
 
   macos:
@@ -82,7 +82,7 @@ jobs:
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           .ci/tool dist dist
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: {name: darwin-arm64, path: dist}
 
   publish:
@@ -100,7 +100,7 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with: {path: dist, merge-multiple: true}
       - name: Log in to the registry
         env:
@@ -123,7 +123,11 @@ jobs:
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}
-        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file release/notes.md release/covenant-* release/SHA256SUMS
+          # Otherwise a tag such as v0.2.0-rc.1 would become the latest release.
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: |
+          gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$IS_PRERELEASE" --notes-file release/notes.md \
+            release/covenant-* release/SHA256SUMS
 
   # This comes after the release, so that an outage of the signing service loses nothing. It can be run again alone.
   attest:

@@ -23,7 +23,8 @@ async fn a_certificate_is_checked_as_far_as_the_mode_says() {
         now + SignedDuration::from_hours(1),
     );
     let stranger = Some(stranger.unwrap().cert_pem());
-    let elsewhere = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
+    // This address leads to 127.0.0.1, but is not in the certificate. macOS has no second loopback address for IPv4.
+    let elsewhere = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
     for server in servers() {
         let right = server.endpoint();
         let other_host = Endpoint { host: "db.example.com".to_owned(), ..right.clone() };
@@ -35,7 +36,7 @@ async fn a_certificate_is_checked_as_far_as_the_mode_says() {
         let full = SslMode::VerifyFull;
         let refusals = [
             (&other_host, full, "does not cover db.example.com, only localhost, 127.0.0.1"),
-            (&other_address, full, "does not cover 127.0.0.2"),
+            (&other_address, full, "does not cover 0.0.0.0"),
             (&other_authority, full, "not signed by a trusted CA"),
             (&other_authority, SslMode::VerifyCa, "not signed by a trusted CA"),
             (&public_authorities, full, "not signed by a trusted CA"),

@@ -14,8 +14,7 @@ use harness::postgresql::{majors, start};
 /// The shared servers. They log every statement, and require SCRAM over TLS except for a few roles that test other
 /// authentication methods.
 static SERVERS: LazyLock<Vec<Server>> = LazyLock::new(|| {
-    let settings =
-        "log_statement = all\nmax_prepared_transactions = 4\nlisten_addresses = '127.0.0.1, 127.0.0.2'";
+    let settings = "log_statement = all\nmax_prepared_transactions = 4";
     let rules = "host all trusted 127.0.0.1/32 trust\n\
                  host all in_clear 127.0.0.1/32 password\n\
                  host all hashed 127.0.0.1/32 md5\n\

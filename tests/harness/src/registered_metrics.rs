@@ -29,14 +29,18 @@ fn registered(source: &str) -> Vec<Metric> {
         r#"(?:\.register\(|(\w+):(?: \w+ =)?\s+add\(\s*registry,)\s*"(covenant_\w+)",\s*"([^"]+)""#,
     )
     .unwrap();
+    let line_break = Regex::new(r"\\\n\s*").unwrap();
+
     let metric = |found: regex::Captures<'_>| {
         // A metric that is registered without the `add` helper is a histogram. Histograms cannot use that helper, because
         // they need buckets.
         let type_ =
             found.get(1).map_or_else(|| "histogram".to_owned(), |field| type_of(field.as_str(), source));
         let suffix = if type_ == "counter" { "_total" } else { "" };
-        Metric { name: format!("{}{suffix}", &found[2]), type_, help: found[3].to_owned() }
+        let help = line_break.replace_all(&found[3], "").into_owned();
+        Metric { name: format!("{}{suffix}", &found[2]), type_, help }
     };
+
     let mut metrics: Vec<_> = call.captures_iter(source).map(metric).collect();
     assert_eq!(metrics.len(), source.matches("\"covenant_").count(), "a metric is registered in another way");
     metrics.sort_by(|left, right| left.name.cmp(&right.name));
