@@ -70,3 +70,29 @@ async fn sqlstate_distinguishes_a_full_server_from_a_pooler() {
         assert_eq!(refusal("any", refuse).await, expected, "{code}");
     }
 }
+
+/// After `NotPermitted`, the Instance's message names the admin role. With swapped keys, that name would be a password.
+#[tokio::test]
+async fn a_denial_proves_the_login_only_after_the_password_was_accepted() {
+    // `AuthenticationMD5Password` with its salt, and `AuthenticationOk`.
+    const ASK: &[u8] = b"R\0\0\0\x0c\0\0\0\x05salt";
+    const ACCEPT: &[u8] = b"R\0\0\0\x08\0\0\0\0";
+    for (asks, accepts, expected) in [
+        (false, false, PgErrorKind::Other),
+        (true, false, PgErrorKind::Other),
+        (true, true, PgErrorKind::NotPermitted),
+    ] {
+        let refuse = move |mut client: TcpStream| {
+            read_message(&client, 0);
+            if asks {
+                client.write_all(ASK).unwrap();
+                read_message(&client, 1);
+            }
+            if accepts {
+                client.write_all(ACCEPT).unwrap();
+            }
+            client.write_all(&error_response("42501", "keine Berechtigung")).unwrap();
+        };
+        assert_eq!(refusal("any", refuse).await, expected, "{asks} {accepts}");
+    }
+}

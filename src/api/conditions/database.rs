@@ -140,8 +140,8 @@ ready_reasons! {
         /// False: the server cannot be used now; the Instance's status says why. The controller retries automatically.
         ServerUnreachable: Progressing
             => "check the status of the Database's Instance, which says what is wrong with the server",
-        /// False: the database or its role has disappeared from the server, or the database has a different owner now.
-        /// Covenant does not recreate it or change the owner back.
+        /// False: the database or its role has disappeared from the server, as after a drop, a restore or a failover. Or the
+        /// database has a different owner now. Covenant does not recreate it or change the owner back.
         DatabaseLost: Degraded
             => "follow the message, which says how to get the database back, or how to continue without it",
         /// False: the role's stored credential is missing, or a backup had only an outdated one. Covenant never replaces it
@@ -251,8 +251,8 @@ ready_reasons! {
         DatabaseDeleting: Degraded
             => "back up the data that you need, or ask the platform team for help; then delete this Tenant. With \
                 reclaimPolicy Delete, deleting the Tenant drops the data",
-        /// False: the Tenant's database no longer exists, or has a different owner now. Covenant does not adopt a new
-        /// database of the same name.
+        /// False: the Tenant's database no longer exists, as after a drop, a restore or a failover, or has a different owner
+        /// now. Covenant does not adopt a new database of the same name.
         DatabaseLost: Degraded
             => "give the message to the platform team; the message says how to get the database back, or how to continue \
                 without it",
@@ -262,7 +262,8 @@ ready_reasons! {
         /// False: the database no longer accepts the credentials in the Tenant's Secret: the password was changed or the
         /// login was disabled on the server.
         CredentialRefused: Degraded
-            => "do what the message says; if the password is wrong, use covenant revoke on the Tenant to set a new one",
+            => "do what the message says; if the password is wrong and the database is not imported, use covenant revoke on \
+                the Tenant to set a new one",
         /// False: the server's certificate cannot be verified with the host and CA in the Tenant's Secret, for example
         /// because the certificate or the CA has expired.
         ConnectionNotSecure: Degraded => "ask the platform team to correct the certificate or the CA of the Instance",

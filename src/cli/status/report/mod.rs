@@ -226,7 +226,15 @@ fn best_step(
     if kind != Kind::SecretContract && condition.type_ != READY {
         return "";
     }
-    advice::step_of_message(&condition.message).unwrap_or_else(|| next_step(kind, &condition.reason))
+
+    if let Some(step) = advice::step_of_message(&condition.message) {
+        return step;
+    }
+    let is_import = object.pointer("/status/imported") == Some(&Value::Bool(true));
+    if is_import && condition.reason == TenantReason::CredentialRefused.as_str() {
+        return "give the message to the platform team; Covenant never changes the password of an imported database";
+    }
+    next_step(kind, &condition.reason)
 }
 
 /// Whether the report lists the workload findings in place of the message of `condition`. Each has its own remedy.

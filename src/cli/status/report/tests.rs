@@ -35,6 +35,19 @@ fn remedy_offers_the_database_back_before_the_alternatives() {
 }
 
 #[test]
+fn a_refused_password_is_not_to_be_revoked_if_it_is_imported() {
+    for (is_import, part) in [(false, "use covenant revoke"), (true, "to the platform team")] {
+        let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": "CredentialRefused"});
+        let tenant = serde_json::json!({"status": {"imported": is_import, "conditions": [ready]}});
+
+        let report = Report::of(Kind::PostgreSQLTenant, &tenant);
+
+        let step = report.problems[0].remedy.as_ref().unwrap().step;
+        assert!(step.contains(part) && step.contains("revoke") != is_import, "{step}");
+    }
+}
+
+#[test]
 fn no_remedy_contradicts_the_opening_of_a_message() {
     for (kind, reason, message, part) in [
         (Kind::PostgreSQLDatabase, "ServerUnreachable", DROP_PENDING, "#undo-a-deletion"),

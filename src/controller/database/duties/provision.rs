@@ -314,7 +314,7 @@ fn renamed_error(wanted: &str, found: &str) -> Blocker {
 
 fn lost_error(what: &str, name: &str) -> Blocker {
     Blocker::Lost(format!(
-        "the {what} {name:?} is gone: it was dropped, or the server was restored from an older backup. Ask an \
+        "the {what} {name:?} is gone: it was dropped, or lost in a failover or a restore of the server. Ask an \
          administrator of the PostgreSQL server to restore it under the same name and owner, from a backup or a dump. To \
          start empty instead, which drops what is left, see covenant explain DatabaseLost"
     ))

@@ -97,12 +97,15 @@ impl Session {
             // own TLS negotiation, and take the SCRAM channel binding from `Stream`.
             .ssl_mode(tokio_postgres::config::SslMode::Require)
             .ssl_negotiation(SslNegotiation::Direct);
+
         let peer = stream.peer;
         let ca_expiry = stream.ca_expiry;
         let asked = stream.has_asked_for_password.clone();
-        let connected = config.connect_raw(stream, Connected).await;
-        let (client, connection) =
-            connected.map_err(|error| PgError::of_login(error, asked.load(Ordering::Relaxed)))?;
+        let accepted = stream.has_accepted_password.clone();
+        let (client, connection) = config.connect_raw(stream, Connected).await.map_err(|error| {
+            PgError::of_login(error, asked.load(Ordering::Relaxed), accepted.load(Ordering::Relaxed))
+        })?;
+
         let cancel = client.cancel_token();
         let warnings = Arc::<AtomicUsize>::default();
         let connection = tokio::spawn(drive(connection, warnings.clone()));

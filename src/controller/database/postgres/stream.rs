@@ -30,6 +30,9 @@ const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
 /// The length of the header of an authentication request: `R`, a length and a code.
 const AUTHENTICATION_HEADER_LEN: usize = 9;
 
+/// The message `AuthenticationOk`. No other message of a login has four zero bytes in a row.
+const AUTHENTICATION_OK: [u8; AUTHENTICATION_HEADER_LEN] = [b'R', 0, 0, 0, 8, 0, 0, 0, 0];
+
 /// The connect timeout for each address of a host except the last.
 const PER_ADDRESS: Duration = Duration::from_secs(2);
 
@@ -46,6 +49,10 @@ pub struct Stream {
     /// Whether the server has sent an authentication request. In an `Arc` so that it can be read after a failed login has
     /// consumed the stream.
     pub has_asked_for_password: Arc<AtomicBool>,
+    /// The last bytes that were read before the server accepted the password.
+    recent: [u8; AUTHENTICATION_HEADER_LEN],
+    /// Whether the server has accepted the password. It can still refuse the login after that.
+    pub has_accepted_password: Arc<AtomicBool>,
     /// The address of the connected server.
     pub peer: SocketAddr,
     /// The expiry of the CA that verified the server's certificate, in Unix seconds.
@@ -114,6 +121,8 @@ impl Stream {
             binding: None,
             answer: Vec::new(),
             has_asked_for_password: Arc::default(),
+            recent: [0; AUTHENTICATION_HEADER_LEN],
+            has_accepted_password: Arc::default(),
             peer,
             ca_expiry: None,
         }
@@ -140,6 +149,20 @@ impl Stream {
             PgErrorKind::ClearPassword,
             &format!("the server {asks}; require scram-sha-256 for this role in pg_hba.conf"),
         )))
+    }
+
+    /// Records whether `bytes` complete the message `AuthenticationOk`, which may arrive in pieces.
+    fn watch_for_acceptance(&mut self, bytes: &[u8]) {
+        if self.has_accepted_password.load(Ordering::Relaxed) {
+            return;
+        }
+        for &byte in bytes {
+            self.recent[0] = byte;
+            self.recent.rotate_left(1);
+            if self.recent == AUTHENTICATION_OK {
+                self.has_accepted_password.store(true, Ordering::Relaxed);
+            }
+        }
     }
 }
 
@@ -193,7 +216,10 @@ impl AsyncRead for Stream {
         let this = self.get_mut();
         let before = buffer.filled().len();
         ready!(Pin::new(&mut this.transport).poll_read(context, buffer))?;
-        Poll::Ready(this.check_authentication_request(buffer.filled().get(before..).unwrap_or_default()))
+
+        let bytes = buffer.filled().get(before..).unwrap_or_default();
+        this.watch_for_acceptance(bytes);
+        Poll::Ready(this.check_authentication_request(bytes))
     }
 }
 

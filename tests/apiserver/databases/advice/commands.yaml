@@ -7,6 +7,7 @@ withCommands:
     WITH ADMIN OPTION: the_statements_for_an_instance_and_a_reader_remove_their_causes
   Instance/RightsMissing: &rights
     ALTER ROLE \S+ \{missing\}: a_server_that_cannot_be_used_says_why
+    GRANT CONNECT ON DATABASE \{database\} TO \{user\}: a_server_whose_maintenance_database_is_closed_can_be_registered
   Instance/InstanceIdentityChanged:
     annotate --overwrite pgi: replaced_server_blocks_all_writes
 
