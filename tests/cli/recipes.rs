@@ -138,6 +138,36 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     assert_eq!(report["results"][0]["conditions"][3]["reason"], "WorkloadsReferenceSecret");
 }
 
+#[test]
+fn the_recipe_for_cloudnativepg_passes_check_and_a_complete_scan() {
+    let repository = Repository::new("cloudnativepg", LONG);
+    std::fs::copy(recipes().join("cloudnativepg.yaml"), repository.0.join("server.yaml")).unwrap();
+
+    let output = repository.shell("covenant check server.yaml && covenant scan --complete server.yaml", &[]);
+
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+}
+
+#[test]
+fn the_helm_release_for_flux_renders_the_chart_with_its_image() {
+    let text = std::fs::read_to_string(recipes().join("flux-install.yaml")).unwrap();
+    let release = yaml::documents(&text).last().unwrap().root.unwrap().value;
+    let repository = Repository::new("flux-install", LONG);
+    std::fs::write(repository.0.join("values.json"), release["spec"]["values"].to_string()).unwrap();
+    let chart = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join(release["spec"]["chart"]["spec"]["chart"].as_str().unwrap());
+
+    let command = r#"helm template covenant "$CHART" --kube-version 1.34.0 --values values.json"#;
+    let output = repository.shell(command, &[("CHART", chart.to_str().unwrap())]);
+
+    let rendered = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        rendered.contains("registry.example.com/covenant:VERSION-COMMIT"),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
 /// Checks that every field path in `kustomize/names.yaml` exists in the CRD schemas, because kustomize silently ignores
 /// unknown paths.
 #[test]

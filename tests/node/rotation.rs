@@ -4,8 +4,8 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::manual::{blocks, save};
 use harness::postgresql::fatal_errors;
-use regex::Regex;
 use serde_json::{Value, json};
 
 use crate::helm;
@@ -247,19 +247,18 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
 fn steps_of_the_recipe() -> Vec<String> {
     let page = include_str!("../../docs/databases/rotate.md");
     let (_, rest) = page.split_once("## Rotate without failed logins").unwrap();
-    let section = rest.split_once("\n##").unwrap().0.replace("\n   ", "\n");
-    let block = Regex::new(r"(?s)```(\w+)\n(.*?)```").unwrap();
-    let mut steps = Vec::new();
-    for (_, [language, text]) in block.captures_iter(&section).map(|found| found.extract()) {
+    let section = rest.split_once("\n##").unwrap().0;
+    // The recipe adds to the Tenant's manifest.
+    let (_, tenant) = &blocks(include_str!("../../docs/databases/request.md"))[0];
+
+    let mut steps = vec![save(tenant).unwrap().1];
+    for (language, text) in blocks(section) {
         match language {
-            "yaml" => {
-                let file = text.lines().next().unwrap().strip_prefix("# ").unwrap();
-                steps.push(format!("cat >{file} <<'EOF'\n{text}EOF"));
-            }
+            "yaml" => steps.push(save(&text).unwrap().1),
             "console" => {
                 steps.extend(text.lines().filter_map(|line| line.strip_prefix("$ ")).map(str::to_owned));
             }
-            _ => steps.push(text.to_owned()),
+            _ => steps.push(text),
         }
     }
     steps

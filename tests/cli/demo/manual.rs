@@ -1,13 +1,14 @@
 //! Compares the `console` blocks of the manual with what the programs print in the demo.
 //!
 //! `manual.sh` prepares each situation. Its line `show PAGE` runs the next block of that page, and `skip PAGE WHY` leaves a
-//! page to another test. A block of the page that begins with a comment such as `# web.yaml` is first written to that file. In the expected
-//! output, `…` stands for any text.
+//! page to another test. A block of the page that begins with a comment such as `# web.yaml` is first written to that
+//! file, and one with `# Add to the spec in web.yaml` is appended. In the expected output, `…` stands for any text.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::path::Path;
 
+use harness::manual::{blocks, save};
 use regex::Regex;
 
 use super::RunningDemo;
@@ -22,18 +23,17 @@ struct Example {
 }
 
 fn examples(page: &str) -> VecDeque<Example> {
-    let block = Regex::new(r"(?ms)^( *)```(\w+)\n(.*?)^ *```").unwrap();
-    let file_name = Regex::new(r"\A *# (\S+\.yaml)\n").unwrap();
     let mut examples = VecDeque::new();
     let mut next = Example::default();
-    for (_, [indentation, language, text]) in block.captures_iter(page).map(|found| found.extract()) {
-        if let Some((_, [file])) = file_name.captures(text).map(|found| found.extract()) {
-            writeln!(next.commands, "cat >{file} <<'EOF'\n{text}EOF").unwrap();
+    for (language, text) in blocks(page) {
+        if let Some((_, command)) = save(&text) {
+            next.commands.push_str(&command);
         }
         if language != "console" {
             continue;
         }
-        for line in text.lines().map(|line| line.strip_prefix(indentation).unwrap_or(line)) {
+
+        for line in text.lines() {
             match line.strip_prefix("$ ") {
                 Some(command) => writeln!(next.commands, "{command}").unwrap(),
                 None => writeln!(next.output, "{line}").unwrap(),

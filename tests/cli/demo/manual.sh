@@ -52,7 +52,6 @@ show scan/charts.md
 
 enter cluster
 kubectl create namespace shop
-kubectl create namespace analytics
 kubectl config set-context --current --namespace shop
 kubectl apply -k "$demo/manifests/injection"
 
@@ -80,6 +79,7 @@ await --for=jsonpath='{.webhooks[0].clientConfig.caBundle}' mutatingwebhookconfi
 show secrets/injection.md
 
 show databases/request.md
+show databases/connect.md
 show databases/rotate.md
 show databases/rotate.md
 await --for=jsonpath='{.status.login.nextRotationTime}' pgt/orders
@@ -87,7 +87,7 @@ show reference/status.md
 show databases/revoke.md
 show databases/share.md
 
-sed 's/orders/stock/; s/name: main/name: mian/' orders.yaml | kubectl apply -f -
+sed 's/orders/stock/; s/name: main/name: mian/; /^  delivery:/,$d' orders.yaml | kubectl apply -f -
 await --for=condition=Ready=False pgt/stock
 show troubleshoot/tenants.md
 

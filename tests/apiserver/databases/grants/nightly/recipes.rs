@@ -112,18 +112,21 @@ fn the_owner_migrates_a_writer_serves_and_a_reader_dumps() {
         let lab = &world.lab;
         let query =
             |tenant: &str, sql: &str| query(world, &world.server.authority, &key(world, tenant, "uri"), sql);
-        let [manifests] = blocks("Grant access");
+        let [grants, guests] = blocks("Grant access");
         let [protect_schema] = blocks("If a grant waits");
         let analytics = format!("{}-analytics", lab.namespace);
         let reports = format!("{analytics}/reports");
         lab.another_namespace(&analytics);
         world.sql("template1", protect_schema);
-        lab.cluster()
-            .kubectl_with_input(
-                &["create", "-f-"],
-                &manifests.replace("analytics", &analytics).replace("shop", &lab.namespace),
-            )
-            .success();
+        let (_, owner) =
+            &harness::manual::blocks(include_str!("../../../../../docs/databases/request.md"))[0];
+        let (_, grants) = grants.split_once("spec:\n").unwrap();
+        let manifests = format!("{owner}{grants}---\n{guests}").replace("analytics", &analytics);
+        for manifest in manifests.split("---\n") {
+            let namespace =
+                if manifest.contains("name: reports, namespace") { &analytics } else { &lab.namespace };
+            lab.cluster().kubectl_with_input(&["create", "-n", namespace, "-f-"], manifest).success();
+        }
         let tenants = ["orders", "web", &reports];
         for tenant in tenants {
             lab.until_reason(TENANT, tenant, "Ready");
