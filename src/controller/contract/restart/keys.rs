@@ -139,7 +139,7 @@ pub(super) fn emptied<'a>(secret: &'a SecretFacts, content: &Content) -> BTreeSe
 }
 
 /// The references to the contract's Secret in the selected containers of one workload.
-pub(super) fn references<'a>(
+fn references<'a>(
     contract: &EffectiveContract<'_>,
     reference: &EffectiveWorkload<'_>,
     pod: &'a PodTemplate,

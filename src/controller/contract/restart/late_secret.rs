@@ -3,12 +3,12 @@
 
 use jiff::Timestamp;
 
-use super::keys;
+use super::count;
 use super::observation::Observation;
 use crate::api::conditions::{ContractCondition, ContractReason};
 use crate::api::secret_contract::Content;
 use crate::api::secret_contract::effective::EffectiveWorkload;
-use crate::rules::facts::{Part, PodTemplate, SecretFacts, Via};
+use crate::rules::facts::{Part, PodTemplate, SecretFacts};
 
 impl Observation<'_> {
     /// When the Secret arrived, if it is late. `content` is its first record.
@@ -41,8 +41,7 @@ impl Observation<'_> {
         was_missing && self.stored.content.is_none() && !self.is_edited()
     }
 
-    /// Whether a watched key has a value that reaches a selected container only at its start. The kubelet fills a mounted
-    /// volume by itself.
+    /// Whether a selected container needs a restart to get the value of a watched key, as it would after a change.
     fn gains_value_by_restart(
         &self,
         reference: &EffectiveWorkload<'_>,
@@ -50,16 +49,26 @@ impl Observation<'_> {
         secret: &SecretFacts,
         content: &Content,
     ) -> bool {
+        // An empty value is no gain. But if it violates the contract, its arrival must block the other restarts.
+        let is_invalid = |key: &str| self.report.violations.iter().any(|violation| violation.key == key);
         let has_watched_value = |key: &str| {
             !content.ignored_keys.iter().any(|ignored| ignored == key)
-                && secret.value(key).is_some_and(|value| !value.is_empty())
+                && secret.value(key).is_some_and(|value| !value.is_empty() || is_invalid(key))
         };
-        let references = keys::references(self.contract, reference, pod);
-        references.iter().filter(|taken| taken.via != Via::Mount).any(|taken| match &taken.part {
+        let has_value = |part: &Part<'_>| match part {
             Part::All => secret.data.keys().any(|key| has_watched_value(key)),
             Part::Key(key) => has_watched_value(key),
             Part::File { key, .. } => has_watched_value(key),
             Part::Hidden(_) => false,
+        };
+
+        let selected = count::containers(reference, pod);
+        let finishing = count::finishing(pod);
+        pod.taken().any(|(container, mut taken)| {
+            let name = container.name.as_str();
+            taken.retain(|taken| has_value(&taken.part));
+            selected.contains(&name)
+                && count::holds(self.contract, &taken, finishing.contains(name)) == Some(true)
         })
     }
 }

@@ -12,6 +12,7 @@ use super::{EPISODES, SEEDS, draw, is_untidy, parse_seeds, untidy};
 fn kind(step: Step) -> String {
     match step {
         Step::Write(_, key, content) => format!("{content:?} {key}"),
+        Step::CreateSecret(_, token) => format!("a late Secret whose token is {token:?}"),
         Step::TurnOn(_, setting) | Step::TurnOff(_, setting) => format!("{setting:?}"),
         Step::Release(name) => format!("a release of a {:?}", Workload::named(name).kind),
         Step::StopLeader(_) | Step::ReplaceLeader(_) => format!("{step:?}"),

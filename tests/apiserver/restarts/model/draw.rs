@@ -21,7 +21,7 @@ pub fn run(seed: u64, episodes: usize) -> (World, Vec<Step>) {
     }
     let mut draw = Draw { random, world: first.clone(), steps: Vec::new(), unseen: None };
     if has_late_secret {
-        draw.late_secret(MAIL);
+        draw.late_secret(MAIL, if seed.is_multiple_of(10) { Content::TooShort } else { Content::Good });
     }
     for _ in 0..episodes {
         draw.episode();
@@ -116,11 +116,11 @@ impl Draw {
         }
     }
 
-    /// Creates a Secret while the Pods run without it.
-    fn late_secret(&mut self, secret: Name) {
+    /// Creates a Secret while the Pods run without it. If its `token` is invalid, the other Secret changes next.
+    fn late_secret(&mut self, secret: Name, token: Content) {
         let release = Step::Release(self.random.pick(&WORKLOADS.each_ref()).name);
         let end = self.random.pick(&[End::Shutdown, End::Crash]);
-        let create = Step::CreateSecret(secret);
+        let create = Step::CreateSecret(secret, token);
         let steps: &[Step] = match self.random.below(5) {
             0 => &[create],
             1 => &[release, create],
@@ -132,6 +132,11 @@ impl Draw {
             self.push(*step);
         }
         self.push(Step::Settle);
+
+        if token != Content::Good {
+            self.push(Step::Write(DB, PASSWORD, Content::Good));
+            self.push(Step::Settle);
+        }
     }
 
     fn change(&mut self, secret: Name) {

@@ -42,7 +42,7 @@ use run::Run;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks. A change in `draw` changes the steps
 /// of every seed.
-const SEEDS: &str = "492,1101,1173,1446,2244,3586,7005,15934,24891";
+const SEEDS: &str = "30,492,1101,1173,1446,2244,3586,7005,15934,24891";
 const EPISODES: usize = 14;
 /// The only node. It has no kubelet.
 const NODE: &str = "fake";

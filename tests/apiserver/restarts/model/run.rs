@@ -148,7 +148,7 @@ impl Run<'_> {
             Step::Write(name, ..)
             | Step::Revoke(name)
             | Step::RenameKey(name)
-            | Step::CreateSecret(name)
+            | Step::CreateSecret(name, _)
             | Step::RestoreSecret(name) => {
                 let secret = self.world.secret_mut(name);
                 let stored = if before.secrets[name].exists {

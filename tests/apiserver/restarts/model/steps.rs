@@ -28,8 +28,8 @@ pub enum Step {
     Revoke(Name),
     /// Replaces the key `note` of a Secret by `memo`, in one write.
     RenameKey(Name),
-    /// Creates an optional Secret, without which the Pods have started.
-    CreateSecret(Name),
+    /// Creates an optional Secret, without which the Pods have started. The content is that of its `token`.
+    CreateSecret(Name, Content),
     DeleteSecret(Name),
     /// Creates a deleted Secret again, with the content that it had.
     RestoreSecret(Name),

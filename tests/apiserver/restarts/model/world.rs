@@ -265,10 +265,10 @@ impl World {
                 self.write(secret, NOTE, Content::Removed, now);
                 self.write(secret, MEMO, Content::Good, now);
             }
-            Step::CreateSecret(secret) => {
+            Step::CreateSecret(secret, token) => {
                 self.secret_mut(secret).exists = true;
                 for key in FIRST_KEYS {
-                    self.write(secret, key, Content::Good, now);
+                    self.write(secret, key, if key == TOKEN { token } else { Content::Good }, now);
                 }
             }
             Step::DeleteSecret(secret) => self.secret_mut(secret).exists = false,

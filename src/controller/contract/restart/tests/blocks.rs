@@ -1,4 +1,4 @@
-//! Tests the blocks after a failed read, and those for Pods that the injection webhook would refuse.
+//! Tests the blocks after a failed read, for Pods that the injection webhook would refuse, and for a Secret that is gone or going.
 
 use super::super::observation::Observation;
 use super::super::unread::Uncounted;
@@ -9,7 +9,7 @@ use crate::api::secret_contract::{Block, WorkloadStatus};
 use crate::controller::ObjectName;
 use crate::rules::facts::{ContractFacts, Lookup, ReadFailure};
 use crate::rules::injection::Coverage;
-use crate::rules::secret_contract::state::Report;
+use crate::rules::secret_contract::state::{self, Report};
 
 const BUSY: ReadFailure = ReadFailure::Status(429);
 
@@ -163,5 +163,28 @@ fn a_missing_secret_blocks_only_a_workload_that_takes_it() {
         let workloads = vec![Lookup::Found(WorkloadFacts::of_object(&json!({"spec": {"template": pod}})))];
         let facts = ContractFacts { secret, workloads, ..facts("false", "") };
         assert_eq!(block(&facts, None, None).is_some(), is_blocked, "{name}");
+    }
+}
+
+#[test]
+fn a_secret_that_is_being_deleted_is_not_rolled_out() {
+    let object = &json!({"spec": {"secretRef": {"name": "mail"}, "workloadRefs": [{"kind": "Deployment", "name": "web"}]}});
+    let contract = &EffectiveContract::of_object(object);
+    for terminating in [false, true] {
+        let secret = || SecretFacts { terminating, ..late_secret::secret(&[("token", "made-up")]) };
+        let facts = &ContractFacts { secret: Lookup::Found(secret()), ..facts("false", "") };
+        let observed = Observation {
+            key: &ObjectName::default(),
+            object,
+            contract,
+            stored: &SecretContractStatus::default(),
+            report: &Report::judge(contract, facts, &state::Settings::default(), at(200)),
+            facts: Some(facts),
+            secret: Some(&secret()),
+            now: at(200),
+            was_watching: true,
+        };
+        let entry = observed.plan_input(&contract.workloads[0], Ok(Listed::default()), None, SETTINGS.delay);
+        assert_eq!(entry.workload.is_secret_usable, !terminating);
     }
 }

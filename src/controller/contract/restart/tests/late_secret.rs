@@ -11,6 +11,7 @@ use crate::status::contract::of_report;
 struct Case {
     generation: i64,
     rotation: Value,
+    required_keys: Value,
     /// What the check at second 50 found, and the record that it kept.
     before: Lookup<SecretFacts>,
     record: Option<Content>,
@@ -25,6 +26,7 @@ impl Default for Case {
         Self {
             generation: 1,
             rotation: json!({"restartOnChange": true}),
+            required_keys: json!([]),
             before: Lookup::Absent,
             record: None,
             data: vec![("token", "made-up"), ("empty", "")],
@@ -40,9 +42,10 @@ impl Case {
     }
 
     fn record(self) -> Content {
-        let reference = json!({"kind": "Deployment", "name": "web", "containers": ["app"]});
+        let reference = json!({"kind": "Deployment", "name": "web", "containers": ["app"], "includeInitContainers": true});
         let object = &json!({"metadata": {"generation": self.generation}, "spec": {"secretRef": {"name": "mail"},
-            "rotation": self.rotation, "workloadRefs": vec![reference; self.workloads.len()]}});
+            "requiredKeys": self.required_keys, "rotation": self.rotation,
+            "workloadRefs": vec![reference; self.workloads.len()]}});
         let contract = &EffectiveContract::of_object(object);
         let before = ContractFacts::of_secret(self.before);
         let report = Report::judge(contract, &before, &state::Settings::default(), at(50));
@@ -58,7 +61,7 @@ impl Case {
             object,
             contract,
             stored: &SecretContractStatus { content: self.record, ..stored },
-            report: &Report::default(),
+            report: &Report::judge(contract, facts, &state::Settings::default(), at(120)),
             facts: Some(facts),
             secret: Some(secret),
             now: at(120),
@@ -68,7 +71,7 @@ impl Case {
     }
 }
 
-fn secret(data: &[(&str, &str)]) -> SecretFacts {
+pub(super) fn secret(data: &[(&str, &str)]) -> SecretFacts {
     SecretFacts {
         name: "mail".into(),
         uid: String::new(),
@@ -102,6 +105,46 @@ fn variable(key: &str) -> Lookup<WorkloadFacts> {
 fn mount(sub_path: &str, optional: bool) -> Lookup<WorkloadFacts> {
     workload(&json!({"volumes": [{"name": "v", "secret": {"secretName": "mail", "optional": optional}}],
         "containers": [{"name": "app", "volumeMounts": [{"name": "v", "subPath": sub_path}]}]}))
+}
+
+fn init_mount(restart_policy: Option<&str>) -> Lookup<WorkloadFacts> {
+    workload(&json!({"volumes": [{"name": "v", "secret": {"secretName": "mail", "optional": true}}],
+        "initContainers": [{"name": "app", "restartPolicy": restart_policy, "volumeMounts": [{"name": "v"}]}]}))
+}
+
+#[test]
+fn a_late_secret_that_is_only_mounted_is_a_change_if_a_restart_is_needed_to_read_it() {
+    for (workload, restarts, is_change, name) in [
+        (mount("", true), true, true, "a plain mount"),
+        (mount("", true), false, false, "the kubelet fills the volume"),
+        (init_mount(None), true, true, "an init container"),
+        (init_mount(None), false, true, "an init container does not run again"),
+        (init_mount(Some("Always")), false, false, "a sidecar"),
+        (mount("", false), true, false, "the Pods have waited"),
+    ] {
+        let content =
+            Case { rotation: json!({"restartOnChange": restarts}), ..Case::of(vec![workload]) }.record();
+        assert_eq!(content.changed_time, is_change.then_some(at(100)), "{name}");
+        assert_eq!(content.restarts, is_change && restarts, "{name}");
+    }
+}
+
+#[test]
+fn the_fault_of_a_first_record_has_a_time_only_if_the_secret_is_late() {
+    let requiring = |rule: Value| Case { required_keys: json!([rule]), ..Case::default() };
+    let too_short = || requiring(json!({"name": "token", "minLength": 64}));
+    for (case, time, name) in [
+        (too_short(), Some(100), "an invalid value"),
+        (Case { rotation: json!({}), ..too_short() }, Some(100), "without restartOnChange"),
+        (Case { data: vec![("token", "")], ..too_short() }, Some(100), "only an empty value"),
+        (requiring(json!({"name": "user"})), Some(100), "an incomplete Secret"),
+        (Case { before: Lookup::Found(secret(&[])), ..too_short() }, None, "older than its record"),
+        (Case { generation: 2, ..too_short() }, None, "older than its contract"),
+        (Case { workloads: vec![env_from(false)], ..too_short() }, None, "the Pods have waited"),
+    ] {
+        let content = case.record();
+        assert_eq!((content.faults.len(), content.fault_time), (1, time.map(at)), "{name}");
+    }
 }
 
 #[test]
@@ -138,7 +181,7 @@ fn any_other_first_record_is_no_change() {
         (Case::of(vec![variable("empty")]), "its key is empty"),
         (Case::of(vec![variable("other")]), "its key is missing"),
         (Case::of(vec![mount("other", true)]), "its file is missing"),
-        (Case::of(vec![mount("", true)]), "the kubelet fills the volume"),
+        (Case { data: vec![], ..Case::of(vec![mount("", true)]) }, "the volume stays empty"),
         (Case::of(vec![unselected]), "only another container takes it"),
         (Case::of(vec![env_from(false)]), "the Pods have waited"),
         (Case::of(vec![env_from(true), mount("", false)]), "another workload has waited"),
