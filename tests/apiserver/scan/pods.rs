@@ -26,6 +26,29 @@ fn written_by(namespace: &str, manager: &str) -> Value {
     entries.find(|entry| entry["manager"] == manager).unwrap()["time"].clone()
 }
 
+/// Gives the contract `login` the statuses that a controller would write.
+fn only_an_unfinished_restart_replaces_the_advice(namespace: &str) {
+    let ready = json!({"type": "Ready", "status": "True", "reason": "AllChecksPassed", "message": "fine",
+        "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    for (kind, name, reason, is_advised) in [
+        ("Deployment", "store", "RestartPending", false),
+        ("Deployment", "store", "RestartRunning", false),
+        ("Deployment", "store", "RolloutStuck", false),
+        ("Deployment", "store", "RestartBlocked", true),
+        ("Deployment", "other", "RestartPending", true),
+        ("StatefulSet", "store", "RestartPending", true),
+    ] {
+        let workload = json!({"kind": kind, "name": name, "reason": reason, "message": "old"});
+        let status = json!({"status": {"conditions": [ready], "workloads": [workload]}});
+        cluster().patch("sctr", namespace, "login/status", &status);
+
+        let text = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "").out;
+        let pointer = format!("\"login\" reports {reason} for this workload; run covenant status");
+        assert_eq!(text.contains("rollout restart"), is_advised, "{workload}: {text}");
+        assert_eq!(text.contains(&pointer), !is_advised, "{workload}: {text}");
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn pods_that_started_before_their_key_was_written_get_a_note() {
@@ -93,6 +116,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     };
     apply(&contract(namespace, "login", &json!({"secretRef": {"name": "auth"}})));
     advises_against("SecretContract \"login\" is not Ready");
+    only_an_unfinished_restart_replaces_the_advice(namespace);
     cluster().patch("secret", namespace, "auth", &json!({"data": {"password": ""}}));
     advises_against("an empty value for \"password\"");
     apply(&deployment(namespace, "absent"));

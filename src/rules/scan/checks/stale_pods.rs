@@ -55,6 +55,15 @@ fn obstacle(
             return Some(format!("{workload} has the finding {reason}"));
         }
     }
+
+    // A restart by hand would bypass the order that keeps a wrong value from the later workloads.
+    if let Some((contract, reason)) = facts.cluster.unfinished_restarts.get(&workload.identity()) {
+        return Some(format!(
+            "{contract} reports {} for this workload; run covenant status to see why",
+            reason.as_str()
+        ));
+    }
+
     secrets.into_iter().find_map(|secret| {
         empty_variables(facts, workload, secret).or_else(|| {
             let contract = facts.cluster.unready_contracts.get(secret)?;

@@ -23,9 +23,10 @@ pub(crate) use self::value_changes::{CHECK_FOR_RANDOM_VALUES, ValueChange, chang
 use super::Facts;
 use super::content::Content;
 use super::user::has_condition;
+use crate::api::conditions::PodsReason;
 use crate::rules::facts::Lookup;
 use crate::rules::scan::makers::Maker;
-use crate::rules::scan::{ObjectRef, SecretName, word_at};
+use crate::rules::scan::{Identity, ObjectRef, SecretName, items_at, word_at};
 
 /// What was read from the cluster. Empty without `--server`.
 #[derive(Debug, Default)]
@@ -42,6 +43,8 @@ pub(crate) struct Cluster {
     pub failed_makers: BTreeSet<usize>,
     /// For each Secret, one of its contracts that is not Ready.
     pub unready_contracts: BTreeMap<SecretName, ObjectRef>,
+    /// For each workload whose restart is pending, running or stuck, one contract that says so, and its reason.
+    pub unfinished_restarts: BTreeMap<Identity, (ObjectRef, PodsReason)>,
     pub failures: Failures,
     pub running: RunningPods,
     pub database_passwords: DatabasePasswords,
@@ -64,6 +67,19 @@ impl Cluster {
             && !has_condition(object, &["Ready"], "True")
         {
             self.unready_contracts.insert(SecretName::new(&reference.namespace, secret), reference.clone());
+        }
+
+        for workload in items_at(object, "/status/workloads") {
+            let word = |pointer| word_at(workload, pointer).unwrap_or_default();
+            // RestartBlocked is left out, because a restart by hand can be its remedy.
+            if let Some(
+                reason @ (PodsReason::RestartPending | PodsReason::RestartRunning | PodsReason::RolloutStuck),
+            ) = PodsReason::from_word(word("/reason"))
+            {
+                let identity =
+                    ["apps", word("/kind"), &reference.namespace, word("/name")].map(str::to_owned);
+                self.unfinished_restarts.insert(identity, (reference.clone(), reason));
+            }
         }
     }
 
