@@ -25,6 +25,7 @@ pub(super) mod sync_guard;
 mod tests;
 mod text;
 pub(super) mod unfinished_drop;
+mod unprotected;
 mod wait;
 
 use std::time::Duration;
@@ -171,6 +172,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     sync_guard::advise(&server, &mut subjects);
     grants::add(&mut subjects);
     notes::add(&server, &mut subjects);
+    unprotected::note(&server, &mut subjects);
     for subject in subjects.iter_mut().filter(|subject| subject.is_named) {
         subject.report.details = Details::read(&server, subject.kind, &subject.object);
     }

@@ -1,13 +1,15 @@
-//! Tests the restarts that run although their contract is not Ready.
+//! Tests the restarts that run although their contract is not Ready, and the warning about a workload without a probe.
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
+use harness::Finished as _;
 use harness::contracts::until;
+use harness::program::{covenant, unwrapped};
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::Application;
 use super::blocks::revocation;
+use super::{Application, FUTURE};
 
 #[test]
 #[ignore = "slow"]
@@ -41,4 +43,34 @@ fn an_old_violation_blocks_the_restart_for_a_change_but_not_for_a_revocation() {
     app.write(&revocation(&json!({"password": "third"})));
     app.finish_restart(2);
     until(&["sctr", &app.namespace, "web"], "Ready", "False", "KeysInvalid");
+}
+
+#[test]
+#[ignore = "slow"]
+fn status_notes_a_workload_without_a_probe_before_any_change() {
+    const NOTE: &str = "Note: Deployment \"web\" has neither minReadySeconds nor a readiness probe";
+    let app = Application::restartable();
+    app.kubectl("rollout restart deployment/web").success();
+    app.start_pod(FUTURE);
+    let _controller = app.start_controller(&app.flags());
+    let first_line = format!("SecretContract {}/web is Ready\n", app.namespace);
+    for flags in [&["--wait=2m"][..], &[]] {
+        let run = app.status(flags);
+        assert!(run.code == 0 && run.out.starts_with(&first_line), "{}{}", run.out, run.err);
+        assert!(unwrapped(&run.out).contains(NOTE), "{}", run.out);
+    }
+
+    app.kubectl("create serviceaccount reader").success();
+    app.kubectl("create role reader --verb=get --resource=secretcontracts").success();
+    app.kubectl(&format!(
+        "create rolebinding reader --role=reader --serviceaccount={}:reader",
+        app.namespace
+    ))
+    .success();
+    let reader = app.cluster.kubeconfig_of(&app.namespace, "reader");
+    let run = covenant(&reader, &["status", "sctr/web", "-n", &app.namespace], "");
+    assert!(run.code == 0 && !run.out.contains("minReadySeconds"), "{}{}", run.out, run.err);
+
+    app.change_deployment(&json!({"minReadySeconds": 20}));
+    assert!(!app.status(&[]).out.contains("minReadySeconds"));
 }

@@ -1,0 +1,119 @@
+//! Notes the workloads of a contract whose restart Kubernetes would not stop if the new Pods crashed.
+
+use serde_json::Value;
+
+use super::subject::Subject;
+use crate::api::Kind;
+use crate::api::secret_contract::EffectiveContract;
+use crate::cli::server::Server;
+use crate::go::quote::quote_bounded;
+use crate::rules::facts::{Lookup, WorkloadFacts};
+use crate::rules::secret_contract::protection::Protection;
+use crate::rules::text::first_of;
+
+/// The maximum number of workloads to name.
+const SHOWN: usize = 5;
+
+/// Adds the note to the contracts that were named. A list of contracts would take a request for each of their workloads.
+pub(super) fn note(server: &Server, subjects: &mut [Subject]) {
+    let named =
+        subjects.iter_mut().filter(|subject| subject.is_named && subject.kind == Kind::SecretContract);
+    for Subject { object, report, .. } in named {
+        let read =
+            |plural: &str, name: &str| server.read("apps/v1", plural, report.namespace.as_deref(), name);
+        let note = of_contract(object, read);
+        report.notes.extend(note);
+    }
+}
+
+/// `read` gets a workload by its resource and name.
+fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Option<String> {
+    let contract = EffectiveContract::of_object(object);
+    if !contract.restart_on_change {
+        return None;
+    }
+
+    let mut unprotected = Vec::new();
+    for reference in contract.workloads.iter().filter(|reference| reference.is_restartable()) {
+        let (Some(kind), Some(name)) = (reference.kind, reference.name) else { continue };
+        let Some(plural) = kind.plural() else { continue };
+        // Someone who may not read the workload gets no note.
+        let Lookup::Found(workload) = read(plural, name) else { continue };
+        if WorkloadFacts::of_object(&workload).rollout.operator().is_some() {
+            // Covenant does not restart it, and the operator would undo the remedy.
+            continue;
+        }
+
+        let containers: Vec<&str> = reference.containers.iter().map(|listed| listed.value).collect();
+        if !Protection::of_object(&workload).covers(&containers, reference.include_init_containers) {
+            unprotected.push(format!("{} {}", kind.as_str(), quote_bounded(name)));
+        }
+    }
+
+    let (verb, owner) = match unprotected.len() {
+        0 => return None,
+        1 => ("has", "the workload's"),
+        _ => ("have", "each workload's"),
+    };
+    Some(format!(
+        "Note: {} {verb} neither minReadySeconds nor a readiness probe on a container that the contract selects. A \
+         restart with a wrong value can therefore replace all Pods before they crash, and go on to the next workload. \
+         Add a probe, or this line to {owner} spec: minReadySeconds: 20",
+        first_of(unprotected.into_iter(), SHOWN)
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The note for a contract with these `workloadRefs`. A workload's name says what it is like.
+    fn note_for(restarts: bool, references: &[Value]) -> Option<String> {
+        let contract =
+            json!({"spec": {"rotation": {"restartOnChange": restarts}, "workloadRefs": references}});
+        of_contract(&contract, |_, name| {
+            let containers = json!([{"name": "app"}, {"name": "proxy", "readinessProbe": {}}]);
+            let owner =
+                json!({"apiVersion": "example.com/v1", "kind": "Shop", "name": "shop", "controller": true});
+            match name {
+                "forbidden" => Lookup::Forbidden,
+                "absent" => Lookup::Absent,
+                "patient" => Lookup::Found(json!({"spec": {"minReadySeconds": 20}})),
+                "proxied" => {
+                    Lookup::Found(json!({"spec": {"template": {"spec": {"containers": containers}}}}))
+                }
+                "owned" => Lookup::Found(json!({"metadata": {"ownerReferences": [owner]}})),
+                _ => Lookup::Found(json!({})),
+            }
+        })
+    }
+
+    fn deployment(name: &str) -> Value {
+        json!({"kind": "Deployment", "name": name})
+    }
+
+    #[test]
+    fn one_note_names_the_unprotected_workloads_and_the_remedy() {
+        let beside_proxy = json!({"kind": "StatefulSet", "name": "proxied", "containers": ["app"]});
+        let note = note_for(true, &[deployment("bare"), deployment("patient"), beside_proxy]).unwrap();
+        assert!(
+            note.starts_with("Note: Deployment \"bare\", StatefulSet \"proxied\" have neither"),
+            "{note}"
+        );
+        assert!(note.ends_with("each workload's spec: minReadySeconds: 20"), "{note}");
+    }
+
+    #[test]
+    fn a_workload_that_is_protected_unread_or_never_restarted_gets_no_note() {
+        assert_eq!(note_for(false, &[deployment("bare")]), None);
+        for name in ["patient", "proxied", "forbidden", "absent", "owned"] {
+            assert_eq!(note_for(true, &[deployment(name)]), None, "{name}");
+        }
+
+        let job = json!({"kind": "CronJob", "name": "bare"});
+        let pulling = json!({"kind": "Deployment", "name": "bare", "consumption": "ImagePull"});
+        assert_eq!(note_for(true, &[job, pulling]), None);
+    }
+}
