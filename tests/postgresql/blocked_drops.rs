@@ -119,6 +119,22 @@ async fn objects_and_databases_of_the_role_elsewhere_are_kept() {
 }
 
 #[tokio::test]
+async fn a_leftover_database_of_the_role_can_be_dropped() {
+    for server in servers() {
+        let fixture = Fixture::new(server, "leftover").await;
+        let role = quoted(&fixture.names.role);
+        server.sql("postgres", &format!("CREATE DATABASE \"test; orders\" OWNER {role}"));
+
+        fixture.drop_database().await.unwrap();
+        let (_, message) = fixture.report(fixture.drop_role().await).await;
+        let (_, advice) = message.split_once("If nobody needs it").unwrap();
+        fixture.as_administrator("postgres", harness::advice::sql(advice, "DROP DATABASE"));
+
+        fixture.drop_role().await.unwrap();
+    }
+}
+
+#[tokio::test]
 #[ignore = "slow"]
 async fn the_advice_deletes_nothing_if_reassigning_is_refused() {
     for server in servers() {

@@ -205,7 +205,7 @@ impl Remains {
             // It is safe for `user` to own that database: the objects in it keep their owners, so none gains `user`'s rights.
             DropBlocker::OwnedDatabase(database) => format!(
                 "One role also owns database {database}. To keep it, as {user} or a superuser, run: ALTER DATABASE \
-                 {database} OWNER TO {user};",
+                 {database} OWNER TO {user}; If nobody needs it, drop it with its data instead: DROP DATABASE {database};",
                 database = identifier(database)
             ),
             DropBlocker::Dependencies { database, new_owner } => {

@@ -52,6 +52,7 @@ withCommands:
   Database/DropBlocked:
     WITH ADMIN OPTION|NOSUPERUSER: an_administrator_that_may_not_manage_the_role_gets_the_statements
     DO \{block\}|OWNER TO \{user\}: objects_and_databases_of_the_role_elsewhere_are_kept
+    DROP DATABASE \{database\}: a_leftover_database_of_the_role_can_be_dropped
     CREATE ROLE \{owner\}: a_function_of_a_dropped_role_never_goes_to_a_privileged_owner
     ALLOW_CONNECTIONS true: a_closed_database_is_opened_before_a_statement_runs_in_it
     DROP OWNED: a_blocked_drop_closes_both_logins_and_says_what_is_left
