@@ -6,6 +6,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, guest_of, new_database};
 use serde_json::{Value, json};
 
+use super::unfinished_drop::MARK;
 use super::user::{GROUP, User};
 
 pub const DROPPED: &str = "the data was dropped";
@@ -134,7 +135,7 @@ fn drop_changes_nothing_after_bad_input_or_without_consent() {
     without_events.run("drop pgdb/shop --yes", 2, "you may not list events");
 
     lab.tenant_for("next", &database);
-    admin.run(&forced, 1, "/next, which would get the data");
+    admin.run(&forced, 1, "/next, which waits for the data");
     lab.delete_and_wait(TENANT, "next");
 
     world.server.stop().unwrap();
@@ -149,5 +150,41 @@ fn drop_changes_nothing_after_bad_input_or_without_consent() {
     admin.run(&forced, 1, "no controller has been active");
 
     assert_eq!(generation(), before);
+    assert!(lab.get(DATABASE, &database)["metadata"]["annotations"][MARK].is_null());
     assert_eq!(world.sql_as(&login, "TABLE rows"), "kept");
+}
+
+#[test]
+#[ignore = "slow"]
+fn drop_waits_for_a_release_and_gives_the_way_out_of_a_failed_check() {
+    let world = World::new("drop-detours");
+    let lab = &world.lab;
+    let admin = User::new(&world, "covenant-resource-admin");
+    let line = |database: &str| format!("drop pgdb/{database} --yes");
+    let [shop, changed, lost] = ["shop", "changed", "lost"].map(|tenant| world.provision_database(tenant));
+    for tenant in ["changed", "lost"] {
+        world.release(tenant);
+    }
+
+    world.kill();
+    world.sql("postgres", "ALTER ROLE changed PASSWORD 'another'");
+    world.sql("postgres", "DROP DATABASE lost WITH (FORCE)");
+    lab.delete(TENANT, "shop");
+    let command = admin.start(&line(&shop)).until_it_says("the controller to release it");
+    world.start();
+    let (output, code) = command.wait();
+    assert!(code == Some(0) && output.contains(DROPPED) && !output.contains("mistake"), "{output}");
+
+    for (database, finding, advice) in [
+        (&changed, "refuses the stored password", "covenant revoke"),
+        (&lost, "is missing", "kubectl delete"),
+    ] {
+        world.until_message(DATABASE, database, finding);
+        let refusal = admin.output(&line(database));
+        assert_eq!(refusal.code, 1);
+        lab.follow(&refusal.err.split_whitespace().collect::<Vec<_>>().join(" "), advice);
+    }
+    assert!(lab.find(DATABASE, &lost).is_none());
+    admin.run(&line(&changed), 0, DROPPED);
+    assert_eq!([world.databases_and_roles("shop"), world.databases_and_roles("changed")], [(0, 0); 2]);
 }

@@ -6,27 +6,27 @@ use harness::fault::{Fault, Gate, Proxy, Request};
 use harness::lab::{DATABASE, TENANT};
 use harness::world::fixtures::{sql_as_tenant, tenant_with_row};
 use harness::world::{World, new_database};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::drop::DROPPED;
 use super::user::{Started, User};
 
 /// A resource administrator behind a proxy.
-struct Setup {
-    proxy: Proxy,
-    admin: User,
-    world: World,
+pub struct Setup {
+    pub proxy: Proxy,
+    pub admin: User,
+    pub world: World,
 }
 
 /// A command whose last request is held in the proxy.
-struct Held {
-    command: Started,
-    gate: Gate,
+pub struct Held {
+    pub command: Started,
+    pub gate: Gate,
     /// The requests so far, without repetitions of the one before.
     requests: Vec<Request>,
 }
 
-fn is_write(request: &Request) -> bool {
+pub fn is_write(request: &Request) -> bool {
     request.method != "GET" && !request.target.contains("dryRun") && request.body["dryRun"].is_null()
 }
 
@@ -34,16 +34,16 @@ fn is_deletion(request: &Request) -> bool {
     request.method == "DELETE" && is_write(request)
 }
 
-fn sets_policy(request: &Request, policy: &str) -> bool {
+pub fn sets_policy(request: &Request, policy: &str) -> bool {
     is_write(request) && request.body["spec"]["reclaimPolicy"] == policy
 }
 
-fn line(database: &str) -> String {
+pub fn line(database: &str) -> String {
     format!("drop pgdb/{database} --yes")
 }
 
 impl Setup {
-    fn new(id: &str) -> Self {
+    pub fn new(id: &str) -> Self {
         let world = World::new(id);
         let proxy = Proxy::for_user(world.lab.cluster(), "covenant-resource-admin");
         let admin = User::behind(&proxy);
@@ -52,13 +52,13 @@ impl Setup {
     }
 
     /// Makes a Released Database with one row, and returns its name.
-    fn released(&self, tenant: &str) -> String {
+    pub fn released(&self, tenant: &str) -> String {
         tenant_with_row(&self.world, tenant, &new_database(), "Retain");
         self.world.release(tenant)
     }
 
     /// Starts the command, and holds its first request for which the requests so far satisfy `is_due`.
-    fn hold(&self, database: &str, is_due: impl Fn(&[Request]) -> bool + Send + Sync + 'static) -> Held {
+    pub fn hold(&self, database: &str, is_due: impl Fn(&[Request]) -> bool + Send + Sync + 'static) -> Held {
         let gate = Gate::default();
         let seen = Arc::new(Mutex::new(Vec::<Request>::new()));
         let recorded = seen.clone();
@@ -81,12 +81,12 @@ impl Setup {
         Held { command, gate, requests }
     }
 
-    fn hold_deletion(&self, database: &str) -> Held {
+    pub fn hold_deletion(&self, database: &str) -> Held {
         self.hold(database, |seen| seen.last().is_some_and(is_deletion))
     }
 
     #[track_caller]
-    fn assert_kept(&self, database: &str) -> Value {
+    pub fn assert_kept(&self, database: &str) -> Value {
         let kept = self.world.lab.get(DATABASE, database);
         assert!(kept["metadata"]["deletionTimestamp"].is_null(), "{kept}");
         assert_eq!(kept["spec"]["reclaimPolicy"], "Retain");
@@ -96,59 +96,77 @@ impl Setup {
 
 #[test]
 #[ignore = "slow"]
-fn a_tenant_that_comes_between_any_two_requests_of_a_drop_keeps_the_data() {
+fn a_tenant_that_comes_between_any_two_requests_of_a_drop_gets_nothing() {
     let setup = Setup::new("drop-rival");
     let world = &setup.world;
     let lab = &world.lab;
-    let database = setup.released("shop");
+    let mut name = "shop0".to_owned();
+    let mut database = setup.released(&name);
     for number in 1..40 {
         let held =
             setup.hold(&database, move |seen| seen.len() == number || seen.last().is_some_and(is_deletion));
         let rival = format!("rival-{number}");
         lab.tenant_for(&rival, &database);
-        let is_open = || lab.get(DATABASE, &database)["spec"]["tenantRef"].is_null();
-        let is_binding = || is_open() || lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"] == rival;
-        if is_binding() {
-            lab.until_reason(TENANT, &rival, "Ready");
-        }
+        lab.until_reason(TENANT, &rival, "NotAvailable");
         held.gate.open();
 
-        held.command.finish(1, &rival);
-
-        setup.assert_kept(&database);
-        if !is_binding() {
+        // The Tenants are listed for the checks, and again before the first write. Only a later rival stops nothing.
+        let (_, answered) = held.requests.split_last().unwrap();
+        let lists = answered.iter().filter(|request| request.resource() == ["postgresqltenants"]).count();
+        if lists < 2 {
+            held.command.finish(1, &rival);
+            assert!(!setup.assert_kept(&database)["spec"]["tenantRef"].is_null(), "request {number}");
             lab.delete_and_wait(TENANT, &rival);
             continue;
         }
-        // The Tenants are listed two requests before the re-opening.
-        let is_late = held.requests.iter().any(is_write)
-            || held.requests.last().is_some_and(|last| last.resource().contains(&"postgresqlinstances"));
-        assert!(is_late, "request {number}: it was re-opened although a Tenant waited");
-        lab.until_reason(TENANT, &rival, "Ready");
-        assert_eq!(sql_as_tenant(world, &rival, "TABLE rows"), "shop", "request {number}");
-        world.release(&rival);
+
+        held.command.finish(0, DROPPED);
+        assert_eq!(world.databases_and_roles(&name), (0, 0), "request {number}");
+        assert!(lab.get(TENANT, &rival)["status"]["databaseRef"].is_null(), "request {number}");
         if held.requests.last().is_some_and(is_deletion) {
             return;
         }
+        name = format!("shop{number}");
+        database = setup.released(&name);
     }
     panic!("the deletion was never reached");
 }
 
+/// An older controller ignores the mark, as this one does once the mark is removed by hand.
 #[test]
 #[ignore = "slow"]
-fn a_drop_spares_the_data_of_a_tenant_that_came_and_went() {
+fn a_drop_spares_the_data_of_a_tenant_that_gets_past_the_mark() {
     let setup = Setup::new("drop-visitor");
     let world = &setup.world;
     let database = setup.released("shop");
+    let admit = |tenant: &str| {
+        world.remove_annotation(DATABASE, &database, "drop-requested");
+        world.lab.tenant_for(tenant, &database);
+        world.lab.until_reason(TENANT, tenant, "Ready");
+    };
+
     let held = setup.hold(&database, |seen| seen.last().is_some_and(|last| sets_policy(last, "Delete")));
-    world.lab.tenant_for("visitor", &database);
-    world.lab.until_reason(TENANT, "visitor", "Ready");
+    admit("visitor");
     world.reopen("visitor");
     held.gate.open();
-
     held.command.finish(1, "a Tenant has used it in the meantime");
-
     setup.assert_kept(&database);
+
+    let held = setup.hold_deletion(&database);
+    admit("late");
+    held.gate.open();
+    held.command.finish(1, "/late has taken it");
+    setup.assert_kept(&database);
+    world.release("late");
+
+    let held = setup.hold_deletion(&database);
+    admit("last");
+    setup.proxy.on_writes(1, Fault::Answer(403), |write| sets_policy(write, "Retain"));
+    held.gate.open();
+    let (output, _) = held.command.wait();
+    world.lab.run_command(output.split_once("To prevent that: ").unwrap().1);
+    setup.assert_kept(&database);
+    assert_eq!(sql_as_tenant(world, "last", "TABLE rows"), "shop");
 }
 
 #[test]
@@ -178,7 +196,7 @@ fn a_drop_that_is_interrupted_at_any_request_is_finished_by_the_next() {
         assert!(output.contains("interrupted"), "request {number}");
         if !output.contains("Its deletion was accepted") {
             let is_open = setup.assert_kept(&database)["spec"]["tenantRef"].is_null();
-            assert_eq!(output.contains("any Tenant can take it"), is_open, "request {number}");
+            assert_eq!(output.contains("The drop is unfinished"), is_open, "request {number}");
             assert_eq!(world.databases_and_roles(&name), (1, 1), "request {number}");
         }
 
@@ -202,8 +220,12 @@ fn a_drop_puts_the_policy_back_if_a_write_fails_and_survives_a_kill() {
     let database = setup.released("shop");
     let line = line(&database);
 
+    let strip_mark = Arc::new(|body: &mut Value| body["metadata"] = json!({}));
+    proxy.on_writes(1, Fault::Change(strip_mark), |write| write.method == "PATCH");
+    admin.run(&line, 1, "was not changed: the cluster would not store the annotation");
+
     world.kill();
-    admin.run(&format!("{line} --timeout 0s"), 1, "any Tenant can take it");
+    admin.run(&format!("{line} --timeout 0s"), 1, "has not confirmed that it keeps Tenants away");
     world.start();
     world.lab.until_reason(DATABASE, &database, "Available");
 
@@ -221,7 +243,7 @@ fn a_drop_puts_the_policy_back_if_a_write_fails_and_survives_a_kill() {
     proxy.on_writes(1, Fault::Answer(403), |write| sets_policy(write, "Retain"));
     let stuck = admin.output(&line);
     assert!(stuck.code == 1 && stuck.err.contains("Its policy is Delete"), "{}", stuck.err);
-    world.lab.run_command(stuck.err.split_once("To prevent that: ").unwrap().1);
+    world.lab.run_command(&format!("covenant reopen pgdb/{database}"));
     setup.assert_kept(&database);
 
     let interrupted = setup.hold_deletion(&database);

@@ -11,4 +11,5 @@ mod passwords;
 mod refused_reads;
 mod released;
 mod status;
+mod unfinished_drop;
 mod user;
