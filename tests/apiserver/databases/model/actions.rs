@@ -68,12 +68,15 @@ impl Run<'_> {
                 if self.state[name].stage == Stage::Released {
                     self.until_released(name);
                 }
+                self.dismiss_rival(name);
                 self.set_policy(name, policy);
                 lab.delete(DATABASE, &self[name].database);
             }
             Action::Abandon => self.annotate_database(name, "abandon", "true"),
             Action::ReuseNames => self.reuse_names(name),
             Action::Reopen => self.reopen(name),
+            Action::MarkForDrop => self.mark_for_drop(name),
+            Action::CancelDrop => self.cancel_drop(name),
             Action::Recreate => self.recreate(name),
             Action::HandBack => {
                 let unanswered = std::mem::take(&mut self[name].owed_after_hand_back);

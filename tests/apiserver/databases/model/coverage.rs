@@ -42,6 +42,7 @@ fn kind(step: Step, before: &State, after: &State) -> String {
         Action::Repair => format!("Repair({:?})", before[name].damage),
         Action::Read(access) => format!("Read({access:?}) after {:?}", before[name].access),
         Action::DeleteDatabase(policy) => format!("DeleteDatabase({policy:?}) when {:?}", before[name].stage),
+        Action::MarkForDrop => format!("MarkForDrop when {:?}", before[name].stage),
         Action::Create(_) => "Create".to_owned(),
         Action::Bind(_) => "Bind".to_owned(),
         _ => format!("{action:?}"),

@@ -8,6 +8,7 @@
 //! - `run` executes them, with `actions`, `obstacles`, `full_server`, `reader`, `partner`, `restores`, `older_backup` and
 //!   `failover`. `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `held_login` keeps a login under way while access ends.
+//! - `unfinished_drop` marks a Database for a drop, and lets a rival ask for it.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
 //!   eventually happen.
@@ -35,6 +36,7 @@ mod run;
 mod state;
 mod steps;
 mod teams;
+mod unfinished_drop;
 mod waiting;
 mod withheld;
 

@@ -15,6 +15,7 @@ use super::clients::{Catalog, Login};
 use super::record::{Fate, Objects, Obligation, Task, has_value};
 use super::run::Run;
 use super::steps::{Damage, Name, Outage};
+use super::unfinished_drop::check_rival;
 use super::waiting::is_ready;
 
 /// The Tenants, Databases and PostgreSQL catalog that were read by one call to `Run::check`.
@@ -57,6 +58,7 @@ impl Run<'_> {
             self.check_secret_fits(tenant);
         }
         for (name, delivered) in Name::ALL.into_iter().zip(delivered) {
+            check_rival(name, &snapshot.of(name).database);
             self.check_events(name, &events);
             self.check_refusal(name, &snapshot.of(name).tenant);
             self.check_deliveries(name, snapshot.of(name), &delivered);

@@ -288,6 +288,10 @@ pub enum Action {
     },
     RemoveFinalizer,
     Reopen,
+    /// Sets the annotation `drop-requested`, and creates a rival Tenant that names the Database.
+    MarkForDrop,
+    /// Deletes that rival, and removes the annotation.
+    CancelDrop,
     /// Creates a new Tenant that references the Available Database in `spec.databaseRef`.
     Bind(Rotation),
     /// Recreates the deleted Tenant from its manifest.

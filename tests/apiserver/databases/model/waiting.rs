@@ -338,6 +338,8 @@ fn reached(expected: &Database, objects: &Objects) -> Progress {
         }
         Stage::Available => {
             require(objects.phase() == "Available" && is_ready(database), "the Database is Available")?;
+            let is_unfinished = message(database).contains("its drop is unfinished");
+            require(is_unfinished == expected.is_marked, "the message follows the mark of a drop")?;
         }
         Stage::Bound if expected.access == Some(Access::Refused) => {
             let is_reported = is_ready(database) && reports_refusal(tenant);

@@ -7,6 +7,7 @@ mod grants;
 mod overlaps;
 mod rollbacks;
 mod successors;
+mod unfinished_drops;
 
 use super::state::{Database, Stage, State};
 use super::steps::{
@@ -30,7 +31,8 @@ pub fn steps(seed: u64, count: usize) -> Vec<Step> {
             }
             None if is_over => {
                 let steps = successors::insert(seed, &grants::insert(seed, &steps));
-                return absences::insert(seed, overlaps::insert(seed, &steps));
+                let steps = absences::insert(seed, overlaps::insert(seed, &steps));
+                return unfinished_drops::insert(seed, &steps);
             }
             None => next(&state, &mut random),
         };
@@ -207,6 +209,8 @@ fn is_possible(action: Action, database: &Database, outage: Option<Outage>) -> b
         | Action::ReceiveGrant
         | Action::DropOwned
         | Action::Read(_)
+        | Action::MarkForDrop
+        | Action::CancelDrop
         | Action::ReuseNames => false,
         Action::Request(..)
         | Action::Start(_)

@@ -45,6 +45,8 @@ pub struct Database {
     /// Whether the Tenant was deleted while the controller is down. The reclaim policy can then still be changed.
     pub is_release_unseen: bool,
     pub is_abandoned: bool,
+    /// Whether the Database has the annotation `drop-requested`, and a rival waits for it.
+    pub is_marked: bool,
     pub was_reopened: bool,
     pub rotation: Rotation,
     had_max_overlap: bool,
@@ -180,6 +182,8 @@ impl Database {
                 self.uses_twin = false;
                 self.enter(Stage::Available);
             }
+            Action::MarkForDrop => self.is_marked = true,
+            Action::CancelDrop => self.is_marked = false,
             Action::Bind(rotation) => {
                 for annotation in Annotation::ALL.into_iter().filter(|annotation| annotation.is_on_tenant()) {
                     self.annotations[annotation as usize] = Values::default();
@@ -191,6 +195,7 @@ impl Database {
             Action::HandBack => self.enter(Stage::Bound),
             Action::DeleteDatabase(policy) => {
                 self.policy = policy;
+                self.is_marked = false;
                 self.delete();
             }
             Action::ReuseNames => self.has_free_names = false,
