@@ -7,7 +7,7 @@ use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
 use crate::cli::server::Server;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Lookup, WorkloadFacts};
+use crate::rules::facts::{Lookup, Obstacle, WorkloadFacts};
 use crate::rules::secret_contract::protection::Protection;
 use crate::rules::text::first_of;
 
@@ -39,8 +39,9 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
         let Some(plural) = kind.plural() else { continue };
         // Someone who may not read the workload gets no note.
         let Lookup::Found(workload) = read(plural, name) else { continue };
-        if WorkloadFacts::of_object(&workload).rollout.operator().is_some() {
-            // Covenant does not restart it, and the operator would undo the remedy.
+        let obstacle = WorkloadFacts::of_object(&workload).rollout.obstacle;
+        if matches!(obstacle, Some(Obstacle::Owned | Obstacle::OnDelete | Obstacle::Partition)) {
+            // Covenant never restarts it. A paused workload keeps its note, because a pause ends.
             continue;
         }
 
@@ -85,6 +86,10 @@ mod tests {
                     Lookup::Found(json!({"spec": {"template": {"spec": {"containers": containers}}}}))
                 }
                 "owned" => Lookup::Found(json!({"metadata": {"ownerReferences": [owner]}})),
+                "on-delete" => Lookup::Found(json!({"spec": {"updateStrategy": {"type": "OnDelete"}}})),
+                "partitioned" => {
+                    Lookup::Found(json!({"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}))
+                }
                 _ => Lookup::Found(json!({})),
             }
         })
@@ -110,6 +115,9 @@ mod tests {
         assert_eq!(note_for(false, &[deployment("bare")]), None);
         for name in ["patient", "proxied", "forbidden", "absent", "owned"] {
             assert_eq!(note_for(true, &[deployment(name)]), None, "{name}");
+        }
+        for name in ["on-delete", "partitioned"] {
+            assert_eq!(note_for(true, &[json!({"kind": "StatefulSet", "name": name})]), None, "{name}");
         }
 
         let job = json!({"kind": "CronJob", "name": "bare"});
