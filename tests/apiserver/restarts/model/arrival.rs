@@ -33,11 +33,7 @@ impl Arrival {
         for (name, contract) in &diary.views[view].world.contracts {
             let secret = diary.secret(view, name);
             let written = diary.secret(view - 1, name).differences(secret);
-            let before = diary.secret(view - 1, name);
-            // Every violation of a late Secret begins with its arrival, even a key that it lacks.
-            let arrives = before.is_optional && !before.exists;
-            let earlier =
-                if arrives { Vec::new() } else { diary.contract(view - 1, name).violations(before) };
+            let earlier = diary.contract(view - 1, name).violations(diary.secret(view - 1, name));
             let violations = contract.violations(secret);
             for key in written.iter().copied() {
                 let is_loss = match secret.value(key) {

@@ -17,6 +17,7 @@ struct Case {
     record: Option<Content>,
     data: Vec<(&'static str, &'static str)>,
     written: Option<Timestamp>,
+    revoked_at: Option<&'static str>,
     /// The contract selects the container `app` of each.
     workloads: Vec<Lookup<WorkloadFacts>>,
 }
@@ -31,6 +32,7 @@ impl Default for Case {
             record: None,
             data: vec![("token", "made-up"), ("empty", "")],
             written: Some(at(100)),
+            revoked_at: None,
             workloads: vec![env_from(true)],
         }
     }
@@ -42,6 +44,18 @@ impl Case {
     }
 
     fn record(self) -> Content {
+        self.observe(|_, content| content)
+    }
+
+    /// Whether the contract may restart a workload that has a Pod from before the Secret.
+    fn is_usable(self) -> bool {
+        let count = Count { oldest: Some(at(10)), ..Count::default() };
+        self.observe(|observed, content| {
+            observed.is_secret_usable(&observed.contract.workloads[0], Some((&content, &count)))
+        })
+    }
+
+    fn observe<T>(self, inspect: impl FnOnce(&Observation<'_>, Content) -> T) -> T {
         let reference = json!({"kind": "Deployment", "name": "web", "containers": ["app"], "includeInitContainers": true});
         let object = &json!({"metadata": {"generation": self.generation}, "spec": {"secretRef": {"name": "mail"},
             "requiredKeys": self.required_keys, "rotation": self.rotation,
@@ -50,12 +64,15 @@ impl Case {
         let before = ContractFacts::of_secret(self.before);
         let report = Report::judge(contract, &before, &state::Settings::default(), at(50));
         let stored = of_report(&report, &SecretContractStatus::default(), 1, at(50));
+
         let facts = &ContractFacts {
             secret_written: self.written,
             workloads: self.workloads,
             ..ContractFacts::of_secret(Lookup::Found(secret(&self.data)))
         };
-        let secret = &secret(&self.data);
+        let revoked =
+            self.revoked_at.map(|time| (REVOKED_AT_ANNOTATION.into(), SecretBytes::new(time.into())));
+        let secret = &SecretFacts { annotations: revoked.into_iter().collect(), ..secret(&self.data) };
         let observed = Observation {
             key: &ObjectName::default(),
             object,
@@ -67,7 +84,7 @@ impl Case {
             now: at(120),
             was_watching: true,
         };
-        observed.record(facts, secret, &FakeMac(0))
+        inspect(&observed, observed.record(facts, secret, &FakeMac(0)))
     }
 }
 
@@ -130,20 +147,44 @@ fn a_late_secret_that_is_only_mounted_is_a_change_if_a_restart_is_needed_to_read
 }
 
 #[test]
-fn the_fault_of_a_first_record_has_a_time_only_if_the_secret_is_late() {
+fn the_fault_of_a_first_record_has_a_time_only_for_a_value_of_a_late_secret() {
     let requiring = |rule: Value| Case { required_keys: json!([rule]), ..Case::default() };
     let too_short = || requiring(json!({"name": "token", "minLength": 64}));
     for (case, time, name) in [
         (too_short(), Some(100), "an invalid value"),
         (Case { rotation: json!({}), ..too_short() }, Some(100), "without restartOnChange"),
         (Case { data: vec![("token", "")], ..too_short() }, Some(100), "only an empty value"),
-        (requiring(json!({"name": "user"})), Some(100), "an incomplete Secret"),
+        (requiring(json!({"name": "user"})), None, "an incomplete Secret"),
         (Case { before: Lookup::Found(secret(&[])), ..too_short() }, None, "older than its record"),
         (Case { generation: 2, ..too_short() }, None, "older than its contract"),
         (Case { workloads: vec![env_from(false)], ..too_short() }, None, "the Pods have waited"),
     ] {
         let content = case.record();
         assert_eq!((content.faults.len(), content.fault_time), (1, time.map(at)), "{name}");
+    }
+}
+
+#[test]
+fn an_invalid_value_of_a_late_secret_blocks_its_revocation_but_a_missing_key_does_not() {
+    let holding = |password, user: Option<&'static str>| Case {
+        required_keys: json!([{"name": "password", "minLength": 5}, {"name": "user", "minLength": 5}]),
+        data: [("password", password)].into_iter().chain(user.map(|user| ("user", user))).collect(),
+        ..Case::default()
+    };
+    for (first_user, password, user, is_usable, name) in [
+        (None, "second", None, true, "the key was always missing"),
+        (None, "bad", None, false, "the revocation brings an invalid password"),
+        (None, "second", Some("bad"), false, "the revocation brings another invalid value"),
+        (Some("bad"), "second", Some("bad"), false, "the invalid value came with the Secret"),
+        (Some("bad"), "second", Some("corrected"), true, "the value is corrected"),
+    ] {
+        let revocation = Case {
+            record: Some(holding("first", first_user).record()),
+            written: Some(at(110)),
+            revoked_at: Some("1970-01-01T00:01:50Z"),
+            ..holding(password, user)
+        };
+        assert_eq!(revocation.is_usable(), is_usable, "{name}");
     }
 }
 
