@@ -38,7 +38,7 @@ controller/deployment.yaml: |
             type: RuntimeDefault
         containers:
           - name: controller
-            image: covenant:0.1.1
+            image: covenant:0.1.2
             command: [/covenant-controller]
             env:
               - name: COVENANT_NAMESPACE
@@ -3890,7 +3890,7 @@ overlays/cert-manager/kustomization.yaml: |
     # The image as your registry knows it:
     #   newName: your.registry/platform/covenant
     - name: covenant
-      newTag: 0.1.1
+      newTag: 0.1.2
 policies/contract-author-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
@@ -5438,7 +5438,7 @@ webhook/deployment.yaml: |
             type: RuntimeDefault
         containers:
           - name: webhook
-            image: covenant:0.1.1
+            image: covenant:0.1.2
             command: [/covenant-webhook]
             args:
               - --tls-cert-file=/etc/covenant/tls/tls.crt
