@@ -129,6 +129,7 @@ impl Process {
             .dns_name(name)
             .dns_name(&format!("{name}.cluster.local"));
         let pair = ca.issue(request)?;
+
         let issuer = ca.cert_pem();
         let changes = [
             (CERTIFICATE, Some(pair.cert_pem.as_bytes())),

@@ -66,6 +66,7 @@ impl Process {
                 "mutatingwebhookconfigurations",
             ),
         ];
+
         if self.certificates == Certificates::SelfManaged {
             let resource = ApiResource::erase::<Secret>(&());
             for name in [names::AUTHORITY_SECRET, names::WEBHOOK_SECRET] {

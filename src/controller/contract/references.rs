@@ -79,6 +79,7 @@ impl References {
                 }
             }
         }
+
         for new in referents.difference(&before) {
             self.kinds.send_if_modified(|kinds| kinds.insert(new.kind.clone()));
             let contracts = maps.contracts_of.entry((namespace.clone(), new.clone())).or_default();

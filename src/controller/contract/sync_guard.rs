@@ -34,6 +34,7 @@ impl Contracts {
         if let Some(cause) = why_skipped(label, &EffectiveContract::of_object(contract), facts) {
             return Some(no_effect(cause));
         }
+
         // Register the objects before reading them, so that a change right after the read enqueues the contract.
         self.references.add(key, [POLICY, POLICY_BINDING].map(|kind| Referent::new(kind, SYNC_GUARD_POLICY)));
         let policy = objects::read(&self.client, POLICIES, SYNC_GUARD_POLICY).await;

@@ -87,6 +87,7 @@ pub(crate) fn contracts(
         Watched { group: kind.group(), kind: kind.as_str(), plural: kind.plural(), by_generation: true };
     let api = watched.api(&contracts.client, kind.version(), namespace);
     let events = watch::events(api, watcher::Config::default(), watched.plural, check);
+
     let mut listed = HashSet::new();
     let mut is_first_list = true;
     let triggers = events.flat_map(move |event| {
@@ -102,6 +103,7 @@ pub(crate) fn contracts(
                 contracts.pods.slots.listed();
             }
         }
+
         // The first list has every contract, and must not delay one that a user has just edited.
         let priority = if is_first_list { Priority::Routine } else { Priority::Urgent };
         let others = dependents(&contracts.references, &event, queued.as_ref());

@@ -28,6 +28,7 @@ impl DatabaseController {
         let (senders, queues): (Vec<_>, Vec<_>) = RESOURCES.iter().map(|_| mpsc::unbounded()).unzip();
         let shared = Arc::new(Shared::new(self, RESOURCES.into_iter().zip(senders).collect()));
         let controller = &shared.controller;
+
         // Publishes an Event when a step becomes overdue or a problem settles. This task covers SecretContracts too.
         let report_problems = controller.metrics.problems.clone().follow_time(controller.events.clone());
         tasks.spawn(stop.clone().run_until_cancelled_owned(report_problems));
@@ -36,6 +37,7 @@ impl DatabaseController {
             let secrets = watches::delivered_secrets(shared.clone(), scope.clone());
             tasks.spawn(stop.clone().run_until_cancelled_owned(secrets));
         }
+
         for (resource, queue) in RESOURCES.into_iter().zip(queues) {
             let Some(kind) = resource.kind() else { continue };
             let reconciler = KindReconciler { kind, resource, shared: shared.clone() };
@@ -58,6 +60,7 @@ fn spawn_object_watches(shared: Arc<Shared>, tasks: &TaskTracker, stop: &Cancell
     for check in checks.iter().chain([&leases]) {
         controller.metrics.stalled.follow(check);
     }
+
     let stop = stop.clone();
     tasks.spawn(async move {
         tokio::select! {

@@ -56,6 +56,7 @@ async fn remove_finalizer(shared: &Shared, resource: Resource, finalizer: &str) 
             RequestError::new(failure, format!("cannot list {}: {failure}", kind.plural()))
         })?,
     };
+
     // Continue after a failed write, so that one object does not block the others.
     let mut result = Ok(());
     for mut object in objects {
@@ -65,6 +66,7 @@ async fn remove_finalizer(shared: &Shared, resource: Resource, finalizer: &str) 
         {
             continue;
         }
+
         if let Some(Value::Array(finalizers)) = object.pointer_mut("/metadata/finalizers") {
             finalizers.retain(|present| present != finalizer);
         }

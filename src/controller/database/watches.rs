@@ -36,6 +36,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
         let api = Api::namespaced_with(controller.client.clone(), &controller.namespace, &leases);
         watch::values(api, Config::default().labels(names::CLAIM_LABEL), "leases", check).boxed()
     };
+
     let mut unlisted = HashMap::new();
     let mut is_first_list = true;
     while let Some(event) = events.next().await {
@@ -77,6 +78,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
 fn apply_and_enqueue(shared: &Shared, resource: Resource, object: &Value, is_first_list: bool) {
     let Some(key) = shared.apply(resource, object) else { return };
     let Some(kind) = resource.kind() else { return };
+
     let controller = &shared.controller;
     controller.metrics.objects.count(kind, &key.1, object);
     if controller.serves(&key) {
@@ -88,6 +90,7 @@ fn apply_and_enqueue(shared: &Shared, resource: Resource, object: &Value, is_fir
             problems.observe(kind, object, &stored(object), &controller.events);
         }
     }
+
     // Enqueue even if only the status or a finalizer changed. A reconcile with nothing to do makes no API request.
     shared.enqueue(key);
 }
@@ -101,11 +104,13 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
         None => Api::all_with(client, &secrets),
     };
     let labels = format!("{}={},{}", names::MANAGED_BY_LABEL, names::MANAGED_BY, names::TENANT_UID_LABEL);
+
     // Use a separate set of checks, so that a failure of this watch does not fail `/readyz`. The controller can still write
     // the Tenants' Secrets if it lacks permission to list Secrets.
     let check = Checks::new().register("delivered-secrets", "not listed yet");
     let mut events =
         watch::events(api, Config::default().labels(&labels), "delivered secrets", check).boxed();
+
     while let Some(event) = events.next().await {
         match &event {
             Event::Apply(secret) => {

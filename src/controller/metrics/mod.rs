@@ -61,6 +61,7 @@ impl Metrics {
             "Time from a change to the start of its reconcile, by kind",
             queue_seconds.clone(),
         );
+
         let metrics = Self {
             queue_seconds,
             seconds,

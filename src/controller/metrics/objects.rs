@@ -41,6 +41,7 @@ impl Counted {
             Kind::PostgreSQLTenant => TenantPhase::from_word(phase).map(TenantPhase::as_str),
             _ => DatabasePhase::from_word(phase).map(DatabasePhase::as_str),
         };
+
         let failing = |type_: &str| find_condition(object, type_).filter(|found| found["status"] != "True");
         let rotation = failing(DatabaseCondition::RotationComplete.as_str());
         let since =
@@ -51,6 +52,7 @@ impl Counted {
             Kind::PostgreSQLDatabase => DatabaseReason::from_word(reason).map(DatabaseReason::as_str),
             _ => InstanceReason::from_word(reason).map(InstanceReason::as_str),
         });
+
         Self {
             phase: phase.unwrap_or("Pending"),
             not_ready,
@@ -169,6 +171,7 @@ impl ObjectGauges {
         if counted.awaits_revocation {
             self.revocations.get_or_create(&[("kind", kind.as_str())]).inc_by(amount);
         }
+
         if let Some((reason, _)) = counted.rotation {
             let all = self.counted.lock();
             let labels = [("reason", reason.as_str())];

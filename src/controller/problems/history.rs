@@ -83,10 +83,12 @@ impl History {
         } else {
             return None;
         };
+
         let flaps = self.recent.iter().filter(|(earlier, _)| *earlier == problem).count() >= FLAPS;
         if flaps && now.duration_since(self.since) < SETTLED {
             return None;
         }
+
         self.announced = is_problem.then_some(reason);
         if is_problem {
             self.recent.push((reason, now));

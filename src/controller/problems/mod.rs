@@ -108,6 +108,7 @@ impl Problems {
             Some(tracked) if tracked.uid == metadata("uid") => tracked,
             _ => Tracked { uid: metadata("uid").to_owned(), ..Tracked::default() },
         };
+
         for history in &mut tracked.conditions {
             let condition = history.finding.condition;
             match findings.iter().position(|finding| finding.condition == condition) {
@@ -115,6 +116,7 @@ impl Problems {
                 None => history.clear(status.has_dropped(condition), now),
             }
         }
+
         for finding in findings.into_iter().filter(|finding| finding.urgency < Urgency::Silent) {
             // A grant has no time of its own. It may have been announced at any time since its Tenant was created.
             let since = if is_old { finding.since.unwrap_or(created) } else { finding.start(now) };
@@ -124,6 +126,7 @@ impl Problems {
         if tracked.conditions.is_empty() {
             return Vec::new();
         }
+
         tracked.subject = Subject::of(kind, object).map(Box::new);
         tracked.is_dropping = kind == Kind::PostgreSQLDatabase && status.is_dropping();
         let notices = tracked.announce(&key, now);
@@ -159,6 +162,7 @@ impl Problems {
                 ));
             }
         }
+
         let mut series = Vec::new();
         for ((kind, namespace), mut problems) in groups {
             problems.sort_by_key(|(_, _, history, _)| history.since);
@@ -169,6 +173,7 @@ impl Problems {
                 *turn = *taken;
             }
             problems.sort_by_key(|(turn, ..)| *turn);
+
             for (_, name, History { finding, .. }, tracked) in problems.into_iter().take(MAX_SERIES) {
                 let mut labels = vec![
                     ("kind", kind.as_str().to_owned()),
@@ -214,6 +219,7 @@ impl Tracked {
             }
             notices.push(notice);
         }
+
         self.conditions.retain(|history| !history.is_over());
         notices
     }

@@ -69,6 +69,7 @@ pub(crate) async fn run<R: Reconciler>(
     let mut failures = HashMap::new();
     let mut running = FuturesUnordered::new();
     let slow_writes = SlowWrites::new();
+
     loop {
         let working = running.len().saturating_sub(slow_writes.count());
         // Start low-priority reconciles only while fewer than a quarter of the workers are busy. More would load the API
@@ -106,6 +107,7 @@ pub(crate) async fn run<R: Reconciler>(
             () = slow_writes.grown() => {}
         }
     }
+
     running.for_each(|_| std::future::ready(())).await;
 }
 
@@ -117,6 +119,7 @@ async fn reconcile(
 ) -> (ObjectName, Result<Next, RequestError>) {
     let ObjectName { namespace, name } = &object;
     tracing::trace!(kind = kind.as_str(), namespace, name, "reconcile started");
+
     let begun = Instant::now();
     // Catch panics, so that a bug triggered by one object does not affect the others.
     let outcome = AssertUnwindSafe(reconciler.reconcile(&object)).catch_unwind().await;
@@ -125,6 +128,7 @@ async fn reconcile(
     if let Err(error) = &outcome {
         metrics.failed(kind, error.class());
     }
+
     tracing::trace!(
         kind = kind.as_str(),
         namespace,
@@ -150,6 +154,7 @@ fn failed(
         tracing::debug!(kind, namespace, name, error = %error, "deleted meanwhile");
         return None;
     }
+
     let count = failures.entry(object.clone()).or_default();
     *count = count.saturating_add(1);
     // Conflicts with other writers are normal, so warn only if they keep happening.

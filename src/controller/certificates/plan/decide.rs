@@ -22,6 +22,7 @@ pub fn plan(observed: &Observed) -> Decision {
     };
     let bundle = stored.as_ref().and_then(StoredCertificates::bundle);
     let injection = injection_bundle(observed, bundle.as_deref());
+
     let is_in_sync = injection.is_none()
         && configuration.is_some_and(|configuration| match (&observed.mode, &bundle) {
             (Mode::SelfManaged(_), Some(bundle)) => configuration.has_bundle(bundle),
@@ -33,6 +34,7 @@ pub fn plan(observed: &Observed) -> Decision {
         Some(found) if observed.mode == Mode::External && !found.can_send_canary() => Some(Problem::NoBundle),
         _ => None,
     };
+
     let repair = configuration.and_then(|found| repair(observed, found, bundle.as_deref()));
     let is_right = configuration.is_some() && repair.is_none();
     let step = stored
@@ -42,6 +44,7 @@ pub fn plan(observed: &Observed) -> Decision {
         .or_else(|| stored.as_ref().and_then(StoredCertificates::routine))
         .or(injection)
         .or_else(|| canary(observed));
+
     let due_in = if step.is_some() { None } else { stored.as_ref().and_then(StoredCertificates::due_in) };
     Decision { step: step.unwrap_or(Step::Idle), problem, is_in_sync, is_right, due_in }
 }
@@ -113,6 +116,7 @@ impl StoredCertificates<'_> {
                 authorities.push(one.clone());
             }
         }
+
         if authorities.is_empty() {
             return Former { authorities, until: None };
         }
@@ -160,6 +164,7 @@ impl StoredCertificates<'_> {
             let validity = self.validity(self.observed.lifetimes.authority, None);
             return Some(Step::AnnounceAuthority(validity));
         }
+
         let is_due = match self.current_leaf() {
             None => true,
             Some((leaf, issuer)) => {
@@ -195,6 +200,7 @@ impl StoredCertificates<'_> {
         if !is_recorded {
             return Some(Step::RecordAuthorities(former));
         }
+
         if issuer != signing {
             return self.once_propagated(self.issue(signing));
         }

@@ -200,6 +200,7 @@ impl Configuration {
                 entries.insert(at.min(entries.len()), entry);
             }
         }
+
         let should_fail_closed = memory.is_verified || memory.canary_after.is_some();
         for entry in &mut entries {
             if let Some(bundle) = bundle {
@@ -222,6 +223,7 @@ impl Configuration {
             let Some(found) = self.entry(&wanted.name) else {
                 return Change { entry: wanted.name.clone(), fields: vec!["entry"] };
             };
+
             let correct = last_correct.and_then(|correct| correct.entry(&wanted.name));
             let is_changed = |field: &&str| match *field {
                 "caBundle" => {

@@ -28,6 +28,7 @@ impl Keys {
             if !reference.is_restartable() {
                 continue;
             }
+
             let may_take_others = match workload {
                 Lookup::Found(workload) => {
                     keys.add(Self::taken(contract, reference, &workload.pod));
@@ -41,6 +42,7 @@ impl Keys {
                 keys.add(Self::recorded(last));
             }
         }
+
         match keys {
             // The status has no room for more names.
             Self::Only(names) if names.len() > limits::KEYS => Self::All,

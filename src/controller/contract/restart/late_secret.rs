@@ -19,6 +19,7 @@ impl Observation<'_> {
         if !self.was_never_found() {
             return None;
         }
+
         let mut is_needed = false;
         for reference in self.restartable().filter(|reference| !self.is_gone(reference)) {
             let pod = &self.workload(reference.index)?.pod;
@@ -28,6 +29,7 @@ impl Observation<'_> {
             }
             is_needed |= self.gains_value_by_restart(reference, pod, secret, content);
         }
+
         let written = self.facts?.secret_written?;
         is_needed.then_some(written.min(self.now))
     }

@@ -166,6 +166,7 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
         Some((PodsReason::from_word(&workload.reason)?, workload, plan.notes.get(&index)))
     });
     let (reason, workload, note) = reasons.min_by_key(|(reason, _, note)| (*reason, note.is_none()))?;
+
     let mut summary = match (reason, note) {
         (PodsReason::AllPodsCurrent, _) => {
             let empty = plan.without_pods.iter().filter_map(|index| plan.workloads.get(*index));
@@ -178,12 +179,14 @@ pub fn condition(plan: &Plan) -> Option<Wanted<'static>> {
         }
         (_, None) => workload.to_string(),
     };
+
     // Another workload's reason must not hide a failed read. It comes first, because the summary can end with a command.
     if let Some(unread) = plan.unread.first().and_then(|index| plan.workloads.get(*index))
         && unread != workload
     {
         summary = format!("{unread}; {summary}");
     }
+
     let message =
         Message { summary: summary.into(), remedy: restart_advice::next_step(reason, workload).into() };
     Some(Wanted {

@@ -106,6 +106,7 @@ impl<'a> Order<'a> {
             }
             first = first.or(self.next);
         }
+
         if let Some(first) = first {
             return Err((first, Hold::GoesFirst));
         }
@@ -179,6 +180,7 @@ impl<'a> Order<'a> {
         let Entry { workload, pods, .. } = earlier;
         let rollout = incomplete_rollout(workload)?;
         let changed = later.waiting_since?;
+
         // A workload that was down before the change says nothing about it.
         let has_old_pod = pods.first_created.is_some_and(|created| after(created, DATING_DELAY) < changed);
         let wants_restart = true;

@@ -23,6 +23,7 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
     if !restart.state.is_unfinished() {
         return Some(restart);
     }
+
     if rollout.restarted_for < Some(restart.for_change) {
         // The workload lacks the annotation for this restart. If its generation grew by two or more, assume that the patch
         // was applied and then reverted. Otherwise the patch was never applied.
@@ -41,6 +42,7 @@ pub(super) fn follow(mut restart: Restart, rollout: &Rollout, now: Timestamp) ->
             ..restart
         };
     }
+
     if rollout.updated > restart.updated_pods {
         restart.updated_pods = rollout.updated;
         restart.progress_time = now;

@@ -124,6 +124,7 @@ impl Workload<'_> {
         {
             return Some(messages::with_manager_of_block(self, message));
         }
+
         if !self.emptied_keys.is_empty() {
             let message = messages::emptied(&self.emptied_keys);
             return Some(messages::with_immutable_advice(message, content.immutable));
@@ -170,6 +171,7 @@ impl Workload<'_> {
         if pods.are_outdated_pods_pending() && !self.has_unfinished_restart() {
             waits.push((after(changed, REPORT_DELAY), Wait::Report));
         }
+
         if let Some(last) = self.restart {
             waits.push((after(last.start_time, settings.interval), Wait::Interval));
             // An unfinished restart is normally superseded, because the previous content may be why it is stuck. But if it
@@ -178,6 +180,7 @@ impl Workload<'_> {
                 waits.push((progress::deadline(rollout, last.progress_time), Wait::Rollout));
             }
         }
+
         waits.extend(self.release_deadline(since, pods).map(|deadline| (deadline, Wait::Rollout)));
         for (contract, block) in self.blocks() {
             waits.extend(block.end_time.map(|end| (end, Wait::Repair(contract))));

@@ -185,6 +185,7 @@ impl Graph {
                 return ClaimState::Taken(Holder::Nameless);
             }
         }
+
         // The Lease is missing, or its holder was deleted. Even so, a Database that has a Tenant or was verified keeps its
         // names, because they may be in use on the server. If `own` is such a Database too, the first to get the Lease wins.
         if !own.is_some_and(Database::keeps_its_names) {

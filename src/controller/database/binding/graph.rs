@@ -157,6 +157,7 @@ impl Graph {
         if let Some(before) = before {
             object.inherit_requests(before);
         }
+
         let concerned = match (&object, before) {
             // A Lease has a new holder. Enqueue all objects, because the Lease's name is a hash and does not show which
             // objects are affected.

@@ -33,6 +33,7 @@ impl Graph {
             .flat_map(|guest| self.tenants_granting_to(guest.metadata.key().1));
         let received =
             owners.flat_map(|owner| &owner.status.grants).filter(|entry| entry.role.as_ref() == Some(role));
+
         Sharing {
             guests: self.guest_list(database),
             received: received.map(|entry| entry.state.clone()).collect(),
@@ -97,6 +98,7 @@ impl Graph {
             }
             Object::Instance(_) | Object::Lease(_) => {}
         }
+
         let their_databases = tenants.iter().flat_map(|tenant| self.carrying(&tenant.metadata.uid));
         their_databases
             .map(|database| database.metadata.key())

@@ -40,6 +40,7 @@ pub(crate) fn plan(
         }
         return plan_deletion(graph, instance, observation, crds, now);
     }
+
     if !has_finalizer {
         return add_finalizer(StepName::AddInstanceFinalizer, &instance.metadata, names::INSTANCE_FINALIZER);
     }
@@ -66,6 +67,7 @@ fn plan_deletion(
         .filter(|tenant| tenant.waits_for(name))
         .map(Tenant::identity);
     let waiting: Vec<_> = waiting.map(|tenant| format!("{}/{}", tenant.namespace, tenant.name)).collect();
+
     if crds == Crds::Deleted || (databases.is_empty() && waiting.is_empty()) {
         if !instance.metadata.has_finalizer(names::INSTANCE_FINALIZER) {
             return Step::Idle;
@@ -76,6 +78,7 @@ fn plan_deletion(
             names::INSTANCE_FINALIZER,
         );
     }
+
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
     // Report the deletion before inspecting, which may take long. But if the endpoint leads to a different server than the
     // recorded one, inspect first: reporting DeletionBlocked would erase the reason InstanceIdentityChanged.
@@ -109,8 +112,10 @@ fn status_from_inspection(
     if instance.fault.is_none() && *observation == InstanceObservation::Due {
         return None;
     }
+
     let note = instance.note.as_deref().map(with_full_stop);
     let mut fields = instance.status.clone();
+
     let (phase, ready) = if instance.fault.is_none()
         && let InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen } =
             observation

@@ -50,6 +50,7 @@ impl LiveReads {
             self.done.clear();
             return Some(Read::Object(self.key.clone()));
         }
+
         let mut reads = Vec::new();
         match graph.get(&self.key) {
             Some(Object::Tenant(tenant)) => self.add_tenant_reads(graph, tenant, &mut reads),
@@ -117,6 +118,7 @@ impl LiveReads {
         if metadata.is_deleting {
             reads.push(list(Resource::Database, "spec.tenantRef.uid", &metadata.uid));
         }
+
         let mut databases: Vec<String> = tenant.named_database().into_iter().collect();
         databases.extend(tenant.recorded_database().map(str::to_owned));
         databases.extend(graph.carrying(&metadata.uid).map(|database| database.metadata.name.clone()));
@@ -131,6 +133,7 @@ impl LiveReads {
                 reads.push(list(Resource::Tenant, "status.databaseRef.uid", &database.metadata.uid));
             }
         }
+
         if metadata.is_deleting {
             return;
         }
@@ -164,6 +167,7 @@ impl LiveReads {
         tenants.extend(graph.referrers(database).map(|tenant| tenant.metadata.key().1));
         let record = database.named_tenant();
         tenants.extend(record.map(|(namespace, name)| ObjectName::new(namespace, name)));
+
         // Before an unbound Database becomes Available, read the Tenants that may be in the middle of binding it.
         if database.becomes_free() {
             reads.push(list(Resource::Tenant, "spec.databaseRef.name", &metadata.name));
@@ -187,6 +191,7 @@ impl LiveReads {
             reads.push(list(Resource::Database, "spec.tenantRef.uid", &bound.uid));
             reads.extend(graph.carrying(&bound.uid).map(|sibling| Read::Object(sibling.metadata.key())));
         }
+
         // A hand-back must not give the Tenant a second Database. So read the Databases that it could get instead: the
         // Database that it names, and those retained for a former Tenant of its name.
         if database.wants_hand_back

@@ -155,6 +155,7 @@ impl Database {
         if self.message() == Some(ended.as_str()) {
             wanted.message = ended;
         }
+
         let mut conditions = merged(&fields.conditions, [wanted], generation, now);
         // Only a Released Database keeps the LoginVerified condition. For any other, Ready says whether the login works.
         conditions.retain(|condition| condition.type_ != LOGIN_VERIFIED || phase == DatabasePhase::Released);
@@ -164,6 +165,7 @@ impl Database {
             conditions,
             ..fields
         };
+
         let write = self.write_status(step, status);
         let is_newly_released =
             ready.reason == DatabaseReason::Released && self.reason() != Some(ready.reason);

@@ -79,6 +79,7 @@ pub(super) fn hand_over_revocation(tenant: &Tenant, graph: &Graph) -> Option<Ste
     let value = tenant.pending_requests().revoke?;
     let mut carrying = graph.carrying(&tenant.metadata.uid);
     let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
+
     let mut status = tenant.status.clone();
     let is_on_tenant = status.pending_requests.revoke.as_ref() == Some(&value);
     let is_on_database = database.pending_requests().revoke.is_some();

@@ -92,6 +92,7 @@ impl Wanted<'_> {
         let StoredState { has_credential, evidence: recorded, .. } = *stored;
         let claimant =
             Claimant { uid, database, owner, has_credential, recorded, former_uid, ..Claimant::default() };
+
         Ok(match (next_creation(&claimant, &ownership(claimant, found)), stored.reset) {
             (Ok(Some(Creation::StoreCredential)), _) => Action::StoreCredential,
             (Ok(Some(Creation::CreateRole)), _) => Action::CreateRole,

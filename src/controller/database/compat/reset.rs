@@ -79,6 +79,7 @@ impl ResetPlanner<'_> {
             matches!(rotation.pending(), Some(Method::Reset { opens_owner: true, .. }));
         let pending_ends_sessions =
             matches!(rotation.pending(), Some(Method::Reset { ends_sessions: true, .. }));
+
         // `was_open` means that a revocation disabled the logins, but could not store a new password. This reset finishes it.
         Method::Reset {
             // Also terminate sessions if the Database has no Tenant. The former Tenant's team could otherwise use an open

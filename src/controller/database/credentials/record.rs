@@ -64,6 +64,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
     let metadata: Metadata<'_> = secret.metadata().ok_or("has metadata that cannot be understood")?;
     let rotated_at = metadata.annotation(names::ROTATED_AT_ANNOTATION);
     let changed_at = rfc3339::parse(rotated_at.as_deref().unwrap_or(&metadata.creation_timestamp));
+
     // The system identifier and the two OIDs must be all valid or all absent. Treating a partial or malformed set as absent
     // would skip the check that this is still the same database.
     let parts =
@@ -78,6 +79,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
             Some(ServerIdentity { system_identifier, database_oid, role_oid })
         }
     };
+
     let text = |key: &str| match secret.value(key).map(std::str::from_utf8) {
         None => Ok(None),
         Some(Ok(text)) if !text.is_empty() => Ok(Some(text.to_owned())),

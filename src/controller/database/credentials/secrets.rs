@@ -95,6 +95,7 @@ async fn create_namespace(client: &Client) -> Result<(), StoreError> {
             "annotations": annotations,
         },
     });
+
     match objects::create(client, "/api/v1/namespaces", &namespace, false).await {
         Ok(_) | Err(RequestError { failure: ReadFailure::Status(409), .. }) => Ok(()),
         Err(refusal) => {

@@ -44,6 +44,7 @@ impl<'a> Delivery<'a> {
         placeholders.push((ENCODED_USERNAME, text(&escape(&self.credential.username))));
         placeholders.push((ENCODED_PASSWORD, vec![Piece::EncodedPassword]));
         placeholders.push((OWNER, text(self.login_role)));
+
         let mut bytes: usize = content.iter().map(|(_, pieces)| text_bytes(pieces)).sum();
         for (key, value) in &self.spec.keys {
             let refused = |why: &str| DeliveryError::Refused(format!("spec.delivery.keys[{key}] {why}"));
@@ -63,6 +64,7 @@ impl<'a> Delivery<'a> {
                         }
                     },
                 };
+
                 bytes += text_bytes(&more);
                 if bytes > MAX_BYTES {
                     return Err(refused("makes the Secret larger than 1 MiB: use ${ca.crt} less often"));
@@ -101,6 +103,7 @@ impl<'a> Delivery<'a> {
         let Endpoint { host, address, port, ssl_mode, authorities: _ } = self.endpoint;
         let authorities = self.endpoint.public_ca();
         let ca_in_use = if *ssl_mode == SslMode::Disable { None } else { authorities.as_ref() };
+
         let uri_host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
         let database = self.spec.database.as_deref().unwrap_or(self.database);
         let mut server =
@@ -115,6 +118,7 @@ impl<'a> Delivery<'a> {
             Piece::EncodedPassword,
             Piece::Text(format!("@{server}")),
         ];
+
         let mut content = vec![
             ("type", text("postgresql")),
             ("provider", text("covenant")),
@@ -127,6 +131,7 @@ impl<'a> Delivery<'a> {
             ("jdbc-url", text(&format!("jdbc:postgresql://{server}"))),
             ("sslmode", text(ssl_mode.as_str())),
         ];
+
         content.extend(address.map(|address| ("hostaddr", text(&address.to_string()))));
         content.extend(authorities.as_ref().map(|ca| ("ca.crt", text(ca))));
         if let Some(ca) = ca_in_use {

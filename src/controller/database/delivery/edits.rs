@@ -28,6 +28,7 @@ impl Delivery<'_> {
         {
             return Vec::new();
         }
+
         let managers: Managers = found.metadata().unwrap_or_default();
         let is_foreign = |key: &str| {
             let mut others =

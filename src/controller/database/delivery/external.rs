@@ -81,6 +81,7 @@ impl ExternalSecret<'_> {
                 self.kubectl("delete")
             )));
         }
+
         // Stop if a Secret of this name exists and belongs to neither this Tenant nor this ExternalSecret. The operator
         // would overwrite it.
         let owns_secret = |external_secret: &Value| {
@@ -91,6 +92,7 @@ impl ExternalSecret<'_> {
         {
             return Err(DeliveryError::NameTaken(why));
         }
+
         let wanted = self.manifest(entry)?;
         let current = found.as_ref().filter(|found| is_current(found, &wanted));
         if current.is_none() {
@@ -102,6 +104,7 @@ impl ExternalSecret<'_> {
             }
             self.write(client, &wanted, found.as_ref()).await?;
         }
+
         if secret.is_some_and(|secret| self.delivery.matches_content(&secret, &data)) {
             return Ok(());
         }
@@ -199,6 +202,7 @@ impl ExternalSecret<'_> {
         // contain braces.
         let annotations: Map<_, _> =
             delivery.annotations().into_iter().map(|(key, value)| (key, literal(&value).into())).collect();
+
         Ok(json!({
             "apiVersion": API_VERSION,
             "kind": "ExternalSecret",
@@ -282,6 +286,7 @@ fn updated(found: &Value, wanted: &Value) -> Value {
             .flatten()
             .collect()
     };
+
     // The empty pointer is the whole object, so this takes the entire `spec` from `wanted`.
     let mut object = fields("");
     let mut metadata = fields("/metadata");

@@ -40,6 +40,7 @@ pub(super) async fn check_policy(
              Covenant delivers no Secret."
         )));
     };
+
     if refusal.code() == Some(403) && refusal.message.contains(policy) {
         return Ok(());
     }
@@ -50,6 +51,7 @@ pub(super) async fn check_policy(
         );
         return Ok(());
     }
+
     let text =
         format!("cannot determine whether the admission policy {policy} is in force: {}", refusal.message);
     // The status does not show temporary errors, and a timeout may come from a webhook that stays broken.

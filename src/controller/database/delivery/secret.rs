@@ -100,11 +100,13 @@ impl Delivery<'_> {
         annotations.extend(
             self.delivered_metadata().map(|record| (names::DELIVERED_METADATA_ANNOTATION.to_owned(), record)),
         );
+
         // In a merge patch, null removes an entry. A key that is still wanted overwrites its null.
         let patch = |before: Vec<String>, wanted: BTreeMap<String, String>| -> Map<String, Value> {
             let removed = before.into_iter().map(|key| (key, Value::Null));
             removed.chain(wanted.into_iter().map(|(key, value)| (key, value.into()))).collect()
         };
+
         let mut owners = found.owner_references;
         owners.retain(|owner| owner["uid"] != self.tenant_uid);
         owners.push(self.owner());
@@ -182,6 +184,7 @@ impl Delivery<'_> {
         if found.type_ != TYPE || !is_ours {
             return SecretStep::Leave(self.name_taken_message(delivered_to.is_some()));
         }
+
         if metadata.deletion_timestamp.is_some() {
             return SecretStep::Wait;
         }

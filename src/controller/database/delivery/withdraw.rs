@@ -52,6 +52,7 @@ async fn delete_all(client: &Client, path: &str, list: &[Value]) -> Withdrawn {
                 Outcome::of(error.code(), &error.message, &error.causes, 0)
             }
         });
+
         deletions.push(outcome.as_ref().map_or("done", Outcome::label));
         match outcome {
             // Deleted, or refused for good. A remaining ExternalSecret is left to the garbage collector.

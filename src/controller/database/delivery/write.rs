@@ -83,6 +83,7 @@ async fn write(
     let former_uid =
         delivery.former_tenant_of_orphan(client, found.as_ref().and_then(Origin::of_secret)).await?;
     let delivery = &delivery.with_former_tenant(former_uid.as_deref());
+
     let written = match (delivery.step(found.as_ref(), &data), &found) {
         (SecretStep::Keep, _) => return Ok((Written::Nothing, None)),
         (SecretStep::Leave(why), _) => return Err(DeliveryError::NameTaken(why)),
@@ -112,6 +113,7 @@ async fn write(
             create(client, delivery, &data, dry_run).await
         }
     };
+
     let stored = written.map_err(|refusal| to_error(&place, &refusal))?;
     if delivery.step(Some(&stored), &data) != SecretStep::Keep {
         return Err(DeliveryError::Refused(format!(
@@ -119,6 +121,7 @@ async fn write(
              admission webhook or policy that changes Secrets"
         )));
     }
+
     let edited = found.map(|found| delivery.edited_keys(&found, &data)).unwrap_or_default();
     let written = if edited.is_empty() { Written::Secret } else { Written::OverEdits(edited) };
     let version =

@@ -59,6 +59,7 @@ pub(super) fn drop(cluster: &ClusterView<'_>, server: &ServerView<'_>, cause: Dr
     if let Some(reason) = reason_to_keep(database, server.ownership, cause) {
         return blocked_by_conflict(format!("{reason}, so nothing is dropped."));
     }
+
     let next = if database.is_import() {
         plan_imported_drop(server)
     } else {
@@ -102,6 +103,7 @@ fn guard_deletion(database: &Database, server: &ServerView<'_>, next: State) -> 
     if database.is_abandoned {
         return State::Blocked(Cause::Abandoned(progress(database, server)));
     }
+
     // Keep the data if another Database uses it. For a database that Covenant created, this is possible only before the
     // drop starts to disable and rename its roles.
     if database.is_import() || !database.has_started_drop() {
@@ -111,6 +113,7 @@ fn guard_deletion(database: &Database, server: &ServerView<'_>, next: State) -> 
             Some(DropVerdict::Allowed) => {}
         }
     }
+
     if matches!(next, State::Runnable(_)) && !database.has_drop_started_condition() {
         return State::Runnable(Action::StartDrop);
     }
@@ -127,6 +130,7 @@ fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
     if let Some(message) = drop_conflict(&cluster.claimant(server.login()), server.ownership) {
         return blocked_by_conflict(message);
     }
+
     let step = next_drop(server.ownership);
     if step == DropAction::Done {
         return plan_cleanup(cluster.database, server);
@@ -134,6 +138,7 @@ fn plan_provisioned_drop(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> 
     if step == DropAction::CloseLogins {
         return State::Runnable(Action::Drop(step));
     }
+
     // The roles have NOLOGIN now, but that stops neither open sessions nor clients that are already logging in.
     if !server.results.safeguards.has_ended_access() {
         return State::Runnable(Action::EndSessions);

@@ -85,6 +85,7 @@ impl Remains {
         let mut databases = [&ownership.renamed_database, &ownership.database].into_iter();
         let database = databases.find_map(|entry| Some((entry.name.clone(), entry.ours()?)));
         let is_database_closed = database.as_ref().is_some_and(|(_, found)| !found.allows_connections);
+
         let mut done = Vec::new();
         if !ownership.has_open_login() && ownership.disputed_logins().next().is_none() {
             done.push("logins are disabled".to_owned());
@@ -102,6 +103,7 @@ impl Remains {
                 ),
             });
         }
+
         Self {
             database: database.map(|(name, _)| name),
             is_database_closed,
@@ -139,6 +141,7 @@ impl Remains {
         if blockers.all.is_empty() {
             return (reason, format!("{message} The server refuses: {}.", error.trim_end_matches('.')));
         }
+
         // While the database exists, leave room for the warning that the status puts in front.
         let limit = if self.database.is_some() { MAX_BYTES_WITH_DATA } else { MAX_BYTES };
         for (index, blocker) in blockers.all.iter().enumerate() {
@@ -226,6 +229,7 @@ impl Remains {
                  DROP OWNED BY {roles}; Grantors must revoke any that stay."
             );
         };
+
         let owner = identifier(new_owner);
         // A name with this prefix is a role that must first be created to keep the objects. `ROLE CURRENT_USER` is needed
         // because a managed service's top user can reassign only to a role of which it is a member.
@@ -234,6 +238,7 @@ impl Remains {
         } else {
             ("an administrator of the PostgreSQL server", String::new())
         };
+
         // The objects are another team's data. If REASSIGN OWNED is refused, DROP OWNED must not run and delete them. A
         // transaction would not ensure that, because psql can be set to go on after an error in one.
         let block = literal(&format!(

@@ -93,12 +93,14 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
     let Some(comparison) = build_comparison(cluster, server) else {
         return read_members_if_needed(cluster, server);
     };
+
     // The groups get their table privileges ("are prepared") as soon as the owner names a guest, even one that has not
     // consented yet. The owner can then revoke the privileges on a private table before any guest can read it.
     let awaits_preparation = !server.guests.guests.is_empty() && !comparison.is_prepared();
     if comparison.entitled().next().is_none() && !awaits_preparation {
         return State::Done;
     }
+
     let is_tenant_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
     let is_owner_ready = cluster.scope == Scope::Provision
         && is_tenant_valid
@@ -121,6 +123,7 @@ fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
     if is_untried(&widened) {
         return run(GrantAction::Admit(widened));
     }
+
     if results.privileges.is_none() {
         return run(GrantAction::ReadPrivileges);
     }
@@ -129,6 +132,7 @@ fn plan_admission(comparison: Comparison<'_>, results: &GrantResults) -> State {
     if let Some(obstacle) = comparison.group_conflict().or_else(|| comparison.open_schema()) {
         return blocked(obstacle);
     }
+
     if !comparison.is_prepared() {
         return plan_group_privileges(comparison, results);
     }
@@ -153,12 +157,14 @@ fn plan_group_privileges(comparison: Comparison<'_>, results: &GrantResults) -> 
     if was_prepared && comparison.catalog.has_privileges {
         return run(GrantAction::MarkGroups { is_prepared: true });
     }
+
     // Granting starts from two unmarked groups, so create missing ones, and unmark those that have lost all privileges.
     // With the old mark, a crash after the first batch of tables would leave them looking fully prepared.
     let is_group_missing = ownership.groups().any(|group| group.found.is_none());
     if was_prepared || is_group_missing {
         return run(GrantAction::MarkGroups { is_prepared: false });
     }
+
     // Each `Prepare` handles one batch of tables. The limit lets the Database's other duties run in between.
     match &results.delay {
         Some(cause) => blocked(Obstacle::new(GrantReason::Preparing, cause)),

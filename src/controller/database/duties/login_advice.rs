@@ -47,6 +47,7 @@ fn refusal_advice(database: &Database, ownership: &Ownership) -> String {
     if let Some(advice) = expiry(ownership) {
         return advice;
     }
+
     let cause = match hand_back_warning(database) {
         Some(warning) => format!("{warning} If the server was restored, an earlier password may work."),
         None => "The password was changed on the server, or a failover or restore has undone a change, so an earlier \

@@ -56,6 +56,7 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
         }
         return State::Blocked(Cause::Failed(DatabaseReason::CredentialStoreFailed, cause.to_owned()));
     }
+
     if let Some(inquiry) = &server.ownership.inquiry {
         return State::Runnable(Action::Inquire(inquiry.clone()));
     }
@@ -65,6 +66,7 @@ pub(super) fn provision(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> S
     if let Some(rotation) = updated_rotation_state(cluster, server) {
         return State::Runnable(Action::StoreState(rotation));
     }
+
     let is_resetting = password::is_reset_required(cluster, server);
     match next_missing_part(cluster, server) {
         // A pending password reset will replace the credential, so neither test it nor report it as lost.
@@ -97,6 +99,7 @@ fn may_create(cluster: &ClusterView<'_>, step: Creation) -> bool {
     if step != Creation::TakeOver {
         return false;
     }
+
     let database = cluster.database;
     // The annotations `former-uid` and `hand-back` both request a take-over. A hand-back waits for `Scope::Provision`.
     if database.former_uid.is_none() || database.is_being_handed_back() {
@@ -136,6 +139,7 @@ fn compare_with_secret(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> St
     if cluster.tenant.is_none() || !server.ownership.our_role(&other).is_some_and(|role| role.can_login) {
         return State::Done;
     }
+
     match &server.results.secret {
         None => State::Runnable(Action::ReadSecret { tries_other: true }),
         // The Secret cannot be read, so it may have the newer login. That is ruled out only if it had the stored login at
@@ -216,6 +220,7 @@ pub(crate) fn next_creation(
 ) -> Result<Option<Creation>, Blocker> {
     check_owner_name(claimant, ownership)?;
     check_database_name(claimant, ownership)?;
+
     // Take the roles over even if their database is gone, so that they can be dropped with this Database.
     if ownership.roles_to_take_over().next().is_some() {
         return Ok(Some(Creation::TakeOver));
@@ -225,6 +230,7 @@ pub(crate) fn next_creation(
     if let Some(conflict) = foreign_members.find_map(|role| ownership.conflict(role, claimant)) {
         return Err(Blocker::Foreign(conflict));
     }
+
     check_nothing_is_lost(claimant, ownership)?;
     if ownership.owner.found.is_none() {
         let step = if claimant.has_credential { Creation::CreateRole } else { Creation::StoreCredential };
@@ -233,6 +239,7 @@ pub(crate) fn next_creation(
     if !claimant.has_credential {
         return Err(Blocker::CredentialLost);
     }
+
     let Some(database) = &ownership.database.found else { return Ok(Some(Creation::CreateDatabase)) };
     // Covenant restricts who may connect only until its first login. After that, the database's owner controls access.
     if !ownership.is_recorded_database && !database.is_open_to_its_owner() {
@@ -247,6 +254,7 @@ fn check_nothing_is_lost(claimant: &Claimant<'_>, ownership: &Ownership) -> Resu
     if !has_owner && claimant.has_existed() {
         return Err(lost_error("role", claimant.owner));
     }
+
     let found = ownership.database.found.as_ref();
     if found.is_none()
         && let Some(name) = &ownership.moved_to

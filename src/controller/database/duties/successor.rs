@@ -21,6 +21,7 @@ pub(super) fn unrecorded_tenant(cluster: &ClusterView<'_>, server: &ServerView<'
     if !may_be_successor && recorded.is_none() && database.former_uid.is_none() {
         return None;
     }
+
     // Take the name from `spec.tenantRef`, exactly as the ownership check does. That needs no stored credential.
     let current_tenant = cluster.claimant(None).tenant_name()?;
     if recorded == Some(&current_tenant) { None } else { Some(current_tenant) }

@@ -259,6 +259,7 @@ impl<'a> Comparison<'a> {
                 state: Err(GrantReason::AwaitingHandBack.into()),
             };
         }
+
         let state = match &guest.login {
             Ok(_) => self.check_membership(guest, admit_obstacle),
             // The guest has not named this database yet. "Prepared" means that the group roles have their table privileges.

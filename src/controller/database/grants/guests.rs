@@ -69,6 +69,7 @@ impl GuestList {
         if owner.grants.is_empty() && owner.status.grants.is_empty() {
             return Self::default();
         }
+
         let guest = |(name, access): (&ObjectName, &Access)| {
             let (tenant, mut databases) = find(name);
             databases.retain(|own| own.named_tenant() == Some((&name.namespace, &name.name)));
@@ -140,18 +141,21 @@ fn guest_login(
     if shared.is_import() {
         return Err(GrantReason::ImportNotSupported);
     }
+
     let consents = |guest: &&Tenant| {
         guest.delivery.database.as_ref() == Some(&shared.database)
             && !guest.metadata.is_deleting
             && !shared.is_assigned_to(&guest.metadata.uid)
     };
     let guest = guest.filter(consents).ok_or(GrantReason::NoConsent)?;
+
     // A status can be forged, so it only chooses among the Databases whose spec names the guest.
     let bound: Vec<&Database> =
         databases.iter().copied().filter(|own| own.is_assigned_to(&guest.metadata.uid)).collect();
     // If several Databases name the guest, take the one that the guest's status records.
     let own =
         bound.iter().find(|own| bound.len() == 1 || guest.records(own)).ok_or(GrantReason::GuestNotReady)?;
+
     if own.instance != shared.instance {
         Err(GrantReason::OtherInstance)
     } else if own.is_import() {

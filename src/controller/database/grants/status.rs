@@ -50,6 +50,7 @@ fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> 
     if stored.is(GrantState::Ending) {
         return Some(stored.clone());
     }
+
     let ending = || ending_entry(stored, GrantReason::GrantPending.into());
     let Some(guest) = guest else { return Some(ending()) };
     let has_same_role = guest.role() == stored.role.as_deref();
@@ -59,6 +60,7 @@ fn entry_without_report(guest: Option<&Guest>, stored: Option<&GrantStatus>) -> 
     if !has_same_role && !awaits_hand_back {
         return Some(ending());
     }
+
     if guest.access.as_str() == stored.access {
         return Some(stored.clone());
     }

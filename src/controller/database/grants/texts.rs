@@ -123,6 +123,7 @@ pub(crate) fn open_schema(schema: &str, database: &str) -> Obstacle {
             "Ask the schema's owner to run this in the database {database}: REVOKE CREATE ON SCHEMA {name} FROM PUBLIC;"
         )
     };
+
     let message = format!(
         "Every role may create objects in the schema {name}, so another role could run code as the database's owner. \
          {remedy}"
@@ -201,12 +202,14 @@ pub(super) fn notes(
         ));
     }
     notes.extend(schema_warning.map(|warning| warning.message));
+
     if let Some(privileges) = privileges {
         let missing = match access {
             Access::ReadOnly => &privileges.readers,
             Access::ReadWrite => &privileges.writers,
         };
         let group = identifier(&ownership.group(access).name);
+
         // The REVOKE helps only if it leaves the groups nothing, and no open schema keeps Covenant from sharing again.
         let can_start_over = privileges.has_only_public_schema && privileges.open_schemas.is_empty();
         if can_start_over && missing.relation.is_some() {
@@ -218,6 +221,7 @@ pub(super) fn notes(
             notes.extend(unshared_kinds(&missing.future_kinds, access, &ownership.owner.name, &group));
         }
     }
+
     // Drop whole notes to fit the limit, because truncating the text could cut an SQL statement that the user will copy.
     while notes.len() > 1 && notes.join(" ").len() > MAX_MESSAGE_BYTES {
         notes.pop();

@@ -105,6 +105,7 @@ impl Database {
             Target::Existing { name } => self.metadata.name == *name,
             Target::Invalid => false,
         };
+
         is_asked_for && !self.metadata.is_deleting && self.tenant_ref.as_ref().is_some_and(is_former)
     }
 

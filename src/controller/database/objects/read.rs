@@ -25,6 +25,7 @@ impl Metadata {
         let metadata = raw::object(Some(object), "metadata");
         let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);
         let namespace = if resource == Resource::Tenant { text("namespace") } else { None };
+
         Some(Self {
             resource,
             namespace: namespace.unwrap_or_default(),
@@ -60,10 +61,12 @@ impl Tenant {
                 Target::Invalid
             }
         };
+
         let mut fault = join_errors(findings);
         if fault.is_none() && target == Target::Invalid {
             fault = Some("spec: Invalid value: names no target".to_owned());
         }
+
         let status: PostgreSQLTenantStatus = parse_status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
@@ -99,6 +102,7 @@ impl Database {
             name: text(tenant.name),
             uid: text(tenant.uid),
         });
+
         let status: PostgreSQLDatabaseStatus = parse_status(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Database, object)?,

@@ -72,6 +72,7 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
     if server.version_number >= (NEWEST + 1) * 10_000 {
         notes.push(format!("PostgreSQL {} is newer than what Covenant was tested with", server.version));
     }
+
     let mut unmanaged: Vec<&str> = server
         .roles
         .iter()
@@ -89,6 +90,7 @@ pub fn server_notes(server: &ServerInfo, known: &BTreeSet<String>, before: &BTre
             identifier(&server.user)
         ));
     }
+
     let mut left = orphaned_roles(server, known, before);
     left.sort_unstable();
     if !left.is_empty() {

@@ -87,6 +87,7 @@ impl ServerVerifier {
                  renew it and reload the server, or correct the clock",
             ));
         }
+
         // Skip CAs that are expired or not valid yet. webpki would accept them, but applications that use OpenSSL would not.
         let is_current =
             |ca: &&CertificateDer<'_>| x509::parse(ca).is_some_and(|ca| x509::is_current(&ca, seconds));
@@ -102,6 +103,7 @@ impl ServerVerifier {
                 self.verify_with_webpki(leaf, chain, &cas, now)
                     .map_err(|error| self.explain(&error, &certificate, chain, seconds))?;
             }
+
             // webpki does not apply a CA's name constraints to the common name.
             let relies_on_common_name = checks_host && names.uses_common_name(&self.endpoint.host);
             // In both cases our own code verifies the chain, and accepts only CAs that have no name constraints.
@@ -164,6 +166,7 @@ impl ServerVerifier {
         if is_self_signed || matches!(cause, Cause::UnknownIssuer | Cause::BadSignature) {
             return self.untrusted(leaf, chain, now);
         }
+
         refused(match cause {
             Cause::Expired
             | Cause::ExpiredContext { .. }
@@ -201,6 +204,7 @@ impl ServerVerifier {
             x509::names_issuer(leaf, ca) || intermediates.iter().any(|issued| x509::names_issuer(issued, ca))
         };
         let issuers: Vec<_> = self.cas.iter().filter_map(|der| x509::parse(der)).filter(is_issuer).collect();
+
         let issuer = leaf.issuer();
         refused(&if !issuers.is_empty() && !issuers.iter().any(|ca| x509::is_current(ca, now)) {
             format!(
@@ -286,6 +290,7 @@ pub fn handshake_error(error: &io::Error) -> PgError {
     {
         return explained.clone();
     }
+
     refused(match tls {
         Error::InvalidCertificate(_) => {
             "the key of the server's certificate cannot be verified: ask an administrator of the PostgreSQL server to issue \

@@ -21,6 +21,7 @@ impl Session {
         let client = self.client.lock().await;
         let parameters: [(&(dyn ToSql + Sync), Type); 3] =
             [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
+
         let work = async {
             let mut roles = RelatedRoles::default();
             for row in client.query_typed(statements::EXPOSURE, &parameters).await? {
@@ -41,6 +42,7 @@ impl Session {
             }
             Ok(roles)
         };
+
         self.within(SHORT, "cannot read who may connect", work).await
     }
 }

@@ -53,6 +53,7 @@ impl Session {
                 // Read the comment before it is overwritten.
                 let before = query_catalog(&transaction, no_database, name, uid).await?.role;
                 let marker = replaced_marker(inspected.comment.as_deref(), uid);
+
                 // Writing the comment locks the role, so the OID that is read next stays valid until the commit.
                 transaction.batch_execute(&statements::set_marker(name, &marker)).await?;
                 let after = query_catalog(&transaction, no_database, name, uid).await?.role;
@@ -64,6 +65,7 @@ impl Session {
             }
             Ok(transaction.commit().await?)
         };
+
         self.within(SHORT, "cannot take the roles over", work).await
     }
 

@@ -109,6 +109,7 @@ impl Session {
     /// `Partial`.
     pub(crate) async fn grant_on_existing_objects(&self, owner: &str) -> Result<Batch, PgError> {
         let statements = self.missing_grants(owner).await?;
+
         let started = Instant::now();
         let mut done = 0;
         let mut first_error = None;
@@ -122,6 +123,7 @@ impl Session {
                 break;
             }
         }
+
         if done == 0
             && let Some(error) = first_error
         {
@@ -137,6 +139,7 @@ impl Session {
         let client = self.client.lock().await;
         let readers = group_name(owner, Access::ReadOnly);
         let writers = group_name(owner, Access::ReadWrite);
+
         let work = async {
             let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
                 (&readers, Type::TEXT),

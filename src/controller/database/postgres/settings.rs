@@ -83,6 +83,7 @@ impl Session {
             (&prefix, Type::TEXT),
             (&database, Type::TEXT),
         ];
+
         let work = async {
             let rows = client.query_typed(statements::grants::CONNECT_ROLE, &parameters).await?;
             let Some(row) = rows.first() else { return Ok(ConnectRole::Missing) };

@@ -91,6 +91,7 @@ impl Stream {
         let provider = rustls::crypto::aws_lc_rs::default_provider();
         let verifier = Arc::new(ServerVerifier::new(endpoint, provider.signature_verification_algorithms)?);
         let connector = TlsConnector::from(Arc::new(client_config(provider, verifier.clone())?));
+
         tcp.write_all(&SSL_REQUEST).await.map_err(unreachable)?;
         match tcp.read_u8().await.map_err(unreachable)? {
             b'S' => {}
@@ -102,6 +103,7 @@ impl Stream {
                 ));
             }
         }
+
         let host = ServerName::try_from(endpoint.host.clone()).map_err(|_| {
             PgError::new(
                 PgErrorKind::Certificate,
@@ -109,6 +111,7 @@ impl Stream {
             )
         })?;
         let tls = connector.connect(host, tcp).await.map_err(|error| handshake_error(&error))?;
+
         let presented = tls.get_ref().1.peer_certificates().unwrap_or_default();
         let binding = presented.first().and_then(channel_binding_hash);
         let ca_expiry = verifier.ca_expiry(presented);
@@ -139,6 +142,7 @@ impl Stream {
         }
         self.answer.extend(bytes.iter().take(missing));
         self.has_asked_for_password.store(self.answer.starts_with(b"R"), Ordering::Relaxed);
+
         // An authentication request is `R`, four bytes of length, and four bytes for the method: 0 is none, 3 is cleartext.
         let asks = match self.answer.as_slice() {
             [b'R', _, _, _, _, 0, 0, 0, 0] => "lets everybody in without a password",

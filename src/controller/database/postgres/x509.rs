@@ -53,6 +53,7 @@ pub fn has_unconstrained_path(
     let cas: Vec<_> = cas.iter().filter_map(|der| parse(der)).collect();
     let intermediates = chain.iter().zip(0..MAX_INTERMEDIATES).filter_map(|(der, _)| parse(der));
     let intermediates: Vec<_> = intermediates.filter(|ca| ca.is_ca() && is_current(ca, now)).collect();
+
     // Walk up from the leaf, one issuer at a time, until one of the trusted `cas` has signed the current certificate.
     let mut current = leaf;
     for depth in 0..=MAX_INTERMEDIATES {
@@ -63,6 +64,7 @@ pub fn has_unconstrained_path(
                 && may_issue(ca, depth)
                 && is_signed(&ca.public_key().raw.into(), signed, signature, algorithms)
         };
+
         if cas.iter().any(|ca| has_issued(&ca)) {
             return true;
         }
@@ -100,6 +102,7 @@ impl Names {
     pub fn of(certificate: &X509Certificate<'_>) -> Self {
         // If the subject alternative names cannot be parsed, match nothing. Do not fall back to the common name.
         let Ok(alternative) = certificate.subject_alternative_name() else { return Self::default() };
+
         let common = certificate.subject().iter_common_name().next().and_then(|name| name.as_str().ok());
         let mut names = Self { common: common.map(str::to_owned), ..Self::default() };
         for name in alternative.iter().flat_map(|extension| &extension.value.general_names) {

@@ -39,6 +39,7 @@ impl Reconcile<'_> {
         // stale.
         self.permit = None;
         self.reads.expire();
+
         match (act, snapshot.map(|snapshot| *snapshot)) {
             (Act::Inspect, Some(Snapshot::Instance(instance))) => {
                 self.inspect_instance(&instance).await;
@@ -67,6 +68,7 @@ impl Reconcile<'_> {
                 return Break(());
             }
         }
+
         self.planned_at = Instant::now();
         Continue(())
     }
@@ -104,6 +106,7 @@ impl Reconcile<'_> {
         let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
         let call = backend.fulfil_until(job, sharing.guests.clone(), scope, cache);
         let check = Check { scope, ..self.publish_changes_during(call, &job.database, changes).await };
+
         // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
         let was_interrupted = superseded.is_cancelled() && check.observation == Observation::Due;
         if was_interrupted {
@@ -127,6 +130,7 @@ impl Reconcile<'_> {
             report = delivery => report,
             never = self.update_status_during_delivery(tenant, epoch) => match never {},
         };
+
         // An interrupted status update may have left an API server permit and reads behind.
         self.permit = None;
         self.reads.expire();
@@ -134,6 +138,7 @@ impl Reconcile<'_> {
             self.error = Some(error);
             Some(Delivery::Unknown)
         });
+
         // Pass on the version of the Secret that was written, so that its watch event is not mistaken for an edit.
         let written = backend.take_written_secret(&job.database.metadata.uid);
         shared.update(|store| store.end_delivery(&job.database, written));
@@ -181,6 +186,7 @@ impl Reconcile<'_> {
             }
             self.publish_changes(&database.metadata, Report { result: (), changes });
         };
+
         let report = loop {
             tokio::select! {
                 Some(change) = changes.recv() => publish(vec![change]),
@@ -249,6 +255,7 @@ impl Reconcile<'_> {
                 &tenant.uid,
             ));
         }
+
         for regarding in &objects {
             let reason = ReplicationEvent::ChangeUnconfirmed;
             self.shared.controller.events.publish(

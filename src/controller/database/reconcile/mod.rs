@@ -116,6 +116,7 @@ impl<'a> Reconcile<'a> {
                 self.shared.track(|activity| activity.retries_after(&self.key, pause));
                 return Ok(Next::After(pause));
             }
+
             let Decision { step, snapshot, next } = self.plan();
             match step {
                 Step::Idle => {
@@ -143,6 +144,7 @@ impl<'a> Reconcile<'a> {
                 }
             }
         }
+
         let cycle = format!("the object is not settled after {MAX_STEPS} steps");
         self.error = Some(RequestError::new(ReadFailure::Internal, cycle));
         self.back_off()
@@ -228,6 +230,7 @@ impl<'a> Reconcile<'a> {
         };
         // After a slow write, the earlier reads are too old to base another write on.
         let was_slow = self.permit.take_if(|permit| permit.has_lapsed()).is_some();
+
         match result {
             Ok(()) if write.is_dry_run => {
                 self.context.tried = Some(Tried { step: write.name, outcome: Outcome::Admitted });
@@ -266,9 +269,11 @@ impl<'a> Reconcile<'a> {
         } else {
             Outcome::of(error.code(), &error.message, &error.causes, failures)
         };
+
         self.shared.controller.metrics.step(write.name, outcome.label());
         let ObjectName { namespace, name } = &self.key.1;
         tracing::debug!(kind = self.kind.as_str(), namespace, name, %error, "{} not done", write.name);
+
         match outcome {
             Outcome::Changed => {
                 self.conflicts += 1;
@@ -281,6 +286,7 @@ impl<'a> Reconcile<'a> {
                 self.error = Some(RequestError { message, ..error });
             }
         }
+
         self.failed_write = Some(write.name);
         self.context.tried = Some(Tried { step: write.name, outcome });
     }

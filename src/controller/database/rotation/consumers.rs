@@ -30,6 +30,7 @@ impl Consumer {
         // Pods in a list response have no `kind`, which `WorkloadFacts` needs.
         pod.as_object_mut()?.insert("kind".to_owned(), "Pod".into());
         let WorkloadFacts { pod: spec, terminating, .. } = WorkloadFacts::of_object(&pod);
+
         let mut references_by_container: Vec<Vec<Taken<'_>>> =
             spec.taken().map(|(_, references)| references).collect();
         for references in &mut references_by_container {
@@ -38,6 +39,7 @@ impl Consumer {
         if references_by_container.iter().all(Vec::is_empty) {
             return None;
         }
+
         let metadata = pod.get("metadata");
         let time = |parent, name| raw::text(parent, name)?.parse().ok();
         Some(Self {

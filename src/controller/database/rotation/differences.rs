@@ -58,6 +58,7 @@ impl Parameter {
             "local_preload_libraries" | "session_preload_libraries" => false,
             _ => return literal(&self.value),
         };
+
         let mut is_quoted = false;
         let items = self.value.split(|character| {
             is_quoted ^= character == '"';
@@ -120,12 +121,14 @@ impl Logins<'_> {
         if differences.is_empty() {
             return None;
         }
+
         let names = first_of(differences.iter().map(|difference| difference.name.clone()), MAX_LISTED);
         let head = format!("Roles {:?} and {:?} differ in {names}.", self.current.role, self.next.role);
         let text_with_fixes = |shown| {
             let more = if shown < differences.len() { " More SQL will follow." } else { "" };
             Some(format!("{head}{}{more}", format_fixes(differences.get(..shown)?)))
         };
+
         // Each fix is longer than 30 bytes, so at most `room / 30` can fit. This bounds the work for a role with thousands
         // of parameters.
         let mut longest_first = (1..=differences.len().min(room / 30)).rev().filter_map(text_with_fixes);
@@ -173,6 +176,7 @@ impl Logins<'_> {
         if self.current.effective(name).is_some() {
             by_team.push(format!("ALTER DATABASE {} SET {quoted} FROM CURRENT", identifier(self.database)));
         }
+
         for role in [self.current, self.next] {
             // The team can alter the owner role, because its sessions act as that role. Altering the second login role needs
             // an administrator.
@@ -231,6 +235,7 @@ impl Logins<'_> {
         if current == next {
             return None;
         }
+
         let target = if current.is_some() { self.next } else { self.current };
         let value = current.or(next)?;
         let statement = format!("{} {name}{value}", alter_role(target));
@@ -279,6 +284,7 @@ fn format_fixes(differences: &[Difference]) -> String {
     };
     let by_team = joined(|it| &it.by_team);
     let by_administrator = joined(|it| &it.by_administrator);
+
     let mut sentences = Vec::new();
     if differences.iter().any(|difference| difference.name == VALID_UNTIL) {
         sentences.push(format!(
@@ -286,6 +292,7 @@ fn format_fixes(differences: &[Difference]) -> String {
              instead of 'infinity'."
         ));
     }
+
     if !by_team.is_empty() {
         sentences.push(format!(" In a new session as the Secret's user, run: {by_team};"));
     }

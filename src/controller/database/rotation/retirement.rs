@@ -46,6 +46,7 @@ impl Retirement<'_> {
             },
         );
         let polled = next_check(delivered_at, now);
+
         // If Pods may still use the old login, report that before any other reason. The team can restart those Pods now,
         // while `minOverlap` is still running.
         let (reason, message, until) = if !outdated.is_empty() {
@@ -71,6 +72,7 @@ impl Retirement<'_> {
         } else {
             return None;
         };
+
         Some(Waiting {
             reason,
             message,

@@ -93,6 +93,7 @@ impl Rotation {
         if self.tenant_uid.as_deref() == Some(uid) {
             return self.clone();
         }
+
         let Requests { rotate, revoke } = self.tenant.clone();
         let answers = match (self.tenant_uid.as_deref(), handed_back) {
             (_, Some(requests)) => Requests {

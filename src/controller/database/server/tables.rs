@@ -25,6 +25,7 @@ pub(crate) fn foreign_tables_note(role: &str, owners: &[(String, usize)]) -> Opt
     if count == 0 {
         return None;
     }
+
     let names = first_of(owners.iter().map(|(owner, _)| identifier(owner)), 1);
     // The statement clears search_path so that the superuser cannot run a team's function by accident. The variable's type
     // is resolved before that, so it names its schema. Tables come before sequences, because altering a table also transfers

@@ -70,6 +70,7 @@ impl Store {
                     continue;
                 }
             }
+
             *last = None;
             while let Some(check) = waiting.pop_front_if(|check| check.checked_at + interval <= now) {
                 let Some(state) = self.databases.get_mut(&check.uid) else { continue };

@@ -132,6 +132,7 @@ impl ServerState {
             let database = &instance.spec.endpoint.database;
             notes.extend(instance_notes(info, endpoint, database, instance.ca_key(), clock::now()));
         }
+
         self.observation = InstanceObservation::Ready {
             generation: instance.metadata.generation,
             version: info.version.clone(),
@@ -221,6 +222,7 @@ impl Store {
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
         let changes = server.changes_in(instance, &inspection, is_full);
         server.record_connection(instance, &inspection, is_full);
+
         let pause = match &inspection.result {
             Ok(info) => {
                 let known = self.graph.databases().map(|database| database.metadata.uid.clone()).collect();
@@ -230,6 +232,7 @@ impl Store {
             }
             Err(unusable) => server.record_failure(unusable, self.inspect_interval, now),
         };
+
         // Always wait for the whole `pause`, or failed database checks and inspections could trigger each other in a busy
         // loop. `record` retries early if it is given an outdated epoch, so give it the current one.
         server.schedule.record(server.schedule.epoch(), pause, now);
@@ -277,6 +280,7 @@ impl Store {
                 // A login to the former database says nothing about this one.
                 state.login = None;
             }
+
             let tenant = self.graph.bound_tenant(database);
             let has_changed = changes.affects_all
                 || is_replaced

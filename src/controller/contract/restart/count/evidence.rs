@@ -71,6 +71,7 @@ impl Evidence {
             keep_least(&mut self.terminating, pod);
             return;
         }
+
         let created = metadata.creation_timestamp;
         let revision =
             metadata.labels.template_hash.as_ref().or(metadata.labels.controller_revision.as_ref());
@@ -79,10 +80,12 @@ impl Evidence {
             self.last_created = Some(created);
             self.last_revision = revision.cloned();
         }
+
         if is_outdated {
             self.outdated_revisions.insert(revision.cloned());
             self.has_running_outdated_pod |= status.phase.as_deref() != Some("Pending");
         }
+
         // A Pod whose init container fails stays Pending.
         let mut init_containers = status.init_container_statuses.iter().flatten();
         self.has_started |= status.phase.as_deref() == Some("Running")

@@ -75,6 +75,7 @@ impl Pod {
                 .filter(|time| first_run.is_none_or(|run| *time <= run));
             awaited.fold(start, Timestamp::max)
         };
+
         let mounts = containers.filter(|it| it.name == container).flat_map(|it| &it.volume_mounts);
         let volumes = mounts.filter_map(|mount| self.spec.volumes.iter().find(|it| it.name == mount.name));
         let of_secret = volumes.filter(|volume| volume.sources(secret).next().is_some());

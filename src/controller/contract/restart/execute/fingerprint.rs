@@ -60,6 +60,7 @@ impl KeyStore {
         let secrets = ApiResource::erase::<Secret>(&());
         let api = Api::namespaced_with(self.client.clone(), &self.namespace, &secrets);
         let mut changes = watch::changes_of(api, FINGERPRINT_SECRET, "the fingerprint key");
+
         while changes.next().await.is_some()
             && let Some(key) = self.key.get()
         {
@@ -97,6 +98,7 @@ impl KeyStore {
         if let Some(key) = secret.value(ENTRY).filter(|key| key.len() >= KEY_BYTES) {
             return Ok(FingerprintKey::new(key));
         }
+
         // Drop the error message, which could quote the key.
         stored_secret::replace(&self.client, &secret, &[(ENTRY, Some(fallback))])
             .await

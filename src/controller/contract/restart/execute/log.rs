@@ -22,6 +22,7 @@ pub(super) fn decisions(contract: &ObjectName, prepared: &Prepared) {
                 _ => "not restarting workload",
             }
         };
+
         tracing::debug!(
             kind = Kind::SecretContract.as_str(),
             namespace = contract.namespace,

@@ -90,6 +90,7 @@ impl Peers {
             found.map(|workload| Referent::new(&workload.kind, &workload.name)).collect()
         };
         let unfinished = with_state(RestartState::is_unfinished);
+
         let mut state = self.state.lock();
         for workload in state.restarts.remove(contract).unwrap_or_default() {
             // The peers learn of a finished rollout from the workload itself.
@@ -113,6 +114,7 @@ impl Peers {
                 Some((Referent::new(&workload.kind, &workload.name), block))
             })
             .collect();
+
         let mut state = self.state.lock();
         let before = state.blocks.remove(contract).unwrap_or_default();
         if before != blocks {
@@ -125,6 +127,7 @@ impl Peers {
             blocks.shrink_to_fit();
             state.blocks.insert(contract.clone(), blocks);
         }
+
         for (waiting, request) in &mut state.requests {
             if request.time <= begun && request.unanswered.remove(contract) {
                 request.last_answer = Instant::now();
@@ -151,12 +154,14 @@ impl Peers {
             }
             return is_answered;
         }
+
         state.requests.remove(contract);
         let unread = state.unread.iter().filter(|it| it.namespace == contract.namespace && *it != contract);
         let unanswered: BTreeSet<ObjectName> = unread.cloned().chain(self.of(contract, &workload)).collect();
         if unanswered.is_empty() {
             return true;
         }
+
         let time = Instant::now();
         for peer in &unanswered {
             self.wake(peer.clone());

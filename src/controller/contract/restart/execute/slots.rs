@@ -86,6 +86,7 @@ impl State {
         if self.unlisted > 0 || !self.unread.is_empty() || self.waiting.is_empty() {
             return None;
         }
+
         let first = |purpose| self.waiting.iter().position(|waiter| waiter.purpose == purpose);
         if self.holders.values().filter(|slot| slot.is_active()).count() < limit
             && let Some(place) = first(Purpose::Revocation)
@@ -149,6 +150,7 @@ impl Slots {
                     state.holders.remove(contract);
                 }
             }
+
             match state.waiting.iter_mut().find(|waiter| waiter.contract == *contract) {
                 Some(waiter) => waiter.purpose = purpose,
                 None => state.waiting.push_back(Waiter {

@@ -52,6 +52,7 @@ impl Worker<'_> {
                 Stop::Failed(DatabaseReason::CredentialStoreFailed, message)
             });
         }
+
         let session = connection.session().ok_or(Stop::Outdated)?;
         let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
         match self.take_drop_step(session, action, ownership, &roles).await {
@@ -87,6 +88,7 @@ impl Worker<'_> {
         if matches!(self.cluster().scope, Scope::Drop(DropCause::Creation { .. })) {
             return Ok(());
         }
+
         let remains = Remains::of(ownership);
         let roles: Vec<&str> = remains.roles.iter().map(String::as_str).collect();
         match self.await_logins(connection, &roles, LOGIN_WAIT).await {
@@ -126,6 +128,7 @@ impl Worker<'_> {
     ) -> Result<(), PgError> {
         let uid = self.uid();
         let Database { database: name, login_role: role, .. } = self.database;
+
         match action {
             DropAction::CloseLogins => {
                 let mut closed = session.close_for_drop(roles, uid).await;
@@ -138,6 +141,7 @@ impl Worker<'_> {
                 }
                 closed?;
                 session.end_sessions_of_closed(roles).await?;
+
                 let mut what = disabled_message(roles);
                 // While the data still exists, the message also announces the drop.
                 if self.database.awaits_drop() && !is_data_gone(ownership) {
@@ -184,10 +188,12 @@ impl Worker<'_> {
                 missing_fact_message(database.credential.is_some(), database.status.identity.is_some());
             return Err(Stop::Failed(DatabaseReason::ConflictOnDelete, message.to_owned()));
         };
+
         let credential = self.backend.credentials.imported(&location.mount, &location.path).await?.credential;
         let access = connection.access.clone();
         let opened = self.log_in_with(connection, &credential, &access.database).await;
         let session = opened.map_err(|error| Stop::login(error, database))?;
+
         // The login may have been slow. Do not drop if the objects were edited, or leadership was lost, in the meantime.
         self.check_objects().await?;
         self.check_leadership()?;
@@ -198,6 +204,7 @@ impl Worker<'_> {
             let remains = Remains::of_import(&database.database, found);
             return Err(blocked_drop(&remains, &session.drop_blockers(&remains).await?, error));
         }
+
         self.report_change(ChangeKind::DatabaseDropped, format!("Dropped database {:?}", database.database));
         Ok(())
     }

@@ -36,6 +36,7 @@ impl Worker<'_> {
         }
         let (mut connection, _) = self.connect_and_read_catalog().await?;
         let readings = self.begin_comparison(&mut connection, namesakes.to_vec()).await;
+
         // `begin_comparison` has released the connection. Read this server's start time again, in case it restarted while
         // the other servers were read.
         let (mut connection, catalog) = self.connect_and_read_catalog().await?;
@@ -67,6 +68,7 @@ impl Worker<'_> {
         if namesakes.is_empty() {
             return Ok(Some(DropVerdict::Allowed));
         }
+
         let Some(readings) = readings else {
             state.readings = Some(self.begin_comparison(connection, namesakes).await);
             return Ok(None);
@@ -76,6 +78,7 @@ impl Worker<'_> {
             let read = readings.namesakes.iter().find(|read| read.instance == namesake.instance);
             namesake.server = read.ok_or(Stop::Outdated)?.server.clone();
         }
+
         let identifier = state.catalog.server.clone();
         let server = OwnServer { identifier, readings: [readings.own, read_server_start(connection).await] };
         match find_duplicate(self.database, Purpose::Drop, &server, &namesakes) {
@@ -134,6 +137,7 @@ impl Worker<'_> {
         let own = self.database;
         let mut listed = self.list(Kind::PostgreSQLDatabase, "spec.database", &own.database).await?;
         listed.extend(self.list(Kind::PostgreSQLDatabase, "spec.loginRole", &own.login_role).await?);
+
         let mut namesakes: Vec<Namesake> = Vec::new();
         for object in listed {
             let Some(Object::Database(database)) = self.parse(Resource::Database, &object) else { continue };
@@ -141,6 +145,7 @@ impl Worker<'_> {
             if is_known || !own.is_namesake_of(&database) {
                 continue;
             }
+
             // The other Database does not need its data if it is to be dropped too, and no Tenant uses it.
             let is_unwanted = database.awaits_drop() && !self.has_tenant(&database).await?;
             let instance = self.read_instance(&database.instance).await?;

@@ -28,6 +28,7 @@ impl Worker<'_> {
         if let Some(session) = connection.session() {
             roles = session.related_roles(&database.database, &logins, database.is_import()).await.ok();
         }
+
         let guests = database.status.guest_roles.iter().chain(&self.instance.spec.connect_role);
         let rotation = &credential.rotation;
         // The stored credential remembers the last `revoke` request on the Tenant, and on the Database. If there was one, and
@@ -42,6 +43,7 @@ impl Worker<'_> {
             has_tenant: self.tenant.is_some(),
             since_revocation: is_revoked.then(|| clock::now().duration_since(credential.changed_at)),
         });
+
         // Add the warning about login attempts that the last revocation could not terminate.
         let survivors = self.backend.survivors.lock().get(self.uid()).cloned();
         self.journal.lock().exposure = Some(Exposure { survivors, ..exposure });

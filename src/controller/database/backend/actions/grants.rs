@@ -71,10 +71,12 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         self.refresh_guests(state).await?;
         connection.session().ok_or(Stop::Outdated)?;
+
         let mut result = Ok(());
         let before = state.results.grants.catalog.take();
         let mut ended = Vec::new();
         let mut locked = Vec::new();
+
         for guest in guests {
             // The other guests of a locked database would each wait for the same lock.
             if locked.contains(&&guest.host) {
@@ -89,10 +91,12 @@ impl Worker<'_> {
                     result = Err(error);
                 }
             }
+
             if connection.session().is_none_or(Session::is_closed) {
                 break;
             }
         }
+
         self.refresh_members(connection, state).await?;
         // Report only real changes. A membership that cannot be revoked is retried at every check, without effect.
         if state.results.grants.catalog != before {
@@ -140,9 +144,11 @@ impl Worker<'_> {
             let revoked = open_session(connection)?.revoke_connect(guest, host, leaving).await;
             self.confirm_on_primary(connection, revoked, change.clone()).await?;
         }
+
         self.check_leadership()?;
         let revoked = open_session(connection)?.revoke_membership(guest).await;
         self.confirm_on_primary(connection, revoked, change).await?;
+
         // A guest that can still connect, for example through PUBLIC, may have sessions. Terminate them, because an open
         // cursor keeps returning rows after the membership is revoked.
         if let Some(host) = &guest.host {
@@ -162,6 +168,7 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         self.refresh_guests(state).await?;
         let session = connection.session().ok_or(Stop::Outdated)?;
+
         let mut result = Ok(());
         state.results.grants.catalog = None;
         for guest in guests {
@@ -178,6 +185,7 @@ impl Worker<'_> {
                 Err(error) => result = Err(error),
             }
         }
+
         // Record the failed guests too, so that no GRANT is repeated in this call.
         state.results.grants.admitted.extend_from_slice(guests);
         Ok(result?)
@@ -218,6 +226,7 @@ impl Worker<'_> {
         let ownership = self.ownership(state);
         let missing: Vec<&str> =
             ownership.groups().filter(|group| group.found.is_none()).map(|group| &*group.name).collect();
+
         let session = connection.session().ok_or(Stop::Outdated)?;
         let comment = if is_prepared { prepared_marker(self.uid()) } else { marker(self.uid()) };
         session.mark_groups(&[&ownership.readers.name, &ownership.writers.name], &missing, &comment).await?;
@@ -226,6 +235,7 @@ impl Worker<'_> {
             // they are read again and the status reports the missing ones.
             state.results.grants.privileges = None;
         }
+
         for group in missing {
             self.report_change(ChangeKind::GroupCreated, format!("Created role {group:?}"));
         }
@@ -242,6 +252,7 @@ impl Worker<'_> {
         let owner = &self.database.login_role;
         let session = self.log_in_as_owner(connection, state).await?;
         self.check_leadership()?;
+
         let results = &mut state.results.grants;
         results.batches += 1;
         session.begin_preparation(owner).await?;
@@ -250,6 +261,7 @@ impl Worker<'_> {
         if !has_defaults {
             results.catalog = None;
         }
+
         let open = self.share_future_objects(session, has_defaults).await?;
         match session.grant_on_existing_objects(owner).await? {
             // Objects may be left for the next batch.
@@ -308,10 +320,12 @@ impl Worker<'_> {
         if self.read_catalog(connection).await? != state.catalog {
             return Err(Stop::Outdated);
         }
+
         let Ownership { readers, writers, .. } = self.ownership(state);
         let session = connection.session().ok_or(Stop::Outdated)?;
         self.check_leadership()?;
         session.mark_groups(&[&readers.name, &writers.name], &[], &prepared_marker(self.uid())).await?;
+
         self.backend.preparations.lock().remove(self.uid());
         self.report_change(
             ChangeKind::GroupsPrepared,
@@ -334,6 +348,7 @@ impl Worker<'_> {
                 ),
                 other => other,
             })?;
+
         if was_dropped {
             self.report_change(ChangeKind::RoleDropped, format!("Dropped role {group:?}"));
         } else {

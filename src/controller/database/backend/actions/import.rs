@@ -16,6 +16,7 @@ impl Worker<'_> {
     /// `spec.credentialRef` works. Changes nothing on the server.
     pub(in super::super) async fn verify_import(&self, namesakes: &[Namesake]) -> Result<Observation, Stop> {
         Box::pin(self.refuse_duplicate(namesakes)).await?;
+
         let database = self.database;
         let refused = |text: String| Stop::Failed(DatabaseReason::ImportRefused, text);
         let Some(location) = &database.credential else {
@@ -26,11 +27,13 @@ impl Worker<'_> {
             stored => stored?,
         };
         let credential = &stored.credential;
+
         let (mut connection, found) = self.connect_and_read_catalog().await?;
         let ownership = self.ownership_in(&found);
         if let Some(text) = lost_import_message(database, &ownership) {
             return Err(Stop::Failed(DatabaseReason::DatabaseLost, text));
         }
+
         let mut errors =
             import_faults(&database.database, &database.login_role, &connection.access.user, &found);
         if credential.username != database.login_role {
@@ -43,15 +46,18 @@ impl Worker<'_> {
         if !errors.is_empty() {
             return Err(refused(format!("The database cannot be imported: {}.", errors.join("; "))));
         }
+
         self.record_exposure(&connection, credential, &ownership).await;
         let verification = self.check_login(&mut connection, credential, &ownership).await?.verification;
         self.record_test(&credential.username, &credential.password);
+
         // The table owners are only needed for a note in the status, so ignore errors. The next verification tries again.
         let owners = match connection.login_session() {
             Some(session) => session.foreign_owners(&database.login_role).await.unwrap_or_default(),
             None => Vec::new(),
         };
         let verification = verification.with_note(foreign_tables_note(&database.login_role, &owners));
+
         let test =
             self.test_delivered_database(&mut connection, &credential.username, &credential.password).await;
         Ok(self.verified(Verification {

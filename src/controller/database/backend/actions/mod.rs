@@ -41,6 +41,7 @@ impl Worker<'_> {
         // The check that no other Database refers to the same data holds for one action only, because such a Database can
         // be created at any time.
         state.results.safeguards.invalidate_drop_verdict();
+
         match action {
             Action::Inspect | Action::Create(_) => {}
             Action::StoreState(rotation) => self.store_rotation_state(state, rotation).await?,

@@ -25,6 +25,7 @@ impl Worker<'_> {
         let Database { database: name, login_role: role, locale, .. } = self.database;
         self.check_locale(&mut connection, ownership).await?;
         self.check_leadership()?;
+
         match step {
             Creation::StoreCredential => {
                 drop(connection);

@@ -48,6 +48,7 @@ impl Worker<'_> {
         let before = stored.credential.clone();
         let twin = ownership.twin.ours().map(|_| twin_name(owner));
         let password = before.next.clone().ok_or(Stop::Outdated)?;
+
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
         if opens_owner {
             // The end of a rotation may have disabled the owner. Login attempts with its old password must be over before
@@ -58,6 +59,7 @@ impl Worker<'_> {
             changes.push(LoginChange::Open(owner));
         }
         changes.extend(twin.as_deref().map(LoginChange::Close));
+
         let result = self.change_logins(connection, stored, &changes).await?;
         if let Err(error) =
             self.confirm_on_primary(connection, result, format!("the new password of {owner:?}")).await
@@ -69,12 +71,14 @@ impl Worker<'_> {
             let is_open = ownership.has_open_login();
             return Err(self.with_lock_advice(with_permission_advice(error, ownership), is_open).into());
         }
+
         // New login attempts may begin now, so an earlier wait for the owner's attempts no longer counts.
         self.backend.closings.forget_role(self.uid(), owner);
         self.record_test(owner, &password);
         let what =
             if is_revocation { "Revoked the old password, and set a new one" } else { "Set a new password" };
         self.report_change(ChangeKind::PasswordRotated, format!("{what} for role {owner:?}"));
+
         // Store the new password as the current one without testing it first: the old password no longer works, so there is
         // nothing to fall back to. The login is verified in the next step.
         let rotation = before.rotation.after_reset();

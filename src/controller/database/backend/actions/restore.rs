@@ -33,6 +33,7 @@ impl Worker<'_> {
         let stored = store.read(&uid).await?;
         let existing = self.database_with(&uid, stored.as_ref()).await?;
         let Some(stored) = stored else { return Ok(Predecessor { uid, existing, credential: None }) };
+
         let logs_in =
             if tries_login { Some(self.is_accepted(connection, &stored.credential).await?) } else { None };
         let credential = FormerCredential {
@@ -101,6 +102,7 @@ impl Worker<'_> {
         let name = &self.database.database;
         let found = ownership.database.ours().ok_or(Stop::Outdated)?;
         connection.session().ok_or(Stop::Outdated)?.record_tenant(name, found, tenant).await?;
+
         let recorded = self.read_catalog(connection).await?.database.and_then(|found| found.tenant);
         if recorded.as_deref() != Some(tenant) {
             let message = format!(
@@ -108,6 +110,7 @@ impl Worker<'_> {
             );
             return Err(Stop::Failed(DatabaseReason::Provisioning, message));
         }
+
         self.report_change(
             ChangeKind::TenantRecorded,
             format!("Recorded {tenant} as the tenant of database {name:?}"),
@@ -125,6 +128,7 @@ impl Worker<'_> {
         if database.is_import() || database.credential_uid.as_deref() == Some(self.uid()) {
             return;
         }
+
         let store = &self.backend.credentials;
         if database.is_being_handed_back()
             && let Some(former_uid) = &database.credential_uid
@@ -134,6 +138,7 @@ impl Worker<'_> {
         {
             tracing::warn!(target: LOG_TARGET, name = database.metadata.name, %error, "cannot delete the restored credential");
         }
+
         if let Err(error) = self.set_credential_uid_annotation().await {
             let annotation = names::CREDENTIAL_UID_ANNOTATION;
             tracing::warn!(target: LOG_TARGET, name = database.metadata.name, %error, "cannot set the annotation {annotation}");
@@ -151,6 +156,7 @@ impl Worker<'_> {
         if !is_same_object || recorded == Some(self.uid()) {
             return Ok(());
         }
+
         if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
             // The API server keeps managedFields if they are omitted.
             metadata.remove("managedFields");

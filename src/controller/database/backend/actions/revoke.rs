@@ -49,10 +49,12 @@ impl Worker<'_> {
         if self.is_closing(&roles) {
             return Ok(());
         }
+
         // With `was_open`, persist that login was enabled before the revocation, so that Covenant enables it again with the
         // new password. Without such a record, a NOLOGIN that an administrator has set stays in place.
         let record = if was_open { Record::RevokedLogin } else { Record::Nothing };
         self.disable_roles(connection, &roles, stored, ownership, record).await?;
+
         // This is repeated until the new password can be set. Report the change only once.
         if ownership.has_open_login() {
             let advice = pooler_advice(&self.database.database, self.shared_database());
@@ -83,6 +85,7 @@ impl Worker<'_> {
             };
             return Ok(());
         }
+
         // Claim that login is disabled only if that is true of every role. A role that is not known to be Covenant's is
         // left alone, and may still accept a delivered password.
         if !ownership.owner.is_ours() || ownership.disputed_logins().next().is_some() {

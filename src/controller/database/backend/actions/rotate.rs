@@ -42,6 +42,7 @@ impl Worker<'_> {
         let shared = self.shared_database();
         let database = shared.unwrap_or(&self.database.database);
         let twin = twin_name(owner);
+
         if ownership.twin.found.is_none() {
             connection.admin_session().await?.create_twin(owner, &marker(self.uid())).await?;
             self.report_change(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
@@ -78,6 +79,7 @@ impl Worker<'_> {
         let password = before.next.clone().ok_or(Stop::Outdated)?;
         let owner = &self.database.login_role;
         let role = self.other_login(before);
+
         let mut changes = vec![
             LoginChange::SetPassword { role: &role, password: password.expose() },
             LoginChange::Open(&role),
@@ -86,6 +88,7 @@ impl Worker<'_> {
         if role != *owner {
             changes.push(LoginChange::ActAsOwner(owner));
         }
+
         let result = self.change_logins(connection, stored, &changes).await?;
         // Do not switch without a standby's confirmation: a failover could undo the new password, and the current one still
         // works.
@@ -97,21 +100,25 @@ impl Worker<'_> {
             Err(error) => return Err(self.with_blocking_transaction(connection, error).await.into()),
         }
         self.report_change(ChangeKind::LoginOpened, format!("Opened role {role:?} with a new password"));
+
         if let Some(cause) = self.try_login(connection, &role, &password, ownership).await? {
             return Err(Stop::Failed(DatabaseReason::Provisioning, cause));
         }
         // The Secret may name another Tenant's database, so test the new role there too. A failed test is an error, unless that
         // database also refuses the previous role. Only then is the result true: no application can be using that role.
         let is_previous_unused = self.check_next_login(connection, before, &role, &password).await?;
+
         // The login may have taken long, and the rotation can still be cancelled.
         self.check_objects().await?;
         self.record_test(&role, &password);
+
         let what = format!("Switched the login from role {:?} to {role:?}", before.username);
         let rotation = self.cluster().requests(&before.rotation, None).switched(&before.username);
         let rotation = Rotation { is_previous_unused, ..rotation };
         let changed_at = clock::now();
         let switched =
             Credential { username: role, password, next: None, rotation, changed_at, ..before.clone() };
+
         let stored = self.update_credential(stored, switched).await?;
         self.report_change(ChangeKind::PasswordRotated, what);
         Ok(stored)
@@ -131,6 +138,7 @@ impl Worker<'_> {
             Ok(session) => session.role_after_reset().await,
             Err(error) => Err(error),
         };
+
         Ok(match acts_as {
             // Accept the login if new tables would belong to the owner role: a session of the second login role must act as
             // the owner. A login as the owner itself is always accepted.
@@ -190,6 +198,7 @@ impl Worker<'_> {
                 self.disable_roles(connection, &[role], stored, ownership, Record::Nothing).await?;
                 self.report_change(ChangeKind::LoginClosed, disabled_message(&[role]));
             }
+
             if let Err(stop) = self.await_retired_logins(connection, role).await {
                 // Pods that still use the previous role are locked out already. If `maxOverlap` has passed, record that
                 // now, because their restart depends on this record.
@@ -201,6 +210,7 @@ impl Worker<'_> {
                 return Err(stop);
             }
         }
+
         let Some(stored) = stored.filter(|stored| stored.credential.rotation.overlap.is_some()) else {
             return Ok(None);
         };
@@ -257,6 +267,7 @@ impl Worker<'_> {
         if let Err(error) = self.confirm_on_primary(connection, result, change).await {
             return Err(self.with_blocking_transaction(connection, error).await.into());
         }
+
         if ownership.owner.found.as_ref().is_some_and(|role| !role.can_login) {
             self.report_change(
                 ChangeKind::LoginOpened,

@@ -76,6 +76,7 @@ impl Worker<'_> {
                 format!("Set the connection limit of role {role:?} to {limit}"),
             );
         }
+
         // The twin, the second login role for rotations, gets its privileges as a member of the owner role. It loses that
         // membership if the owner is recreated.
         let owner = &self.database.login_role;
@@ -103,6 +104,7 @@ impl Worker<'_> {
             self.grant_public_schema(connection).await?;
             check = self.check_login(connection, credential, ownership).await?;
         }
+
         let mut verification = check.verification;
         // The team's login works either way, so a failure is only a note.
         if let Some(role) = &self.instance.spec.connect_role
@@ -123,10 +125,12 @@ impl Worker<'_> {
             Some(session) => session,
             None => connection.admin_session().await?,
         };
+
         // Nothing to do if the role has CONNECT already, or cannot be used.
         if !session.connect_role(role, &access.user, Some(database)).await?.awaits(database) {
             return Ok(());
         }
+
         let waits = |cause| Err(Stop::Failed(DatabaseReason::Provisioning, cause));
         // The schemas are visible only from inside the database, so this needs the session that the test login left open.
         // There is none if a connection limit refused that login.
@@ -137,6 +141,7 @@ impl Worker<'_> {
         if let Some(schema) = session.open_schemas().await?.first() {
             return waits(open_schema(schema, database).message);
         }
+
         self.check_leadership()?;
         session.grant_connect(role, database, owner).await?;
         self.report_change(
@@ -152,12 +157,14 @@ impl Worker<'_> {
         let access = connection.access.clone();
         let role = &self.database.login_role;
         let session = connection.log_in(&access.admin_login(&self.database.database)).await?;
+
         self.check_leadership()?;
         if let Err(error) = session.grant_public_schema(role).await
             && error.kind != PgErrorKind::NotPermitted
         {
             return Err(error.into());
         }
+
         if session.can_create_tables(role).await? {
             self.report_change(
                 ChangeKind::SchemaGranted,
@@ -165,6 +172,7 @@ impl Worker<'_> {
             );
             return Ok(());
         }
+
         // If the admin role could safely join the schema's owner, advise that, because it fixes all databases.
         let message = match session.public_schema_group().await? {
             Some(group) => missing_membership(&access.user, &group),

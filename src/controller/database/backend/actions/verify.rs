@@ -41,6 +41,7 @@ impl Worker<'_> {
         let check = self.check_login(connection, &stored.credential, ownership).await?;
         let twin_note = self.twin_tables_note(connection, ownership).await;
         let verification = self.configure_database(connection, &stored.credential, ownership, check).await?;
+
         let identity = Some(ownership.identity.clone());
         if stored.credential.evidence != identity {
             // Close the test session before this write. While it is open, the pool would have to close an admin session to
@@ -49,11 +50,13 @@ impl Worker<'_> {
             let credential = Credential { evidence: identity.clone(), ..stored.credential.clone() };
             *stored = self.update_credential(stored, credential).await?;
         }
+
         if let Some(former) = former_uid.filter(|former| *former != self.uid()) {
             // Remove the credential stored under the Database's former UID. Ignore errors: the next verification tries
             // again.
             let _ = self.backend.credentials.forget_former(former, &stored.credential).await;
         }
+
         Ok(Verification {
             identity,
             ..verification
@@ -99,11 +102,13 @@ impl Worker<'_> {
             }
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
+
         let cannot_create_tables = !session.can_create_tables(&self.database.login_role).await?;
         let note = cannot_create_tables.then(|| self.cannot_create_tables());
         let wanted = self.tenant.map_or(&[][..], |tenant| &tenant.extensions);
         let errors = self.create_extensions_as_role(session, wanted).await?;
         let errors = self.create_extensions_as_administrator(connection, errors).await?;
+
         let is_installed = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
         let messages = errors.iter().map(|(name, error)| self.missing_extension(name, error));
         let text = shorten_repeated_advice(&messages.collect::<Vec<_>>().join("; "));
@@ -134,6 +139,7 @@ impl Worker<'_> {
         if wanted.is_empty() {
             return Ok(errors);
         }
+
         let installed = session.installed_extensions().await?;
         for name in wanted.iter().filter(|name| !installed.contains(*name)) {
             if self.database.is_import() {
@@ -209,6 +215,7 @@ impl Worker<'_> {
                 identifier(&self.database.database)
             ),
         };
+
         let cause = error.message.replace(&format!("cannot create extension {name:?}: "), "");
         format!("Extension {name:?} is not installed ({cause}): {remedy}")
     }

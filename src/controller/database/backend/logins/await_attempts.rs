@@ -133,6 +133,7 @@ impl Closing {
         } else {
             Instant::now() + session.authentication_timeout().await? + MARGIN
         };
+
         let mut logins = Vec::new();
         let mut unsignalled = Vec::new();
         for login in current {
@@ -147,6 +148,7 @@ impl Closing {
             }
             logins.push(login);
         }
+
         let is_last = logins.is_empty() || started_at >= deadline;
         self.list = Some(LoginList { logins, deadline });
         // This comes last, because a login that is over may have become a session.
@@ -181,6 +183,7 @@ impl Worker<'_> {
             Some(closing) if closing.server_start == server_start => (closing, Instant::now()),
             _ => (Closing::new(roles, server_start), Instant::now() + max_wait),
         };
+
         loop {
             let result = Box::pin(self.advance(connection, &mut closing)).await;
             closings.save(self.uid(), &closing);
@@ -188,6 +191,7 @@ impl Worker<'_> {
             if closing.progress != Progress::Waiting || Instant::now() >= give_up_at {
                 return Ok(closing.progress);
             }
+
             connection
                 .release_during(self.database.tenant_namespace(), tokio::time::sleep(POLL_INTERVAL))
                 .await;
@@ -242,6 +246,7 @@ impl Worker<'_> {
         if pids.is_empty() {
             return None;
         }
+
         let pids = first_of(pids.iter().map(i32::to_string), MAX_NAMED);
         let remedy = if self.database.has_started_drop() {
             "Ask a superuser to end it."

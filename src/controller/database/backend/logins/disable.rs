@@ -122,6 +122,7 @@ impl Worker<'_> {
         let session = connection.admin_session().await?;
         let mut closed =
             commit_if(session, &changes, Box::pin(self.check_and_record(stored, record))).await?;
+
         // If a role is locked, end the sessions of `roles` and try again. Otherwise a client could keep LOGIN forever, by
         // altering its own role in a transaction that it never ends.
         if closed.as_ref().is_err_and(|error| error.kind == PgErrorKind::Locked) {
@@ -129,6 +130,7 @@ impl Worker<'_> {
             session.end_sessions(roles).await?;
             closed = commit_if(session, &changes, Box::pin(self.check_and_record(stored, record))).await?;
         }
+
         let change = format!("disabling login for {}", quoted(roles));
         if let Err(error) = self.confirm_on_primary(connection, closed, change).await {
             let error = self.with_blocking_transaction(connection, error).await;

@@ -72,6 +72,7 @@ impl Access {
             }
             value.unwrap_or_default().to_owned()
         };
+
         let user = text(&keys.username_key);
         let password = Password::new(text(&keys.password_key));
         let authorities = match &keys.ca_key {
@@ -82,12 +83,14 @@ impl Access {
         // keeps the bundle intact if `passwordKey` names the bundle itself by mistake.
         let authorities = authorities
             .map(|ca| ca.split_inclusive('\n').map(|line| redact(line, password.expose())).collect());
+
         if !missing.is_empty() {
             return Err(not_found(format!(
                 "{description} has no text value for {}: ask a cluster administrator to set it",
                 missing.join(" and ")
             )));
         }
+
         let is_pinned = endpoint.address_policy.as_deref() != Some(AddressPolicy::Resolve.as_str());
         let address = if is_pinned {
             let parsed = endpoint.hostaddr.parse().map_err(|_| {
@@ -97,9 +100,11 @@ impl Access {
         } else {
             None
         };
+
         // Fall back to `verify-full`, the strictest mode, if `sslMode` has an unknown value.
         let mut weaker = [SslMode::Disable, SslMode::Require, SslMode::VerifyCa].into_iter();
         let ssl_mode = weaker.find(|mode| mode.as_str() == endpoint.ssl_mode).unwrap_or(SslMode::VerifyFull);
+
         Ok(Self {
             endpoint: Arc::new(Endpoint {
                 host: endpoint.host.clone(),

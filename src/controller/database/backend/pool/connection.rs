@@ -51,6 +51,7 @@ impl<'a> Connection<'a> {
         let sessions = &self.pool.sessions;
         // No open session is as recent as `u64::MAX`, so this always tries a new login.
         let (session, refusal) = self.admin_session_since(u64::MAX).await?;
+
         let mut full = None;
         if let Some(refusal) = refusal {
             if refusal.error.is_connection_limit() && session.is_role_at_limit().await? {

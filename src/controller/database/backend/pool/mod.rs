@@ -149,6 +149,7 @@ impl Pool {
         let mut state = self.state.lock();
         state.instance_uid.clone_from(&instance.metadata.uid);
         state.access = access.or(state.access.take());
+
         state.error = None;
         state.is_unreachable =
             result.as_ref().is_err_and(|unusable| unusable.reason == InstanceReason::ServerUnreachable);
@@ -160,6 +161,7 @@ impl Pool {
                 state.error = Some(unusable.message.clone());
             }
         }
+
         let Ok(info) = result else { return };
         self.sessions.reset_limit_reached();
         state.marked_uids = ownership::marked_uids(info);

@@ -182,6 +182,7 @@ impl Sessions {
             self.discard();
             self.return_to_pool(Some(elsewhere));
         }
+
         if old.is_none() && if_refused == IfRefused::Wait {
             old = self.wait_for_session(refusal).await;
         }
@@ -223,6 +224,7 @@ impl Sessions {
         } else {
             (MAX_SESSIONS, TEST_WAIT)
         };
+
         // Skip the first attempt if a limit was already hit since the server's last inspection.
         let has_reached_limit = self.state.lock().has_reached_limit;
         if !has_reached_limit {
@@ -234,6 +236,7 @@ impl Sessions {
                 opened => return Ok(opened?),
             }
         }
+
         let slot = self.make_room(FEW_SESSIONS, retry_wait).await;
         Ok(self.open(slot, access, login).await?)
     }

@@ -73,6 +73,7 @@ impl<'a> Run<'a> {
                 // Give the connection back after each step, so that a burst of new databases does not delay other work.
                 let result = log.finish(self.create_and_record(step, connection, state).await);
                 connection = self.connect(state).await?;
+
                 // Remember the new database, so that this call can drop it if the Database was deleted meanwhile.
                 if step == Creation::CreateDatabase
                     && result.is_ok()
@@ -99,6 +100,7 @@ impl<'a> Run<'a> {
                 log.finish(self.execute_and_record(action, &mut connection, state).await)
             }
         };
+
         if connection.is_released() {
             connection = self.connect(state).await?;
         }
@@ -117,6 +119,7 @@ impl<'a> Run<'a> {
         let sets_password = matches!(action, Action::SetPassword { .. });
         let commits_before = self.journal.lock().unconfirmed.len();
         let result = self.worker().execute(action, connection, state).await;
+
         if matches!(result, Err(Stop::AwaitsLogins(..))) {
             self.awaits_logins = true;
             // The action has stopped because clients are still in the middle of logging in. An action that disables a role
@@ -134,6 +137,7 @@ impl<'a> Run<'a> {
             };
             self.login = self.login.after(outcome);
         }
+
         self.has_set_password |= sets_password && result.is_ok();
         // A new password must reach the Secret soon. So from now on, if the server refuses a session because it is full,
         // release the connection and fail instead of waiting.

@@ -22,6 +22,7 @@ pub(super) fn record(
         results.failures.push((duty, grant_failure(stop.message())));
         return Ok(());
     }
+
     let cause = match stop {
         Stop::Failed(reason, message) => blocking_cause(duty, reason, message),
         // At the end of a rotation, waiting for the previous role's login attempts is not a failure.

@@ -60,6 +60,7 @@ impl PostgresBackend {
         let (superseded, namesakes) = cache.map(|cache| (cache.superseded, cache.namesakes)).unzip();
         let pool = self.pool(&job.instance);
         let journal = Mutex::new(Journal { listener, ..Journal::default() });
+
         let mut run = Run {
             backend: self,
             pool: &pool,
@@ -74,6 +75,7 @@ impl PostgresBackend {
             login: LoginInvalidation::NotTried,
             awaits_logins: false,
         };
+
         let mut result = run.run_and_summarize().await;
         // If another replica has deleted the Database during CREATE DATABASE, nobody else will drop the new database.
         if let Some(undo_creation) = run.created
@@ -83,10 +85,12 @@ impl PostgresBackend {
             run.scope = Scope::Drop(undo_creation);
             result = run.run_and_summarize().await;
         }
+
         if scope == Scope::Provision && matches!(result.observation, Observation::Verified { .. }) {
             // Annotate the Database with its UID, so that its stored credential can be found after a restore.
             run.worker().record_credential_uid().await;
         }
+
         // `run.guests` is still the caller's list, while `run.job` is replaced by each read from the API server.
         let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
         result.is_outdated = has_other_guests || requests(&run.job) != requests(job);
@@ -154,6 +158,7 @@ impl Run<'_> {
                 }
             }
         };
+
         let check = match result {
             Ok(observation) => observation.into(),
             Err(stop) if is_drop => Observation::from(stop).into(),
@@ -172,6 +177,7 @@ impl Run<'_> {
         let mut connection = self.connect(&mut state).await?;
         let mut has_live_inputs = false;
         let mut retries = 0;
+
         for _ in 0..MAX_ACTIONS {
             let mut duties = self.duties(&state);
             if !has_live_inputs && duties.next().is_some_and(|(_, action)| action.needs_live_objects()) {
@@ -186,6 +192,7 @@ impl Run<'_> {
                 }
                 return Ok((duties, state));
             };
+
             match self.schedule(action.effect(duty, self.job.tenant.as_ref()), &connection) {
                 Scheduling::Now => {}
                 Scheduling::InNextCall => return Err(Stop::Postponed),
@@ -201,6 +208,7 @@ impl Run<'_> {
                     continue;
                 }
             }
+
             let result;
             (connection, result) =
                 Box::pin(self.dispatch_action(duty, action.clone(), connection, &mut state)).await?;
@@ -211,6 +219,7 @@ impl Run<'_> {
                 Err(Stop::Outdated) if retries < MAX_RETRIES => retries += 1,
                 Err(stop) => failure::record(&mut state.results, duty, &action, stop)?,
             }
+
             if must_refresh {
                 self.refresh_inputs(&mut connection, &mut state).await?;
             }

@@ -27,6 +27,7 @@ impl Worker<'_> {
             let message = format!("{LOGINS_CLOSED} The new password is not set yet: {cause}");
             return Err(Stop::Failed(DatabaseReason::CredentialRefused, message));
         }
+
         let provision = duties.cause(Duty::Provision);
         let lost = provision.filter(|cause| matches!(cause, Cause::Failed(DatabaseReason::DatabaseLost, _)));
         // A Database whose `tenantRef` was removed must not become Available with the grants of its former Tenant.
@@ -45,6 +46,7 @@ impl Worker<'_> {
         if let Some(cause) = duties.cause(Duty::Drop) {
             return blocked_observation(cause);
         }
+
         let kept_role = if self.database.is_import() {
             // The owner of an imported database is never dropped.
             Some(&ownership.owner)
@@ -66,11 +68,13 @@ impl Worker<'_> {
         let verification = state.verification.take()?;
         let stored = state.stored()?;
         let credential = &stored.credential;
+
         // The Secret may name another Tenant's database. `handover_blocker` is set if a rotation's new role has failed to log
         // in there while the previous role may still connect. Delivering the new role could then lock the application out.
         if state.results.handover_blocker.is_none() {
             self.record_test(&credential.username, &credential.password);
         }
+
         let rotation_waits = rotation_wait(duties);
         let recheck_at = match &rotation_waits {
             Some(waiting) => Some(waiting.until),

@@ -82,16 +82,19 @@ impl Run<'_> {
             state.replace_stored(self.read_credential().await);
         }
         self.refresh_catalog(connection, state).await?;
+
         // The Database was deleted during CREATE DATABASE, so it may no longer exist to be read.
         if matches!(self.scope, Scope::Drop(DropCause::Creation { .. })) {
             return Ok(());
         }
+
         let live = self.worker().read_job().await?;
         // The planner allowed creating or dropping only for the spec that it saw. Ending access is always allowed.
         if live.database.metadata.generation != self.job.database.metadata.generation {
             self.scope = Scope::Access;
         }
         self.job = Cow::Owned(live);
+
         // After a failover, an open session may still lead to the former server, where ending access would achieve nothing.
         // So before ending access, require a new session and repeat the reads. This recurses at most once.
         if self.must_end_access(state) && !connection.requires_new_login() {

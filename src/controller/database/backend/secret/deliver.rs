@@ -50,6 +50,7 @@ impl PostgresBackend {
         if !is_verified_by_this_process && !was_delivered {
             return Ok(Some(Delivery::NotYet));
         }
+
         let stored = match self.verified_credential(database).await {
             Ok(Some(stored)) if is_login_of(database, &stored.credential) => stored,
             // The stored user is not a role of this database. The Database's own reconcile reports that.
@@ -72,6 +73,7 @@ impl PostgresBackend {
                     .await;
             }
         };
+
         let result = self.deliver_stored(tenant, job, &stored, changes).await;
         // A Tenant stays Ready after a success, and after a temporary error (`Err`), which is only retried. That is wrong if
         // an unfinished password reset or revocation may have invalidated the credentials in its Secret.
@@ -94,6 +96,7 @@ impl PostgresBackend {
         let instance = &job.instance;
         let failed = |reason, message| Ok(Some(Delivery::Failed { reason, message }));
         let was_delivered = tenant.status.binding.is_some();
+
         let access = match self.pool(instance).access() {
             Some(access) => access,
             None => match Access::read(&self.client, &self.namespace, instance).await {
@@ -110,6 +113,7 @@ impl PostgresBackend {
                 }
             },
         };
+
         match self.write_tested(tenant, job, &access.endpoint, stored, changes).await {
             Ok(delivery) => Ok(Some(delivery)),
             Err(DeliveryError::Untested) => Ok(Some(Delivery::Untested)),
@@ -200,6 +204,7 @@ impl PostgresBackend {
 
         let secret = secret_name(tenant, instance);
         let mut delivery = delivery_to(tenant, &secret, database, instance_endpoint, credential);
+
         // Read the endpoint from the Secret only if this process has not tested one.
         let endpoint_in_secret = match tested.endpoint {
             Some(_) => None,
@@ -216,6 +221,7 @@ impl PostgresBackend {
             }
         };
         let has_earlier_endpoint = !delivery.endpoint.is_delivered_like(instance_endpoint);
+
         let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
         let external = ExternalSecret { name: &name, delivery: &delivery };
         let written = self.write_secret(tenant, &external, stored, is_login_tested).await?;
@@ -254,6 +260,7 @@ impl PostgresBackend {
             let is_new = was_pending || tenant.status.binding.is_none();
             return Ok(if is_new { Written::Secret } else { Written::Nothing });
         }
+
         // The admission policy that limits the controller's writes to Secrets must be installed.
         self.check_guard().await?;
         let (written, version) = delivery::sync(&self.client, external.delivery, may_replace_login).await?;
@@ -261,6 +268,7 @@ impl PostgresBackend {
         if let Some(version) = version {
             self.written.lock().insert(external.delivery.database_uid.to_owned(), version);
         }
+
         // The credential may have been in OpenBao before. Remove any ExternalSecret that is left from then.
         if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {
             external.withdraw(&self.client).await?;
@@ -368,6 +376,7 @@ fn rotation_status(
         let done_in_database_status = database.status.answered();
         (rotation.database.or(&done_in_database_status), rotation.tenant.clone())
     };
+
     let overlap = rotation.overlap.as_ref();
     // Covenant never changes the password of an imported database.
     let policy = if database.is_import() { None } else { tenant.rotation };
@@ -380,6 +389,7 @@ fn rotation_status(
         request: done_on_tenant.rotate,
         revoked: done_on_tenant.revoke,
     };
+
     // Without `spec.rotation`, omit `status.login` if it would only repeat the owner role's name.
     let plain = LoginStatus { username: database.login_role.clone(), ..LoginStatus::default() };
     if tenant.rotation.is_none() && login == plain {

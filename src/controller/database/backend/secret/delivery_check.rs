@@ -23,6 +23,7 @@ impl Worker<'_> {
         let Err(stop) = connection.release_during(self.database.tenant_namespace(), check).await else {
             return Ok(());
         };
+
         // The Secret cannot be written. But if a new password is pending (`next`) and the server refuses the old one, the
         // application is locked out already, and waiting would protect nothing.
         match current.filter(|current| current.next.is_some()) {
@@ -39,6 +40,7 @@ impl Worker<'_> {
         let Some(tenant) = self.tenant else { return Ok(()) };
         let backend = self.backend;
         backend.credentials.check_delivery().await?;
+
         let waits = |cause: String| {
             let text = format!(
                 "The rotation waits, and the old password stays valid, as the Secret cannot be written: {cause}"
@@ -48,6 +50,7 @@ impl Worker<'_> {
         if let Some(error) = &tenant.fault {
             return Err(waits(format!("the PostgreSQLTenant is invalid: {error}")));
         }
+
         // The dry run has its own password, which is never set on the server. `is_reset` gives the Secret the same
         // annotations as after a real password reset.
         let mut credential = self.new_credential(None)?;
@@ -55,6 +58,7 @@ impl Worker<'_> {
         let secret = secret_name(tenant, self.instance);
         let delivery = delivery_to(tenant, &secret, self.database, endpoint, &credential);
         delivery.check().map_err(|error| waits(format!("in the PostgreSQLTenant, {error}")))?;
+
         if backend.credentials.place() == StoreKind::OpenBao {
             return Ok(());
         }

@@ -43,6 +43,7 @@ impl Worker<'_> {
         let Some(tenant) = self.tenant else { return Ok(None) };
         let namespace = &tenant.metadata.namespace;
         let name = secret_name(tenant, self.instance);
+
         let cause = match stored_secret::read(&self.backend.client, namespace, &name).await {
             Lookup::Found(secret) => return Ok(DeliveredLogin::of(&secret)),
             Lookup::Absent => return Ok(None),
@@ -74,6 +75,7 @@ impl Worker<'_> {
             Ok(None) => return SecretLogin::default(),
             Err(cause) => return SecretLogin { unread: Some(cause), was_current, ..SecretLogin::default() },
         };
+
         let is_current =
             stored.is_some_and(|stored| stored.username == username && stored.password == password);
         let is_other =
@@ -96,6 +98,7 @@ impl Worker<'_> {
         let Some(tenant) = self.tenant else { return Ok(Vec::new()) };
         let namespace = &tenant.metadata.namespace;
         let secret = secret_name(tenant, self.instance);
+
         let all = json!({});
         let mut consumers = Vec::new();
         let each = |pod| consumers.extend(Consumer::of_pod(pod, &secret, &tenant.delivery));
@@ -135,6 +138,7 @@ impl Worker<'_> {
             }
             Stop::Unreachable(_) | Stop::Outdated | Stop::Postponed => None,
         };
+
         // `None` means untested or inconclusive. The previous result then stays, unless this call may have invalidated it.
         if is_accepted.is_some() || may_have_ended_login {
             self.set_login_confirmed(is_accepted == Some(true));
@@ -144,6 +148,7 @@ impl Worker<'_> {
                 format!("The server refuses the credentials in the Secret. Cause: {}", stop.message());
             return Observation::Failed { reason: DatabaseReason::CredentialRefused, message }.into();
         }
+
         // While the credential store fails, credentials that work may still differ from the stored ones.
         let is_store_failure = matches!(
             stop,
@@ -165,6 +170,7 @@ impl Worker<'_> {
             DatabaseReason::CredentialStoreFailed => self.cluster().asks_for(Duty::SetPassword),
             _ => true,
         };
+
         // Without `status.binding`, no Secret was delivered yet.
         if !needs_test || self.tenant?.status.binding.is_none() {
             return None;
@@ -172,6 +178,7 @@ impl Worker<'_> {
         let owner = &self.database.login_role;
         let is_ours = |login: &DeliveredLogin| [owner.clone(), twin_name(owner)].contains(&login.username);
         let delivered = self.delivered_login().await.ok()?.filter(is_ours)?;
+
         // This test is urgent, because a failed revocation is not retried until it is over.
         let mut connection = self.pool.connection(self.instance, LOGIN_TESTS, Priority::Urgent).await.ok()?;
         // This fails if the endpoint now leads to another server.

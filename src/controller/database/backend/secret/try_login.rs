@@ -100,6 +100,7 @@ impl Worker<'_> {
         if credential.rotation.is_previous_unused {
             return Ok(None);
         }
+
         // The previous password is not kept, so that login cannot be tried. Check its CONNECT privilege instead.
         if connection.admin_session().await?.may_connect(&overlap.previous, database).await? {
             return Ok(Some(cause.to_owned()));

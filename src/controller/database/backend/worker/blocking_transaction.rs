@@ -51,10 +51,12 @@ impl Worker<'_> {
         if error.kind != PgErrorKind::Locked {
             return None;
         }
+
         let owner = self.database.login_role.as_str();
         let twin = twin_name(owner);
         let session = connection.session()?;
         let found = session.prepared_role_change(&self.database.database, &[owner, &twin]).await.ok()??;
+
         let message = format!(
             "{error}. A prepared transaction changed a role, probably this one. Unless it must be committed, ask a superuser \
              to run in database {}: ROLLBACK PREPARED {};",

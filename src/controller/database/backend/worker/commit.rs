@@ -24,11 +24,13 @@ impl Connection<'_> {
         if matches!(result, Ok(Commit::Cancelled(_))) || self.session().is_some_and(Session::is_closed) {
             self.discard_sessions();
         }
+
         let cancelled = match result? {
             Commit::Confirmed => return Ok(Durability::Confirmed),
             Commit::Cancelled(cancelled) => cancelled,
             Commit::RolledBack => return Err(error(PgErrorKind::Other, "the change was rolled back")),
         };
+
         let session = self.admin_session().await?;
         if session.is_on_server_of(&cancelled).await? {
             return session.outcome_of(&cancelled).await;

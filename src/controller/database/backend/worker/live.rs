@@ -41,6 +41,7 @@ impl Worker<'_> {
             let mut names = known.guest(name).map(|guest| guest.databases.clone()).unwrap_or_default();
             names.extend(tenant.as_ref().and_then(Tenant::named_database));
             names.extend(tenant.as_ref().and_then(Tenant::recorded_database).map(str::to_owned));
+
             let mut databases = Vec::new();
             for database_name in names {
                 let read = self.read(Kind::PostgreSQLDatabase, None, &database_name).await?;
@@ -52,6 +53,7 @@ impl Worker<'_> {
             }
             found.insert(name, (tenant, databases));
         }
+
         Ok(GuestList::new(self.database, self.tenant, |name| match found.get(name) {
             Some((tenant, databases)) => (tenant.as_ref(), databases.iter().collect()),
             None => (None, Vec::new()),

@@ -21,6 +21,7 @@ impl Worker<'_> {
         if self.pool.is_orphaned(uid) {
             return Ok(None);
         }
+
         // Covenant writes each Database's UID into its role's comment. Take these UIDs before listing. A Database
         // exists before its role, and UIDs are never reused, so a UID that is missing from the list is gone for good.
         let mut orphaned = self.pool.marked_uids();

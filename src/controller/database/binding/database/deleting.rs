@@ -26,6 +26,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Crds::Deleted => return finalize(planner),
         Crds::Installed | Crds::Unreadable => {}
     }
+
     let is_named_in_a_tenant_status = || planner.has_referrers();
     let Some(tenant) = &database.tenant_ref else {
         return if is_named_in_a_tenant_status() {
@@ -34,6 +35,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             finalize(planner)
         };
     };
+
     let tenant_state = planner.tenant_state(&tenant.uid);
     // "Released" means that `status.release` records the Tenant's deletion. Then wait until the Tenant is gone.
     let is_released = database.release_of(&tenant.uid).is_some();
@@ -44,6 +46,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     if is_named_in_a_tenant_status() {
         return report_deletion_blocked(planner);
     }
+
     let may_have_data = database.has_provisioning_record() && !database.is_import();
     match tenant_state {
         // The Tenant's status does not name the Database, but someone may have cleared that status. So keep the Database
@@ -117,6 +120,7 @@ fn finalize(planner: &Planner<'_>) -> Step {
     if database.has_started_drop() {
         return plan_cancelled_drop(planner);
     }
+
     // The status shows nothing on the server. Unless that is certain, the Event warns that data may remain.
     if !database.has_provisioning_record() && !database.is_import() {
         if is_known_to_be_empty(planner) {
@@ -124,6 +128,7 @@ fn finalize(planner: &Planner<'_>) -> Step {
         }
         return removal::plan(planner, Some(texts::possibly_retained(database)));
     }
+
     // The Event can safely say that the data is retained. A drop starts with a status write, so if one had started
     // meanwhile, removing the finalizer would fail with a conflict.
     removal::plan(planner, Some(texts::retained(database)))
@@ -160,6 +165,7 @@ fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
     if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
+
     let can_inspect =
         database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
     let left = match planner.server {
@@ -187,6 +193,7 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     if let Some(end) = remove_finalizer_if_dropped(planner) {
         return end;
     }
+
     // Without any information about the server, a drop might hit the wrong database. ConflictOnDelete reports that risk.
     if planner.context.observation == Observation::NotObserved {
         return report_pending_drop(planner, DatabaseReason::ConflictOnDelete, texts::cannot_drop(database));
@@ -195,12 +202,14 @@ fn plan_drop(planner: &Planner<'_>) -> Step {
     if let Err(blocker) = planner.instance() {
         return report_pending_drop(planner, blocker.reason, texts::drop_waits(&blocker.message, database));
     }
+
     // The data is kept (spared), because another Database names the same database or role.
     if let Server::Checked(duties) = planner.server
         && let Some(Cause::Spared(spared)) = duties.cause(Duty::Drop)
     {
         return removal::plan_spared(planner, spared);
     }
+
     let is_attempt_due = matches!(planner.server, Server::Due);
     if !is_attempt_due && let Some(report) = report_last_failure(planner) {
         return report;

@@ -37,6 +37,7 @@ pub(crate) fn plan(
     if let Some(step) = requests::record_on_database(database) {
         return (step, Scope::Access);
     }
+
     let planner = Planner { database, graph, context, server, exposure, duties: &Duties::default(), now };
     let cluster = ClusterView::new(database, graph.bound_tenant(database), Scope::Access, now);
     // If the Instance is missing or was replaced, treat the server as unusable, so that no duty runs on the wrong one.
@@ -49,12 +50,14 @@ pub(crate) fn plan(
     let planner = Planner { duties: &duties, ..planner };
     grants::update_status(&planner, &mut prepared);
     let step = plan_by_state(&Planner { database: &prepared, ..planner });
+
     // A step that calls the backend needs nothing added, because the backend lists the duties itself.
     match step {
         Step::Act(Act::Drop) => return (step, Scope::Drop(DropCause::Deletion)),
         Step::Act(_) => return (step, Scope::Provision),
         Step::Idle | Step::Wait | Step::Write(_) => {}
     }
+
     // A duty runs before the planned write, which may be refused. A periodic check runs only if there is nothing to write,
     // or a write has already failed in this reconcile.
     let is_stalled = step.as_write().is_none() || context.tried.is_some();
@@ -63,6 +66,7 @@ pub(crate) fn plan(
         // With this scope, `Act::Provision` only checks the database and runs the duties.
         return (Step::Act(Act::Provision), Scope::Access);
     }
+
     let notes = blocked_password_changes(&cluster, &duties);
     (add_notes_to_step(step, database, &prepared.status, &notes, now), Scope::Access)
 }
@@ -75,6 +79,7 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
     if pending::find(&database.status.conditions).is_some() {
         pending::remove(&mut prepared.to_mut().status.conditions);
     }
+
     let has_ready_message = database.message().is_some();
     if has_ready_message && let Some(answered) = &duties.answered {
         let pending = database.pending_requests();
@@ -89,6 +94,7 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
                 status.former_password = Some(REVOKED.to_owned());
             }
         }
+
         // This flag reminds Covenant to enable a role that it disabled during a password change. `answered` is only set
         // when no such change is under way, so the reminder can go.
         if database.status.login_was_open {
@@ -112,6 +118,7 @@ fn blocked_password_changes<'a>(
     } else if is_blocked(Duty::SetPassword) {
         notes.push((PasswordChangeReason::NewPasswordPending, cause(Duty::SetPassword)));
     }
+
     // `Retire` disables the old role after a rotation. Waiting for that is normal, and the Tenant's condition
     // RotationComplete reports it. So add a note only if the rotation is blocked.
     if let State::Blocked(Cause::Waiting(waiting)) = duties.state(Duty::Retire)
@@ -136,6 +143,7 @@ fn add_notes_to_step(
     if notes.is_empty() && *prepared == stored.status {
         return step;
     }
+
     if let Step::Write(write) = &mut step {
         if write.name == StepName::RemoveDatabaseFinalizer {
             return step;
@@ -145,6 +153,7 @@ fn add_notes_to_step(
             return if **status == stored.status { Step::Idle } else { step };
         }
     }
+
     let mut status = prepared.clone();
     add_notes_to_status(&mut status, stored, notes, now);
     match stored.write_status(StepName::ReportStatus, status) {

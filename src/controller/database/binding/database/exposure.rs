@@ -36,11 +36,13 @@ pub(super) fn released_notes(planner: &Planner<'_>) -> Vec<String> {
     {
         return exposure.connect_notes();
     }
+
     let mut notes = commands::connect_notes(planner.database.message().unwrap_or_default());
     // With no stored warnings, an older or incomplete check is better than none.
     if notes.is_empty() {
         notes = planner.exposure.map(Exposure::connect_notes).unwrap_or_default();
     }
+
     // Silence would suggest that no other role can connect, so say if that could not be checked. The warnings about PUBLIC
     // and about surviving logins do not answer that question.
     let mentions_other_roles =

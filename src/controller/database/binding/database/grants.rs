@@ -23,6 +23,7 @@ pub(super) fn update_status(planner: &Planner<'_>, database: &mut Cow<'_, Databa
         status.guest_roles =
             if report.has_grants { report.list.recorded.iter().cloned().collect() } else { Vec::new() };
     }
+
     let wanted = grants_ending_condition(planner);
     if wanted.as_ref() != database.status.conditions.iter().find(|stored| stored.type_ == ENDING) {
         let conditions = &mut database.to_mut().status.conditions;
@@ -44,6 +45,7 @@ fn grants_ending_condition(planner: &Planner<'_>) -> Option<Condition> {
         None if planner.graph.bound_tenant(database).is_some() => return None,
         None => GrantReason::GrantPending,
     };
+
     let message = format!(
         "This team may still have access to another tenant's database, or other tenants to this one. {}",
         cause.message()

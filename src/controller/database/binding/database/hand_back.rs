@@ -33,6 +33,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             Operation::HandBack { object: database.metadata.clone(), tenant_ref, keeps_annotation },
         )
     };
+
     // The first write is done: the status names the new Tenant.
     if let Some(tenant) = accepted_tenant(database) {
         // A Lease from a backup still has the Database's old UID, and nothing else would delete it.
@@ -45,6 +46,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::handed_back(&tenant);
         return write(StepName::EndHandBack, Some(tenant)).with_event(EventReason::HandedBack, message);
     }
+
     // Give the Database to the recreated Tenant only if the Database was provisioned. Otherwise it has no role on the
     // server, and could take over another team's role that has the same name.
     if let Some(tenant) = waiting_tenant(planner)
@@ -53,6 +55,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
     {
         return begin_hand_back(planner, &tenant.identity());
     }
+
     let ignore = write(StepName::EndHandBack, database.tenant_ref.clone());
     // A Tenant is using this Database, so the `hand-back` annotation probably came from `kubectl annotate --all`. Remove the
     // annotation without a warning Event.

@@ -31,6 +31,7 @@ pub(crate) fn restore_tenant_record(
     if database.metadata.is_deleting || records_a_tenant(database, tenant) {
         return None;
     }
+
     let phase = match &database.tenant_ref {
         // Both references are lost. Report a phase in which the Database does not look free.
         None => taken_phase(database, DatabasePhase::Bound),
@@ -40,6 +41,7 @@ pub(crate) fn restore_tenant_record(
         // No Tenant's status confirms `spec.tenantRef`, so it is unclear whose Database this is.
         Some(_) => contested_phase(database),
     };
+
     let fields = status_with_tenant(database, tenant);
     let updated = Database { status: fields.clone(), ..database.clone() };
     let ready = Ready::no(DatabaseReason::Conflict, texts::records_of_database(&updated, graph));

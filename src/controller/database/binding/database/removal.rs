@@ -69,6 +69,7 @@ fn remove_finalizer_with_event(planner: &Planner<'_>, reason: EventReason, mut k
     if has_grants_left(planner) {
         kept = Some(texts::grants_given_up(kept.as_deref()));
     }
+
     let step =
         remove_finalizer(StepName::RemoveDatabaseFinalizer, &database.metadata, names::DATABASE_FINALIZER);
     match kept {
@@ -111,6 +112,7 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     {
         return false;
     }
+
     // The Database is unbound but not Available yet, and still has the second login role from the former team's rotations.
     let is_reopening = database.tenant_ref.is_none()
         && database.status.twin_role.is_some()

@@ -37,6 +37,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
             planner.report_pending(TenantReason::Conflict, texts::differs(&metadata.name, &fields)),
         );
     }
+
     // A status links the Database to another Tenant.
     if planner.graph.contradicts(database, tenant) {
         return Break(planner.report_reference_conflict(None));
@@ -46,6 +47,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
         // reconcile to remove it.
         return Break(Step::Idle);
     }
+
     stop_if_write_failed(planner)?;
     planner.ensure_finalizer()?;
     // If the Tenant already had this Database and only lost its `status.databaseRef`, skip the phase Binding. That phase
@@ -54,6 +56,7 @@ pub(super) fn plan(planner: &Planner<'_>, database: &Database) -> Decided {
     if !was_bound && !has_frozen_names(planner, &database.database, &database.login_role) {
         return Break(freeze_names_or_report_conflict(planner, database));
     }
+
     if !metadata.has_finalizer(names::DATABASE_FINALIZER) {
         return Break(add_finalizer(StepName::AddDatabaseFinalizer, metadata, names::DATABASE_FINALIZER));
     }
@@ -123,6 +126,7 @@ pub(super) fn stop_if_instance_is_untrusted(
         let message = texts::instance_gone(&database.instance);
         return Break(planner.report_not_ready(phase, TenantReason::InstanceNotFound, message));
     };
+
     // The Database's own reconcile can also detect a recreated Instance, so check the Database's Ready reason too. That
     // status is safe to trust: a forged reason can block the Tenant, but cannot grant access.
     let is_untrusted = instance.is_another_server()
@@ -181,10 +185,12 @@ fn plan_for_deleting_database(planner: &Planner<'_>, database: &Database, matche
             ready,
         );
     }
+
     // Covenant deletes an unprovisioned Database whose name another one has reserved. Report that cause.
     if matches_spec && let Some(claim) = planner.taken_claim() {
         return planner.report_name_taken(claim);
     }
+
     // Report DatabaseDeleting, so that the Database's reconcile knows that this Tenant will not finish the binding. The
     // phase must be Binding or Pending: any other phase would suggest that the Tenant was already bound.
     let phase = match planner.tenant.phase() {

@@ -56,6 +56,7 @@ fn plan_mutual_binding(planner: &Planner<'_>, database: &Database) -> Decided {
         let message = texts::database_deleting(database);
         return Break(planner.report_not_ready(TenantPhase::Bound, TenantReason::DatabaseDeleting, message));
     }
+
     planner.ensure_finalizer()?;
     stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound)?;
     // Report a Conflict if another Database has reserved the database or role name. A missing Lease needs no action here,

@@ -52,6 +52,7 @@ fn update_given_grants(planner: &Planner<'_>, own: &Database) -> Option<Step> {
     if grants == *stored {
         return None;
     }
+
     let is_same =
         |one: &GrantStatus, other: &GrantStatus| one.role == other.role && one.access == other.access;
     // Removing a Waiting entry is not reported, because that grant was not active.
@@ -62,6 +63,7 @@ fn update_given_grants(planner: &Planner<'_>, own: &Database) -> Option<Step> {
         new.is(GrantState::Active)
             && !stored.iter().any(|old| old.is(GrantState::Active) && is_same(old, new))
     });
+
     let ended = list_guests("Access has ended for", ended);
     let begun = list_guests("Access is active for", begun);
     let reason = if begun.is_some() { EventReason::GrantActive } else { EventReason::GrantEnded };
@@ -92,6 +94,7 @@ fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> 
             PostgreSQLTenantStatus { granted_access, ..tenant.status.clone() },
         )
     };
+
     if let Some(Ok(GrantStatus { access, .. })) = find_received_grant(planner, own) {
         if stored == Some(access) {
             return None;
@@ -100,6 +103,7 @@ fn update_received_grant(planner: &Planner<'_>, own: &Database) -> Option<Step> 
             format!("The Tenant has {access} access to the database {:?}.", tenant.shared_database(own)?);
         return Some(write_access(Some(access.clone())).with_event(EventReason::GrantActive, message));
     }
+
     // No grant is active. If none is stored either, there is nothing to clear.
     let message = format!("The Tenant's {} access to another Tenant's database has ended.", stored?);
     if !may_clear_granted_access(planner, own) {
@@ -116,6 +120,7 @@ fn may_clear_granted_access(planner: &Planner<'_>, own: &Database) -> bool {
     if is_listed_as_guest(planner, own) {
         return false;
     }
+
     // That list also vanishes if the other Database is deleted without revoking anything. So require a sign on this side
     // too: the role has no grants, the Tenant no longer asks for the shared database, or it cannot connect to it.
     let has_lost_access = !own.status.has_grants
@@ -155,6 +160,7 @@ pub(super) fn find_received_grant<'a>(
     let name = planner.tenant.metadata.key().1;
     let Some((_shared_database, Some(owner))) = planner.graph.host_of(own) else { return None };
     let access = owner.grants.get(&name)?;
+
     let waits = |cause: &str| Err(format!("The grant to this Tenant is not active yet. {cause}"));
     // Ignore a NoConsent entry. It is stale: it was written before this Tenant asked for the owner's database.
     let entry = owner.grant_status(&name).filter(|entry| entry.reason != GrantReason::NoConsent.as_str());

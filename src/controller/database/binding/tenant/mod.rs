@@ -58,6 +58,7 @@ pub(crate) fn plan(
         now,
     };
     let Break(step) = plan_by_state(&planner);
+
     let has_failed = |tried: &Tried| {
         let is_same = step.as_write().is_some_and(|write| write.name == tried.step);
         // A passed dry run (`Admitted`) and a conflict with a newer version (`Changed`) are not failures.
@@ -76,6 +77,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
             requests::hand_over_revocation(tenant, planner.graph).unwrap_or_else(|| release::plan(planner)),
         );
     }
+
     if let Some(step) = requests::record_on_tenant(tenant, planner.graph) {
         return Break(step);
     }
@@ -85,6 +87,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
     if let Some(step) = grants::plan_status_update(planner) {
         return Break(step);
     }
+
     if let Some(fault) = &tenant.fault {
         return Break(planner.report_error(
             planner.phase_when_bound(),
@@ -92,6 +95,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
             fault.clone(),
         ));
     }
+
     // The Tenant was restored before its original Database, and got an unused duplicate in the meantime.
     if let [one] = planner.assigned_databases.as_slice()
         && planner.graph.is_superseded(one, tenant)
@@ -102,6 +106,7 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
     if planner.assigned_databases.is_empty() && planner.graph.has_restored_status(tenant) {
         return Break(restored::plan(planner));
     }
+
     // Compare the Tenant's `status.databaseRef` with the Databases whose `spec.tenantRef` names the Tenant.
     match (tenant.recorded_database(), planner.assigned_databases.as_slice()) {
         (Some(recorded), _) => bound::plan(planner, recorded),
@@ -283,6 +288,7 @@ fn differences(tenant: &Tenant, database: &Database) -> Vec<&'static str> {
     if database.tenant_ref.as_ref() != Some(&identity) {
         fields.push("spec.tenantRef");
     }
+
     match &tenant.target {
         Target::Provision { instance, database: name, login_role } => {
             // A Database that Covenant creates for `spec.provision` is named `tenant-<UID>`.

@@ -42,6 +42,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         let message = texts::refused("A write that is needed to delete the tenant", message);
         return report_releasing(planner, &message).or_wait();
     }
+
     // Find out whether Covenant is being uninstalled, in which case the data must be retained.
     if context.crds == Crds::NotRead {
         return Step::Act(Act::ReadCrds);
@@ -51,6 +52,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
         Withdrawal::Unknown => return report_releasing(planner, texts::SECRET_REMAINS).or_wait(),
         Withdrawal::Done => {}
     }
+
     // Skip a Database if its own status, or another Tenant's status, says that it belongs to another Tenant. The Database's
     // reconcile reports that as a Conflict.
     for database in planner.assigned_databases.iter().filter(|database| !graph.contradicts(database, tenant))
@@ -66,6 +68,7 @@ pub(super) fn plan(planner: &Planner<'_>) -> Step {
             return delete(StepName::DeleteDatabase, &database.metadata);
         }
     }
+
     // If the Database has lost its record of this Tenant, restore that first. Otherwise it would look unused afterwards.
     let repair = planner
         .find_recorded_database()
@@ -126,6 +129,7 @@ impl BindingState {
         // Without `status.databaseRef`, this must be the only Database that names the Tenant.
         let is_unambiguous = tenant_records_database
             || (planner.tenant.recorded_database().is_none() && planner.assigned_databases.len() == 1);
+
         let uid = &planner.tenant.metadata.uid;
         let database_records_tenant =
             database.status.tenant_ref.as_ref().is_some_and(|tenant| tenant.uid == *uid);
@@ -134,6 +138,7 @@ impl BindingState {
             && !tenant_records_database
             && !database_records_tenant
             && !planner.tenant.may_be_bound();
+
         // `None` means that it is unknown whether the binding had finished.
         let completed = if tenant_records_database {
             Some(true)

@@ -83,6 +83,7 @@ pub(super) fn add_request_progress(
         }
         status.conditions = conditions(planner, database, &status);
     }
+
     if let Some(change) = pending_change(planner, &status, &ready) {
         // Fold the other notes into the message, so that this note comes last.
         ready.message = ready.text();
@@ -112,6 +113,7 @@ fn pending_change(
     if database.is_some_and(Database::is_import) {
         return None;
     }
+
     // `status` is about to be written, and may complete requests that the stored status still shows as pending.
     let pending_in_stored_status = planner.tenant.pending_requests();
     let pending = pending_in_stored_status.unanswered(&status.answered());
@@ -124,11 +126,13 @@ fn pending_change(
         }
         return None;
     }
+
     if !has_had_secret {
         // A Tenant that was restored without its status may still have the annotation of a finished revocation. Until its
         // Secret is delivered, say only that the revocation cannot be confirmed.
         return Some(PendingChange::new(RevocationPending, NOT_CONFIRMED.to_owned()));
     }
+
     Some(match &planner.context.observation {
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
             texts::blocked_duty(RevocationPending, &texts::for_team(message, planner.tenant), &ready.text())
@@ -196,6 +200,7 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
     if let Some(progress) = progress_of_reset(planner, database, status) {
         return Some(progress);
     }
+
     if let Some(verification) = planner.context.observation.verification()
         && let Some(waiting) = &verification.rotation_waits
     {
@@ -205,6 +210,7 @@ fn progress(planner: &Planner<'_>, database: &Database, status: &PostgreSQLTenan
         }
         return Some((waiting.reason, texts::from_server(&waiting.message)));
     }
+
     if is_unfinished(tenant, status) {
         progress_while_unfinished(planner, status)
     } else {
@@ -223,6 +229,7 @@ fn progress_of_reset(
 ) -> Option<Progress> {
     // Without a Secret, there are no old credentials.
     status.binding.as_ref()?;
+
     let tenant = planner.tenant;
     let observation = &planner.context.observation;
     let in_secret = status.answered_of_database();
@@ -230,6 +237,7 @@ fn progress_of_reset(
     let is_confirmed = observation.verification().is_some_and(|found| found.tenant_revocation == own);
     let database_waits =
         database.awaits_revocation() && database.pending_requests().wants_revocation(&in_secret);
+
     if (own.is_some() && !is_confirmed) || (database_waits && is_unfinished(tenant, status)) {
         // A controller that has just started knows less than the stored condition.
         if matches!(observation, Observation::NotYet)
@@ -243,6 +251,7 @@ fn progress_of_reset(
     if own.is_some() {
         return Some((RotationReason::DeliveryPending, REVOKED.to_owned()));
     }
+
     // While the Database has a request left, the Secret may be ahead of its status.
     if !database.pending_requests().is_empty() {
         return None;
@@ -310,6 +319,7 @@ fn progress_once_finished(planner: &Planner<'_>) -> Option<Progress> {
         let message = format!("The roles are not verified: {}", texts::from_server(message));
         return Some((RotationReason::RotationBlocked, message));
     }
+
     // Use the last verification, not `observation`. A server that is reported as unusable may still have done the rotation.
     let verification = planner.evidence.verification()?;
     // That verification still saw a rotation in progress.

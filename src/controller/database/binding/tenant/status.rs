@@ -68,6 +68,7 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
     } else {
         delivered_fields(planner, database)
     };
+
     let mut notes: Vec<Note> = Vec::new();
     if matches!(planner.context.delivery, Delivery::Delivered { has_earlier_endpoint: true, .. }) {
         notes.push(texts::EARLIER_ENDPOINT.to_owned().into());
@@ -77,6 +78,7 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
         notes.extend(inherited_password_note(planner));
         notes.extend(planner.evidence.exposure_notes.iter().cloned().map(Note::from));
     }
+
     let ready = match verdict {
         ReadyVerdict::Holds => {
             let message = texts::delivered(fields.secret_name.as_deref().unwrap_or_default());
@@ -120,12 +122,14 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
         Observation::Failed { message, .. } => Some((TenantReason::ProvisioningFailed, message)),
         _ => None,
     };
+
     // In the phase Provisioning, only an extension or the access to a shared database is missing.
     let has_working_secret = matches!(tenant.phase(), Some(TenantPhase::Ready | TenantPhase::Provisioning));
     if !has_working_secret && let Some((reason, cause)) = failure {
         let ready = Ready::no(reason, texts::not_verified(cause));
         return planner.report(StepName::ReportStatus, TenantPhase::Bound, fields, ready);
     }
+
     let status = PostgreSQLTenantStatus {
         reclaim_policy: planner.reclaim_policy(&fields),
         conditions: rotation::conditions(planner, database, &tenant.status),
@@ -148,6 +152,7 @@ fn delivered_fields(planner: &Planner<'_>, database: &Database) -> PostgreSQLTen
             ..fields
         };
     }
+
     fields.installed_extensions = evaluate::installed_extensions(planner).to_vec();
     fields.conditions = rotation::conditions(planner, database, &fields);
     fields

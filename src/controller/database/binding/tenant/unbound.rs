@@ -80,6 +80,7 @@ fn check_new_database<'a>(
         let fields = super::differences(planner.tenant, existing);
         return Break(planner.report_pending(TenantReason::Conflict, texts::differs(&database, &fields)));
     }
+
     let reject = |reason, message| Break(planner.report_pending(reason, message));
     let Some(instance) = planner.graph.instance(instance_name) else {
         return reject(TenantReason::InstanceNotFound, texts::instance_not_found(instance_name));
@@ -90,6 +91,7 @@ fn check_new_database<'a>(
     if instance.is_another_server() {
         return reject(TenantReason::InstanceIdentityChanged, texts::identity_changed(instance_name));
     }
+
     // No Tenant may ask for the database that Covenant's admin connection uses.
     let rule = RuleId::TenantReservedName;
     if let Some(fault) = reserved_by(&instance.own_database, name, rule, "spec.provision.database") {
@@ -98,6 +100,7 @@ fn check_new_database<'a>(
     if let Some(claim) = planner.taken_claim() {
         return Break(planner.report_name_taken(claim));
     }
+
     let write = create_database(planner, instance, &database, name, login_role);
     Continue(Bindable { write, database, name, login_role })
 }
@@ -126,6 +129,7 @@ fn create_database(
     if let Some(fields) = spec.as_object_mut() {
         fields.retain(|_, value| !value.is_null());
     }
+
     let body = json!({
         "apiVersion": Kind::PostgreSQLDatabase.api_version(),
         "kind": Kind::PostgreSQLDatabase.as_str(),
@@ -152,6 +156,7 @@ fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow
     if database.tenant_ref.is_some() {
         return Break(report_already_assigned(planner, database, name));
     }
+
     let instance = planner.graph.instance(&database.instance);
     let Some(instance) = instance.filter(|instance| reports_available(planner, database, instance)) else {
         return reject(TenantReason::NotAvailable);
@@ -162,6 +167,7 @@ fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow
         // Requeue with a backoff: the Database's status already says Available, so no watch event will follow.
         return reject(TenantReason::NotAvailable).map_break(Step::or_wait);
     }
+
     let mut finalizers = database.metadata.finalizers.clone();
     if !database.metadata.has_finalizer(names::DATABASE_FINALIZER) {
         finalizers.push(names::DATABASE_FINALIZER.to_owned());
@@ -169,6 +175,7 @@ fn check_existing_database<'a>(planner: &Planner<'a>, name: &str) -> ControlFlow
     let object = database.metadata.clone();
     let operation = Operation::Update { object, tenant_ref: Some(planner.tenant.identity()), finalizers };
     let write = Step::write(StepName::BindDatabase, operation);
+
     Continue(Bindable {
         write,
         database: database.metadata.name.clone(),
@@ -215,6 +222,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     if !has_begun {
         stop_if_secret_name_is_taken(planner)?;
     }
+
     let was_refused =
         matches!(tenant.reason(), Some(TenantReason::AdmissionDenied | TenantReason::AdmissionUnavailable));
     // After a refusal, ask with a dry run first. Otherwise each retry would take the Tenant to Binding and back.
@@ -222,6 +230,7 @@ fn next_step(planner: &Planner<'_>, bindable: Bindable<'_>) -> Decided {
     if was_refused && !has_begun && !has_passed_dry_run {
         return Break(bindable.write.into_dry_run());
     }
+
     planner.ensure_finalizer()?;
     // First write the phase Binding, after which admission rejects edits of the database and role names.
     if !has_frozen_names(planner, bindable.name, bindable.login_role) {

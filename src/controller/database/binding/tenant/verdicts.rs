@@ -57,6 +57,7 @@ impl ReadyVerdicts {
     pub(super) fn stored(tenant: &Tenant) -> Self {
         let condition = tenant.status.conditions.iter().find(|condition| condition.type_ == READY);
         let Some((condition, reason)) = condition.zip(tenant.reason()) else { return Self::default() };
+
         let is_current = condition.observed_generation == Some(tenant.metadata.generation);
         // A verdict that depends on the spec becomes unknown when the Tenant is edited.
         let for_this_spec = |verdict| is_current.then_some(verdict);

@@ -88,6 +88,7 @@ pub(crate) fn spared(own: &Database, spared: &Spared, is_data_gone: bool) -> Str
          server, also names the database \"{name}\" or its role \"{login_role}\". {password}",
         spared.instance
     );
+
     if !spared.is_database_closed {
         return message;
     }

@@ -29,6 +29,7 @@ pub(in super::super) fn blocked_duty(
         PasswordChangeReason::NewPasswordPending => "the new password is not ready yet",
         PasswordChangeReason::RetirementPending => "an old role stays enabled",
     };
+
     let cause = sanitize_within(cause, CAUSE_BYTES);
     let is_repeated = message.contains(cause.trim_end_matches(['.', '…']));
     PendingChange::new(

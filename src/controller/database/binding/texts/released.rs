@@ -34,6 +34,7 @@ pub(crate) fn released(
     let revoke = format!(" To lock the former team out: {}", Request::Revoke.on_database(name));
     let reopen = format!(" To re-open it for other tenants: covenant reopen pgdb/{name}");
     let kept = |access: &str| format!("the database was kept. {access}");
+
     // `login_was_open` means that Covenant has disabled the role, and will enable it again with a new password.
     let is_requested =
         !status.pending_requests.unanswered(&status.answered()).is_empty() || status.login_was_open;

@@ -21,6 +21,7 @@ pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'sta
         ("database-name", owner.name.to_owned()),
         ("database-uid", owner.uid.to_owned()),
     ]);
+
     data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
     let (request, state) = credential.rotation.to_record();
     data.extend(request.map(|request| ("rotation-request", request)));
@@ -75,6 +76,7 @@ pub(super) fn read(secret: &Value) -> Result<Credential, String> {
             );
         }
     };
+
     let state: Option<String> = optional(secret, "rotation-state")?;
     Ok(Credential {
         next: optional(secret, "next-password")?.map(Password::new),

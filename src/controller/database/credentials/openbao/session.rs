@@ -101,6 +101,7 @@ impl Session {
             if reply.status != 403 {
                 return Ok(reply);
             }
+
             // Discard the refused token, unless another request has replaced it. Keep a very new token too: its 403 means a
             // missing permission, which a retry would not fix.
             self.token
@@ -110,6 +111,7 @@ impl Session {
             let next = self.token().await?;
             if next == token { Ok(reply) } else { self.send(&method, path, Some(&next), body).await }
         };
+
         let reply = tokio::time::timeout(TIMEOUT, Box::pin(request)).await;
         reply.map_err(|_| self.unreachable(&format!("no answer within {} s", TIMEOUT.as_secs())))?
     }
@@ -137,6 +139,7 @@ impl Session {
                 "the controller cannot read its --openbao-token-file {file}: {error}"
             ))
         })?;
+
         let path = format!("auth/{auth_mount}/login");
         let login = json!({"role": role, "jwt": jwt.expose().trim()});
         let reply = self.send(&Method::POST, &path, None, Some(&login)).await?;
@@ -165,6 +168,7 @@ impl Session {
         if method != Method::GET && self.fence.get().is_some_and(|fence| !fence.is_open()) {
             return Err(StoreError::Unavailable("this controller is no longer the leader".to_owned()));
         }
+
         let exchange = async {
             let mut request = Request::builder().method(method).uri(self.url(path));
             if let Some(token) = token {
@@ -176,6 +180,7 @@ impl Session {
             let body = Limited::new(response.into_body(), REPLY_BYTES).collect().await?.to_bytes();
             Ok::<_, AnyError>(Reply { status, body: serde_json::from_slice(&body).unwrap_or_default() })
         };
+
         let mut reply = exchange.await.map_err(|error| {
             let mut cause: &dyn Error = &*error;
             while let Some(source) = cause.source() {
@@ -183,6 +188,7 @@ impl Session {
             }
             self.unreachable(&cause.to_string())
         })?;
+
         // The server, or a proxy before it, may quote the request.
         for error in reply.body.get_mut("errors").and_then(Value::as_array_mut).into_iter().flatten() {
             let text = redact(error.as_str().unwrap_or_default(), token.map_or("", Password::expose));
@@ -270,6 +276,7 @@ fn tls(ca_file: Option<&Path>) -> Result<ClientConfig, AnyError> {
     } else {
         roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
     }
+
     let builder =
         ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
     Ok(builder.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth())
