@@ -102,11 +102,13 @@ fn client(
     if let Ok(agent) = HeaderValue::from_str(&format!("{process}/{}", env!("CARGO_PKG_VERSION"))) {
         config.headers.push((USER_AGENT, agent));
     }
+
     let server = config.cluster_url.to_string();
     let builder = ClientBuilder::try_from(config).map_err(|error| unusable(&server, &error))?;
     // The fence comes after the login, because a plugin may run for longer than this process stays the leader.
     let inner = builder.with_layer(fence).build();
     let Some(login) = login else { return Ok(inner) };
+
     let namespace = inner.default_namespace().to_owned();
     let login = Arc::new(Mutex::new(login));
     Ok(Client::new(
@@ -124,6 +126,7 @@ fn unusable(server: &str, error: &kube::Error) -> StartError {
                 extendedKeyUsage=clientAuth, which makes it version 3",
         );
     }
+
     let what = format!("cannot make a client for {server}: {error}");
     if what.contains("No CA certificates were loaded") {
         let remedy = "install the system's CA certificates, or give the cluster a certificate-authority in the kubeconfig";

@@ -38,6 +38,7 @@ pub async fn read(
         contract.workloads.iter().map(|reference| workload(client, namespace, reference)).collect();
     let workloads = stream::iter(workloads).buffered(WORKLOADS).collect::<Vec<_>>();
     let ((external_secret, secret), workloads) = join(secrets, workloads).await;
+
     let secret_written = if let Lookup::Found(secret) = &secret { secret.last_write() } else { None };
     let secret = secret.map(StoredSecret::into_facts);
     ContractFacts { secret_written, external_secret, workloads, ..ContractFacts::of_secret(secret) }
@@ -87,6 +88,7 @@ pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Optio
     {
         return Some((named("ExternalSecret", reference.name), *failure));
     }
+
     if let Lookup::Failed(failure) = &facts.injection.coverage {
         return Some((named("MutatingWebhookConfiguration", Some(names::WEBHOOK_CONFIGURATION)), *failure));
     }
@@ -95,6 +97,7 @@ pub fn failure(contract: &EffectiveContract<'_>, facts: &ContractFacts) -> Optio
             return Some((named("SecretContract", Some(name)), *failure));
         }
     }
+
     contract.workloads.iter().zip(&facts.workloads).find_map(|(reference, found)| match found {
         Lookup::Failed(failure) => {
             let kind = reference.kind.map_or("workload", WorkloadKind::as_str);

@@ -82,6 +82,7 @@ struct ResponseKind {
 pub(crate) async fn discover(client: &Client) -> Result<Discovery, ReadFailure> {
     const ACCEPT: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,\
                           application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList";
+
     let mut discovery = Discovery::default();
     for Group { metadata, versions } in get::<Groups>(client, "/apis", ACCEPT).await?.items {
         let (stale, current): (Vec<_>, Vec<_>) = versions.into_iter().partition(|it| it.freshness == "Stale");
@@ -98,6 +99,7 @@ pub(crate) async fn discover(client: &Client) -> Result<Discovery, ReadFailure> 
                 }));
             }
         }
+
         if !stale.is_empty() {
             discovery.unavailable.push(metadata.name);
         }

@@ -111,6 +111,7 @@ impl Events {
             tracing::debug!(reason, "event not recorded: too many are waiting");
             return;
         };
+
         let metadata = raw::object(Some(object), "metadata");
         let namespace = raw::text(metadata, "namespace");
         let event = json!({
@@ -132,6 +133,7 @@ impl Events {
                 "uid": raw::text(metadata, "uid"),
             },
         });
+
         let recorder = self.0.clone();
         tokio::spawn(async move {
             let _permits = (place, recorder.sending.acquire().await);
@@ -149,6 +151,7 @@ impl Recorder {
         let now = clock::now();
         let text = |pointer| event.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let path = format!("/apis/events.k8s.io/v1/namespaces/{}/events", text("/metadata/namespace"));
+
         let recorded = if let Some(repeated) = self.repeated(key) {
             let series = json!({"count": repeated.count, "lastObservedTime": MicroTime(now)});
             objects::merge(&self.client, &path, &repeated.name, &json!({"series": series})).await?;
@@ -166,6 +169,7 @@ impl Recorder {
             objects::create(&self.client, &path, &first, false).await?;
             Recorded { name, count: 1, last: Instant::now() }
         };
+
         self.recorded.lock().insert(key, recorded);
         Ok(())
     }

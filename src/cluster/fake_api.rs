@@ -83,6 +83,7 @@ impl State {
         {
             return (*code, json!({}));
         }
+
         let (_, last) = uri.path().rsplit_once('/').unwrap();
         if let Some(query) = uri.query() {
             let of_kind = self.objects.iter().filter(|(key, _)| key.starts_with(last));

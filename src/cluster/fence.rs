@@ -105,6 +105,7 @@ where
         if !self.fence.is_open() {
             return Box::pin(async { Err("not sent: this process may no longer be the leader".into()) });
         }
+
         let write = self.inner.call(request);
         let fence = self.fence.clone();
         Box::pin(async move {

@@ -41,11 +41,13 @@ pub async fn coverage(client: &Client, namespace: &str) -> Lookup<Coverage> {
             Lookup::NotInInput => return Lookup::NotInInput,
             Lookup::NotServed => return Lookup::NotServed,
         };
+
     let mut entries = raw::items(Some(&configuration), "webhooks").map(|item| Some(item.value));
     let Some(entry) = entries.find(|entry| raw::text(*entry, "name") == Some(names::INJECT_ENTRY)) else {
         return Lookup::Found(Coverage::NotInstalled);
     };
     let Some(selector) = namespace_selector(entry) else { return Lookup::Failed(ReadFailure::Malformed) };
+
     let labels = namespace_labels(client, namespace).await;
     labels.map(|labels| if selector.matches(&labels) { Coverage::Covered } else { Coverage::Excluded })
 }

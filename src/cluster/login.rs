@@ -69,6 +69,7 @@ impl Login {
         if user.password.is_some() || user.auth_provider.is_some() {
             return Ok(None);
         }
+
         if let Some(path) = file {
             let login = Self::first(Source::File(path), user, warn).await;
             if login.is_err() && user.token.is_some() {
@@ -77,6 +78,7 @@ impl Login {
             user.token = None;
             return login;
         }
+
         let has_certificate = user.client_certificate.is_some() || user.client_certificate_data.is_some();
         let has_key = user.client_key.is_some() || user.client_key_data.is_some();
         if user.token.is_some() || has_certificate && has_key {
@@ -200,6 +202,7 @@ async fn run(plugin: &ExecConfig) -> Result<Credential, String> {
                 .to_owned(),
         );
     }
+
     let input = json!({"apiVersion": plugin.api_version, "kind": "ExecCredential",
         "spec": {"interactive": is_interactive, "cluster": plugin.cluster}});
     let variables = plugin.env.iter().flatten().filter_map(|entry| entry.get("name").zip(entry.get("value")));
@@ -212,6 +215,7 @@ async fn run(plugin: &ExecConfig) -> Result<Credential, String> {
         .stderr(Stdio::inherit())
         .kill_on_drop(true)
         .spawn();
+
     let hint = plugin.install_hint.as_deref().unwrap_or("install it, or correct its command");
     let cannot_run = |error: io::Error| format!("cannot be run: {error}; {hint}");
     let output = child.map_err(cannot_run)?.wait_with_output().await.map_err(cannot_run)?;

@@ -66,6 +66,7 @@ pub async fn for_each<T: DeserializeOwned>(
         Items::Large => (OBJECT, 40),
         Items::Metadata => ("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", 500),
     };
+
     let mut token = String::new();
     let mut seen = HashSet::<Identity>::new();
     let mut restarts = 0;
@@ -79,6 +80,7 @@ pub async fn for_each<T: DeserializeOwned>(
             }
             page => page?,
         };
+
         for item in page.items {
             if seen.insert(parse(&item)?) {
                 each(parse(&item)?);

@@ -54,6 +54,7 @@ fn matches(entry: &str, host: &str, port: u16) -> bool {
     if entry == "*" {
         return true;
     }
+
     let entry = match entry.rsplit_once(':') {
         Some((name, only)) if address(entry).is_none() && only.parse() == Ok(port) => name,
         _ => entry,

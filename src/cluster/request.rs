@@ -257,6 +257,7 @@ pub(super) async fn send_once(
         .header(http::header::ACCEPT, accept)
         .body(body)
         .map_err(|_| RequestError::malformed())?;
+
     let answer = client.send(request).await;
     let answer = answer.map_err(|error| RequestError::new(ReadFailure::Connection, describe(&error)))?;
     let seconds =
@@ -280,11 +281,13 @@ async fn read_body(mut body: Body) -> Result<Zeroizing<Vec<u8>>, RequestError> {
         if total > RESPONSE_BYTES {
             return Err(RequestError::malformed());
         }
+
         parts.push(Zeroizing::new(data.to_vec()));
         if let Ok(mut sole) = data.try_into_mut() {
             sole.as_mut().zeroize();
         }
     }
+
     let mut whole = Zeroizing::new(Vec::with_capacity(total));
     for part in parts {
         whole.extend_from_slice(&part);

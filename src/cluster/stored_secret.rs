@@ -64,6 +64,7 @@ impl StoredSecret {
             let value = decode_value(text.unwrap_or_default())?;
             Some((key.to_owned(), value))
         });
+
         Some(Self {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
@@ -112,6 +113,7 @@ impl StoredSecret {
             uid: owner.uid,
             controller: owner.controller.unwrap_or(false),
         });
+
         // Leave out kubectl's last-applied-configuration annotation, which is a copy of the whole Secret. Other annotations
         // may hold secret values too, so keep them in buffers that are zeroized on drop.
         let annotations =
@@ -119,6 +121,7 @@ impl StoredSecret {
         let annotations = annotations.filter_map(|(key, text)| {
             Some((key, SecretBytes::new(String::deserialize(text).ok()?.into_bytes())))
         });
+
         SecretFacts {
             owner_references: owners.collect(),
             annotations: annotations.collect(),

@@ -181,6 +181,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 tokio::time::sleep(self.backoff.next(Instant::now())).await;
                 continue;
             };
+
             let start = || watcher::watcher(api.clone(), self.config.clone()).boxed();
             let stream = self.stream.get_or_insert_with(start);
             let item = tokio::select! {
@@ -191,6 +192,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                     continue;
                 }
             };
+
             match item {
                 // `Init` is emitted before the list request is sent, so do not treat it as a success. From here on, only
                 // the end of that list shows that the cache is current.
@@ -223,6 +225,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 Some(Err(error)) => self.failed(&error),
                 None => self.stream = None,
             }
+
             tokio::time::sleep(self.backoff.next(Instant::now())).await;
         }
     }
@@ -259,6 +262,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             WatchError(status) => (Some(status.code), status.message.clone()),
             NoResourceVersion => (None, error.to_string()),
         };
+
         // Tolerate a few of these errors: after a CRD changes, the server briefly throttles (429) or expires the watch
         // (410).
         if self.is_optional && matches!(code, Some(410 | 429)) {
@@ -267,6 +271,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
                 return;
             }
         }
+
         self.is_interrupted = true;
         // Keep the process ready if it cannot watch an optional kind. A 403 means that the permission is missing. A 400
         // means that the installed CRD is too old to support the field selector.
@@ -287,6 +292,7 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
         } else {
             self.check.stalled();
         }
+
         // The cluster may come back from a snapshot of etcd, with lower resourceVersions. A resumed watch would get neither
         // events nor an error then, so start again with a list.
         let is_unreachable = matches!(error, WatchStartFailed(_)) && code.is_none();
