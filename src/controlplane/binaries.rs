@@ -114,6 +114,7 @@ pub(super) fn missing(asked: Option<Version>, programs: &[&str]) -> Option<Missi
     if let Some(broken) = programs.iter().find_map(|name| release.broken(name)) {
         return Some(broken);
     }
+
     let lacking: Vec<_> = programs.iter().copied().filter(|name| release.installed(name).is_none()).collect();
     if lacking.is_empty() || cache::has(&release.cache_entry()) {
         return None;
@@ -122,6 +123,7 @@ pub(super) fn missing(asked: Option<Version>, programs: &[&str]) -> Option<Missi
     if release.assets.is_none() {
         return Some(missing);
     }
+
     // The variable is set already. The usual folder is that of envtest, which has no kube-controller-manager.
     let names = lacking.join(" and ");
     let name = format!("{names} of {}", missing.name);
@@ -213,6 +215,7 @@ impl Toolbox {
         if self.can_build() {
             return Ok(Source::Go);
         }
+
         let assets = "set KUBEBUILDER_ASSETS to a folder with etcd, kube-apiserver, kube-controller-manager and kubectl";
         let missing = |remedy| Missing::new(&format!("Kubernetes 1.{}", version.minor), remedy).or(assets);
         Err(match (is_packaged, self.has_modules) {
@@ -249,6 +252,7 @@ fn build(version: Version, folder: &Path) -> Result<(), Error> {
         "-s -w -X {variable}Version=v{version} -X {variable}Major=1 -X {variable}Minor={}",
         version.minor
     );
+
     cache::say(&format!("building Kubernetes {version} with Go, which takes about 15 minutes on two cores"));
     for (module, package, name) in [
         (&modules.join("etcd"), "go.etcd.io/etcd/server/v3", "etcd"),

@@ -109,6 +109,7 @@ pub(super) fn etcd(binaries: &Binaries, port: u16) -> Command {
 pub(super) fn kube_apiserver(binaries: &Binaries, etcd: u16, port: u16, flags: &[&str]) -> Command {
     let mut command = go_command(&binaries.kube_apiserver);
     command.arg(format!("--secure-port={port}")).arg(format!("--etcd-servers=https://127.0.0.1:{etcd}"));
+
     command.args([
         "--bind-address=127.0.0.1",
         // Turn off the reconciler for the Endpoints of the `kubernetes` Service. Endpoints cannot contain a loopback

@@ -168,6 +168,7 @@ impl PostgreSql {
             programs: programs.to_owned(),
             processes: Processes::new()?,
         };
+
         let folder = server.processes.folder();
         let data = server.data();
         fs::create_dir(&data).map_err(Error::file(&data))?;
@@ -176,6 +177,7 @@ impl PostgreSql {
             // The server will run as `nobody`. Let that user traverse the folder, but not list it.
             fs::set_permissions(folder, Permissions::from_mode(0o711)).map_err(Error::file(folder))?;
         }
+
         fill(&server)?;
         server.configure(&authority, &options.settings)?;
         Ok(server)
@@ -186,6 +188,7 @@ impl PostgreSql {
         let folder = self.processes.folder();
         let password = folder.join("password");
         write_for_server(&password, &self.superuser_password)?;
+
         let mut initdb = self.program("initdb");
         initdb.arg("--pgdata").arg(self.data()).arg("--pwfile").arg(&password).current_dir(folder);
         initdb.args([
@@ -196,6 +199,7 @@ impl PostgreSql {
             "--no-sync",
         ]);
         self.processes.output(initdb, "")?.or_fail("initdb")?;
+
         fs::remove_file(&password).map_err(Error::file(&password))
     }
 
@@ -203,6 +207,7 @@ impl PostgreSql {
     fn configure(&self, authority: &LocalCa, settings: &str) -> Result<(), Error> {
         let pair = authority.server("localhost")?;
         let (ssl, connections) = if self.tls { ("on", "hostssl") } else { ("off", "host") };
+
         self.write("ca.crt", &self.authority)?;
         self.write("server.crt", &pair.cert_pem)?;
         self.write("server.key", pair.key_pem.pem())?;
@@ -260,6 +265,7 @@ impl PostgreSql {
         let mut psql = Command::new(self.programs.join("psql"));
         psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only"]);
         psql.args(["--set=ON_ERROR_STOP=1", "--set=VERBOSITY=verbose"]);
+
         // Connect to 127.0.0.1, but verify the certificate against the name `localhost`. Before version 15, libpq ignores
         // the IP addresses in a certificate.
         psql.env_clear().env("PGHOST", "localhost").env("PGHOSTADDR", "127.0.0.1");
@@ -267,6 +273,7 @@ impl PostgreSql {
         psql.env("PGUSER", user).env("PGPASSWORD", password).env("PGDATABASE", database);
         psql.env("PGSSLMODE", if self.tls { "verify-full" } else { "disable" });
         psql.env("PGSSLROOTCERT", self.data().join("ca.crt")).env("PGCLIENTENCODING", "UTF8");
+
         self.processes.output(psql, statements).unwrap_or_else(|error| Output {
             code: None,
             stdout: String::new(),
