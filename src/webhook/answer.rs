@@ -119,6 +119,7 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     } else {
         None
     };
+
     let patch = if decision.patch.is_empty() {
         None
     } else {
@@ -138,6 +139,7 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
             ratcheted: (decision.ratcheted > 0).then(|| decision.ratcheted.to_string()),
         }),
     };
+
     let envelope = Envelope { api_version: "admission.k8s.io/v1", kind: "AdmissionReview", response };
     let mut json = Vec::with_capacity(CAPACITY);
     // Ignoring the result is safe: these plain structs always serialise, and writing to a `Vec` cannot fail.
@@ -154,6 +156,7 @@ fn causes(findings: &Findings) -> Vec<Cause> {
         if causes.len() >= CAUSES {
             break;
         }
+
         let field = finding.field.to_string();
         let message = finding.body();
         let line = json_len(&field) + ": ".len() + json_len(&message);
@@ -162,6 +165,7 @@ fn causes(findings: &Findings) -> Vec<Cause> {
             causes.push(Cause { reason: finding.fault.cause(), message, field });
         }
     }
+
     let left_out = findings.error_count() - causes.len();
     if left_out > 0 {
         let noun = if left_out == 1 { "violation" } else { "violations" };

@@ -186,6 +186,7 @@ impl Handler {
         let received = Arc::new(self.receive(request.into_body()).await?);
         #[expect(clippy::cast_precision_loss, reason = "a body is far below 2^52 bytes")]
         self.metrics.body_bytes.observe(received.body.len() as f64);
+
         let until = (deadline - 2 * CACHE_POLL).min(started + CACHE_WAIT);
         let (review, decision, answer) = loop {
             let (review, decision, answer) = self.decide(evaluate, received.clone(), deadline).await?;
@@ -195,6 +196,7 @@ impl Handler {
             // The referenced object may be so new that our watch has not delivered it yet. Wait, then evaluate again.
             sleep(CACHE_POLL).await;
         };
+
         self.report(&review, &decision, started, trace);
         let json = [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))];
         Ok((json, Body::from(answer)).into_response())
@@ -221,6 +223,7 @@ impl Handler {
         // header.
         let size = body.size_hint().upper().map_or(limit, |size| usize::try_from(size).unwrap_or(usize::MAX));
         let share = self.share(size);
+
         let read = async {
             match share {
                 Ok(share) => match Limited::new(body, limit).collect().await {
@@ -265,6 +268,7 @@ impl Handler {
             return Err(Failure::Full("reviews"));
         };
         drop(queued);
+
         let handler = self.clone();
         let work = move || {
             let _worker = worker;
@@ -272,6 +276,7 @@ impl Handler {
             let mut review = Review::read(&received.body)?;
             let decision = evaluate(&review, &handler.installation, &handler.view);
             let answer = answer(&review, &decision);
+
             if review.name.is_empty() {
                 // Most Pods have no name yet during admission, so use `generateName` for the log.
                 review.name = review.shown_name().to_owned();
@@ -279,6 +284,7 @@ impl Handler {
             // Drop the review's objects before the worker permit is released, because they take most of the memory.
             Ok((Review { object: None, old_object: None, ..review }, decision, answer))
         };
+
         // Evaluate in a separate task, so that a panic only fails this review.
         let mut work = if is_large { spawn_blocking(work) } else { tokio::spawn(async { work() }) };
         let Ok(result) = timeout_at(deadline, &mut work).await else {
@@ -295,6 +301,7 @@ impl Handler {
         let operation = review.operation.as_str();
         let verdict = if decision.is_allowed() { "allowed" } else { "refused" };
         self.count(kind, operation, verdict, review.dry_run);
+
         // Most reviews have no findings, and the controller's test request comes every minute. Log those only when debug
         // logging is on.
         let is_clean = decision.is_allowed() && decision.findings.is_empty();
@@ -314,6 +321,7 @@ impl Handler {
                 "review"
             );
         }
+
         if let Some((spans, parent)) = self.spans.as_ref().zip(trace) {
             spans.send(
                 parent,

@@ -32,6 +32,7 @@ pub fn inject(review: &Review, _: &Installation, view: &View) -> Decision {
     if !facts.injection.is_labelled() {
         return Decision::default();
     }
+
     let decision = view.contracts().in_namespace(&review.namespace, |contracts| {
         let plan = injection::plan(&facts, Owner::of_pod(pod), contracts);
         if plan.errors.is_empty() {

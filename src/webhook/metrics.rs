@@ -71,6 +71,7 @@ impl Metrics {
         );
         let body_bytes = Histogram::new(exponential_buckets(1024.0, 4.0, 8));
         registry.register("covenant_webhook_body_bytes", "Size of a request body", body_bytes.clone());
+
         let metrics = Self {
             reviews: add(
                 registry,

@@ -30,6 +30,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
         metrics.clone(),
     )
     .await?;
+
     let health_listener = listener::bind("--metrics-listen", arguments.shared.metrics_listen)?;
     let admission_listener = listener::bind("--listen", arguments.listen)?;
     let client = arguments.connect().await?;
@@ -39,6 +40,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let readiness = Checks::new();
     let serving = readiness.register("serving", "starting");
     register_stalled(&mut registry, &readiness);
+
     let view = Arc::<View>::default();
     let _watches = view.watch(&client, &readiness);
     let spans = arguments.otlp_endpoint.clone().map(|endpoint| Spans::start(endpoint, metrics.clone()));
@@ -46,6 +48,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let timeouts = arguments.timeouts();
     let installation = arguments.shared.rules.installation();
     tokio::spawn(view.clone().watch_contracts(&client, &readiness, installation.clone()));
+
     let server = Server {
         tls: certificates.tls(),
         connections: limits.connections,
@@ -56,6 +59,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
             .with_health(&liveness, &readiness)
             .router(),
     };
+
     // These background tasks are never joined: they run until the process exits.
     tokio::spawn(client::warn_if_unreachable(client.clone()));
     tokio::spawn(
@@ -67,6 +71,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
     let listen = admission_listener.local_addr().unwrap_or(arguments.listen);
     tracing::info!(%listen, version = env!("CARGO_PKG_VERSION"), "serving admission reviews");
     serving.pass();
+
     let stop = signals.stop.clone();
     tokio::spawn(async move {
         stop.cancelled().await;
@@ -75,6 +80,7 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
         tokio::time::sleep(arguments.drain_delay).await;
         serving.fail("the process is stopping");
     });
+
     tokio::select! {
         () = server.run(admission_listener, signals.stop.clone()) => {}
         () = signals.stop_now.cancelled() => {}

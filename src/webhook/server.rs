@@ -63,6 +63,7 @@ impl Server {
         let slots = Arc::new(Semaphore::new(server.connections));
         let connections = TaskTracker::new();
         let closing = CancellationToken::new();
+
         let runtime = Handle::current();
         let ended = closing.clone();
         std::thread::spawn(move || {
@@ -71,10 +72,12 @@ impl Server {
                 runtime.spawn(async {});
             }
         });
+
         let mut drained = pin!(async {
             stop.cancelled().await;
             sleep(server.timeouts.drain_delay).await;
         });
+
         loop {
             let accepted = tokio::select! {
                 accepted = listener.accept() => accepted,
@@ -88,10 +91,12 @@ impl Server {
                     continue;
                 }
             };
+
             let Ok(slot) = slots.clone().try_acquire_owned() else {
                 server.metrics.shed.get_or_create(&[("reason", "connections")]).inc();
                 continue;
             };
+
             let server = server.clone();
             let stop = stop.clone();
             let closing = closing.clone();
@@ -100,6 +105,7 @@ impl Server {
                 server.serve(stream, &stop, &closing).await;
             });
         }
+
         drop(listener);
         closing.cancel();
         connections.close();
@@ -114,6 +120,7 @@ impl Server {
         let _ = stream.set_nodelay(true);
         // Drop the connection if no serving certificate has been loaded yet.
         let Some(tls) = self.tls.load_full() else { return };
+
         let handshake = TlsAcceptor::from(tls).accept(BufReader::with_capacity(READ_BUFFER, stream));
         let handshake = timeout(self.timeouts.handshake, handshake).await;
         let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
@@ -131,12 +138,14 @@ impl Server {
             }
             Ok::<_, Infallible>(response)
         });
+
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(self.timeouts.idle)
             .max_buf_size(16 * 1024)
             .serve_connection(TokioIo::new(stream), service);
         let mut connection = pin!(connection);
+
         // Ignore connection errors: the peer may disconnect at any time.
         tokio::select! {
             _ = connection.as_mut() => return,

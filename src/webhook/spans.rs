@@ -92,6 +92,7 @@ impl Spans {
         if !parent.is_sampled {
             return;
         }
+
         let end = clock::now();
         let start = end - SignedDuration::try_from(taken).unwrap_or_default();
         let nanoseconds = |time: Timestamp| time.as_nanosecond().to_string();
@@ -106,6 +107,7 @@ impl Spans {
             "endTimeUnixNano": nanoseconds(end),
             "attributes": attributes.map(|(key, value)| attribute(key, value)),
         });
+
         if self.queue.try_send(span).is_err() {
             count(&self.metrics, "dropped", 1);
         }
@@ -154,6 +156,7 @@ async fn send(
             .header(header::CONTENT_TYPE, "application/json")
             .body(Full::new(body.clone()))
             .map_err(|error| error.to_string())?;
+
         let exchange = async {
             let (head, body) = client.request(request).await.map_err(|error| error.to_string())?.into_parts();
             let body =
@@ -162,6 +165,7 @@ async fn send(
         };
         let (head, answer) =
             timeout(TIMEOUT, exchange).await.unwrap_or_else(|_| Err("no answer in time".to_owned()))?;
+
         // https://opentelemetry.io/docs/specs/otlp/#retryable-response-codes
         let is_busy = matches!(
             head.status,
@@ -180,6 +184,7 @@ async fn send(
         if !is_busy || attempt == ATTEMPTS {
             return Err(format!("it responded with {}", head.status));
         }
+
         let retry_after =
             head.headers.get(header::RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
         sleep(retry_after.map_or(pause, Duration::from_secs).min(PAUSE * 60)).await;

@@ -53,10 +53,12 @@ impl Trust {
                 ("unknown", "the API server does not serve it".to_owned())
             }
         };
+
         for state in STATES {
             let labels = [("state", state)];
             self.metrics.certificate_trust.get_or_create(&labels).set(i64::from(state == found.0));
         }
+
         // Warn only if two checks in a row find the same problem. During installation, `caBundle` is set shortly after the
         // certificate is issued, so a single bad result is normal.
         let is_repeated = pair.is_some() && self.seen.replace(found.clone()).as_ref() == Some(&found);
@@ -84,6 +86,7 @@ fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Tim
             continue;
         };
         entries += 1;
+
         let config = raw::object(Some(entry), "clientConfig");
         let bundle = STANDARD.decode(raw::text(config, "caBundle").unwrap_or_default()).unwrap_or_default();
         let cas = Certificate::all_in(&bundle);
@@ -94,6 +97,7 @@ fn trust(configuration: &Value, pair: &ServingPair, service_name: &str, now: Tim
             return ("untrusted", format!("caBundle of {name:?} does not trust the certificate in use"));
         }
     }
+
     match entries {
         0 => ("unregistered", "the webhook configuration has none of Covenant's webhooks".to_owned()),
         _ => ("trusted", String::new()),
