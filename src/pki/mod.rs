@@ -153,11 +153,13 @@ impl Authority {
         if !certificate.may_sign {
             return Err(refused("the certificate is not a CA certificate"));
         }
+
         let key_pem = std::str::from_utf8(key_pem).map_err(|_| refused("there is no PEM private key"))?;
         let key = KeyPair::from_pem(key_pem).map_err(|_| refused("there is no PEM private key"))?;
         if certificate.public_key != key.subject_public_key_info() {
             return Err(refused("the private key does not belong to the certificate"));
         }
+
         let issuer = Issuer::from_ca_cert_der(&certificate.der, key)
             .map_err(|_| refused("the certificate cannot be read"))?;
         Ok(Self { cert_pem: certificate.pem(), issuer })
@@ -181,6 +183,7 @@ impl Authority {
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![usage];
+
         for name in dns_names {
             let ascii = name
                 .clone()
@@ -189,6 +192,7 @@ impl Authority {
             params.subject_alt_names.push(SanType::DnsName(ascii));
         }
         params.subject_alt_names.extend(ip_addresses.into_iter().map(SanType::IpAddress));
+
         let key = generate(&common_name)?;
         let certificate =
             params.signed_by(&key, &self.issuer).map_err(|error| Error::of(&common_name, error))?;
@@ -207,11 +211,13 @@ fn parameters(
         let problem = format!("not_after {not_after} is not later than not_before {not_before}");
         return Err(Error::of(common_name, problem));
     }
+
     let mut subject = DistinguishedName::new();
     subject.push(DnType::CommonName, common_name);
     for organization in organizations {
         subject.push(DnType::OrganizationName, organization.as_str());
     }
+
     let mut params = CertificateParams::default();
     params.distinguished_name = subject;
     params.not_before = SystemTime::from(not_before).into();

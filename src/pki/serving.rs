@@ -63,6 +63,7 @@ impl ServingPair {
         let leaf = chain.first().ok_or_else(no_certificate)?;
         let Certificate { not_before, not_after, may_serve, .. } =
             Certificate::of(leaf).ok_or_else(malformed)?;
+
         let der = PrivateKeyDer::from_pem_slice(key_pem)
             .map_err(|_| Error(format!("{key} holds no PEM private key (PKCS#8, SEC1 or PKCS#1)")))?;
         let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&der).map_err(|_| {
@@ -70,6 +71,7 @@ impl ServingPair {
                 "the private key in {key} is of a kind that is not supported (use ECDSA P-256 or RSA)"
             ))
         })?;
+
         let certified = CertifiedKey::new(chain, signing);
         certified.keys_match().map_err(|error| match error {
             rustls::Error::InconsistentKeys(_) => {
@@ -86,10 +88,12 @@ impl ServingPair {
         let Self { place, not_before, not_after, .. } = self;
         let refused = |problem: &str| Error(format!("the certificate in {place} {problem}"));
         let wrong_name = || refused(&format!("does not name {name} (subjectAltName)"));
+
         let leaf = self.key.end_entity_cert().map_err(|_| Error::malformed(place))?;
         let parsed = ParsedCertificate::try_from(leaf).map_err(|_| Error::malformed(place))?;
         let server_name = ServerName::try_from(name).map_err(|_| wrong_name())?;
         rustls::client::verify_server_name(&parsed, &server_name).map_err(|_| wrong_name())?;
+
         if !self.may_serve {
             return Err(refused("lacks the extended key usage serverAuth"));
         }
