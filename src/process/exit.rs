@@ -53,6 +53,7 @@ where
     // rustls needs its crypto provider before any TLS configuration is built. An error only means that one is already
     // installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+
     // Use at least two worker threads, so that one stuck admission review cannot block all others.
     let workers = std::thread::available_parallelism().map_or(1, usize::from).clamp(2, MAX_WORKER_THREADS);
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -60,6 +61,7 @@ where
         Ok(runtime) => runtime,
         Err(error) => return report(name, &StartError::Stopped(format!("cannot start threads: {error}"))),
     };
+
     let result = runtime.block_on(body());
     // Exit without waiting for blocking tasks, such as a contract evaluation that is still running.
     runtime.shutdown_background();

@@ -97,6 +97,7 @@ impl Checks {
                 Err(reason) => writeln!(text, "[-]{name} failed: {reason}"),
             };
         }
+
         if checks.values().any(|state| state.result.is_err()) {
             (StatusCode::SERVICE_UNAVAILABLE, format!("{text}{endpoint} check failed\n")).into_response()
         } else if query.unwrap_or_default().split('&').any(|part| part.split('=').next() == Some("verbose")) {

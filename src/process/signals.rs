@@ -23,6 +23,7 @@ pub fn termination() -> Result<Termination, StartError> {
         |kind| signal(kind).map_err(|error| StartError::Stopped(format!("cannot wait for signals: {error}")));
     let mut terminate = listen(SignalKind::terminate())?;
     let mut interrupt = listen(SignalKind::interrupt())?;
+
     let termination = Termination::default();
     let Termination { stop, stop_now } = termination.clone();
     tokio::spawn(async move {
