@@ -88,6 +88,7 @@ pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
     if unsigned.is_empty() {
         return Err(invalid());
     }
+
     let mut total = 0_u64;
     let mut rest = unsigned;
     while !rest.is_empty() {
@@ -95,6 +96,7 @@ pub fn parse(text: &str) -> Result<GoDuration, DurationError> {
         total = total.checked_add(term).filter(|&sum| sum <= LIMIT).ok_or_else(invalid)?;
         rest = after;
     }
+
     let nanoseconds = if negative { 0_i64.checked_sub_unsigned(total) } else { i64::try_from(total).ok() };
     nanoseconds.map(GoDuration::from_nanoseconds).ok_or_else(invalid)
 }
@@ -106,6 +108,7 @@ fn parse_term<'a>(rest: &'a str, text: &str) -> Result<(u64, &'a str), DurationE
     let (whole_digits, after) = split_while(rest, |character| character.is_ascii_digit());
     let whole = if whole_digits.is_empty() { Some(0) } else { whole_digits.parse::<u64>().ok() };
     let whole = whole.filter(|&whole| whole <= LIMIT).ok_or_else(invalid)?;
+
     let (fraction_digits, after) = match after.strip_prefix('.') {
         Some(behind) => split_while(behind, |character| character.is_ascii_digit()),
         None => ("", after),
@@ -113,12 +116,14 @@ fn parse_term<'a>(rest: &'a str, text: &str) -> Result<(u64, &'a str), DurationE
     if whole_digits.is_empty() && fraction_digits.is_empty() {
         return Err(invalid());
     }
+
     let (unit, after) = split_while(after, |character| character != '.' && !character.is_ascii_digit());
     if unit.is_empty() {
         return Err(DurationError::MissingUnit { text: text.to_owned() });
     }
     let scale = unit_nanoseconds(unit)
         .ok_or_else(|| DurationError::UnknownUnit { unit: unit.to_owned(), text: text.to_owned() })?;
+
     let nanoseconds = whole
         .checked_mul(scale)
         .and_then(|whole| whole.checked_add(fraction_nanoseconds(fraction_digits, scale)))
@@ -152,6 +157,7 @@ fn fraction_nanoseconds(digits: &str, unit: u64) -> u64 {
         fraction = next;
         scale *= 10.0;
     }
+
     (fraction as f64 * (unit as f64 / scale)) as u64
 }
 
@@ -202,6 +208,7 @@ fn decimal(value: u64, unit: u64, digits: usize) -> String {
 /// Quotes as Go's `time` package does: control and non-ASCII bytes become `\x..`, with no named escapes.
 fn quoted(text: &str) -> String {
     use fmt::Write as _;
+
     let mut quoted = String::from('"');
     for (index, character) in text.chars().enumerate() {
         if index == QUOTED_CHARACTERS {

@@ -72,6 +72,7 @@ fn escaped_json(json: &str, needs_escape: impl Fn(char) -> bool) -> Cow<'_, str>
     if !json.contains(&needs_escape) {
         return Cow::Borrowed(json);
     }
+
     let mut visible = String::with_capacity(json.len());
     for character in json.chars() {
         if needs_escape(character) {

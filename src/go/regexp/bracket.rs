@@ -18,6 +18,7 @@ pub(super) fn class(
     let start = cursor.position();
     cursor.take("[");
     let mut bracket = Set { fold, negate: cursor.take("^"), ..Set::default() };
+
     let mut first = true;
     while first || !cursor.take("]") {
         first = false;

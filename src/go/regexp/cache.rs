@@ -48,6 +48,7 @@ impl Cache {
             entry.last_use = self.uses;
             return Ok(Arc::clone(&entry.program));
         }
+
         let program = Arc::new(Program::compile(pattern)?);
         let cost = cost(pattern, &program);
         // Do not cache a program that is larger than the whole cache.

@@ -46,6 +46,7 @@ pub(super) fn classes(sets: &[Set], code: &mut [Instruction]) -> Vec<Class> {
         classes.push(if first.is_some() { Class::default() } else { ranges.into() });
         firsts.push(first);
     }
+
     for instruction in code {
         if let Instruction::Class { class, .. } = instruction
             && let Some(Some(first)) = firsts.get(*class as usize)
@@ -62,6 +63,7 @@ fn node(code: &mut Vec<Instruction>, this: &Node, mut next: Address) -> Address 
     if this.instructions == 0 {
         return next;
     }
+
     match &this.kind {
         &Kind::CodePoint(code_point) => emit(code, Instruction::CodePoint { code_point, next }),
         &Kind::Set(class) => emit(code, Instruction::Class { class, next }),
@@ -104,6 +106,7 @@ fn repeat(code: &mut Vec<Instruction>, of: &Node, mut min: u32, max: Option<u32>
         entry = if min == 0 { split } else { body };
         min = min.saturating_sub(1);
     }
+
     for _ in 0..min {
         entry = node(code, of, entry);
     }

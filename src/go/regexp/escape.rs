@@ -15,12 +15,14 @@ pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>
     if perl.is_none() && !matches!(letter, b'p' | b'P') {
         return Ok(None);
     }
+
     cursor.take("\\");
     cursor.next();
     let mut negate = letter.is_ascii_uppercase();
     if let Some(table) = perl {
         return Ok(Some(Named { table, fold, negate }));
     }
+
     let name = if cursor.take("{") {
         cursor
             .take_until("}")
@@ -30,6 +32,7 @@ pub(super) fn class(cursor: &mut Cursor<'_>, fold: bool) -> Result<Option<Named>
         cursor.next();
         cursor.since(name_start)
     };
+
     negate ^= name.starts_with('^');
     let table = property::find(name.strip_prefix('^').unwrap_or(name), fold)
         .ok_or_else(|| PatternError::new(PatternCode::InvalidClassRange, cursor.since(start)))?;
@@ -44,6 +47,7 @@ pub(super) fn code_point(cursor: &mut Cursor<'_>) -> Result<u32, PatternError> {
     let Some(letter) = cursor.next() else {
         return Err(PatternError::new(PatternCode::TrailingBackslash, ""));
     };
+
     let value = match letter {
         'a' => Some(0x07),
         'f' => Some(0x0C),
@@ -81,6 +85,7 @@ fn hexadecimal(cursor: &mut Cursor<'_>) -> Option<u32> {
         let second = cursor.next();
         return Some(first.to_digit(16)? * 16 + second?.to_digit(16)?);
     }
+
     let mut value = None;
     loop {
         match cursor.next()? {

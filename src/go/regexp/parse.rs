@@ -23,6 +23,7 @@ pub(super) fn parse(pattern: &str) -> Result<(Vec<Set>, Node), PatternError> {
         outer: Vec::new(),
         group: Group::default(),
     };
+
     while let Some(character) = parser.cursor.peek() {
         parser.last_repeat = parser.read(character)?;
     }
@@ -75,11 +76,13 @@ impl Parser<'_> {
         if !matches!(character, '[' | '\\') {
             self.cursor.next();
         }
+
         let Flags { fold, multi_line, dot_newline } = self.flags;
         if let Some((min, max)) = self.repetition(character) {
             self.repeat(start, min, max)?;
             return Ok(Some(start));
         }
+
         match character {
             '(' if self.cursor.take("?") => self.special_group(start)?,
             '(' => self.open(true),
@@ -145,6 +148,7 @@ impl Parser<'_> {
             ("\\b", Look::WordBoundary),
             ("\\B", Look::NotWordBoundary),
         ];
+
         if let Some((_, look)) = looks.into_iter().find(|(text, _)| self.cursor.take(text)) {
             self.push(Kind::Look(look));
         } else if self.cursor.take("\\Q") {
@@ -168,6 +172,7 @@ impl Parser<'_> {
         if max.unwrap_or(min) > MAX_REPEAT || max.is_some_and(|max| min > max) {
             return Err(self.error(PatternCode::InvalidRepeatCount, start));
         }
+
         self.cursor.take("?");
         if let Some(first) = self.last_repeat {
             return Err(self.error(PatternCode::NestedRepeat, first));
@@ -175,6 +180,7 @@ impl Parser<'_> {
         let Some(of) = self.group.sequence.pop() else {
             return Err(self.error(PatternCode::MissingRepeatArgument, start));
         };
+
         let node = self.parent(Kind::Repeat { of: Box::new(of), min, max })?;
         if node.copies > MAX_REPEAT {
             return Err(self.error(PatternCode::InvalidRepeatCount, start));
@@ -202,6 +208,7 @@ impl Parser<'_> {
                 } else {
                     Some(integer(&mut ahead)?)
                 };
+
                 if !ahead.take("}") {
                     return None;
                 }
@@ -265,6 +272,7 @@ impl Parser<'_> {
                 return self.named_group(start);
             }
         }
+
         let mut flags = self.flags;
         let mut value = true;
         let mut seen = true;

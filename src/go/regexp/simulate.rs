@@ -16,17 +16,20 @@ pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Resu
     let mut waiting = Vec::new();
     let mut following = Vec::new();
     let mut previous = None;
+
     for (position, current) in decode::code_points(value).map(Some).chain([None]).enumerate() {
         if position == 0 || !program.anchored {
             waiting.push(program.start);
         } else if waiting.is_empty() {
             break;
         }
+
         while let Some(address) = waiting.pop() {
             let index = address as usize;
             let Some(last) = entered.get_mut(index).filter(|last| **last != position) else { continue };
             *last = position;
             *steps = steps.checked_sub(1).ok_or(StepsExceeded)?;
+
             let Some(instruction) = program.instructions.get(index) else { continue };
             match *instruction {
                 Instruction::Match => return Ok(true),
@@ -44,6 +47,7 @@ pub(super) fn is_match(program: &Program, value: &[u8], steps: &mut u64) -> Resu
                 Instruction::CodePoint { .. } | Instruction::Look { .. } => {}
             }
         }
+
         std::mem::swap(&mut waiting, &mut following);
         previous = current;
     }
@@ -63,6 +67,7 @@ pub(super) fn is_anchored(instructions: &[Instruction], start: Address) -> bool 
         if std::mem::replace(seen, true) {
             continue;
         }
+
         match *instruction {
             Instruction::Look { look: Look::TextStart, .. } => {}
             Instruction::Look { next, .. } => waiting.push(next),

@@ -57,6 +57,7 @@ impl Node {
             Kind::Repeat { of, .. } => std::slice::from_ref(&**of),
             Kind::Concat(of) | Kind::Alternate(of) => of,
         };
+
         let mut instructions = 0;
         let mut height = 1;
         let mut copies = 1;
@@ -65,6 +66,7 @@ impl Node {
             height = height.max(child.height + 1);
             copies = copies.max(child.copies);
         }
+
         if let Kind::Repeat { min, max, .. } = kind {
             let times = max.unwrap_or(min.max(1));
             let splits = match max {
