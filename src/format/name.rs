@@ -33,6 +33,7 @@ pub fn dns_label(value: &str) -> Vec<String> {
     if is_label(value) {
         return messages;
     }
+
     messages.push(if is_subdomain(value) {
         "must not contain dots".to_owned()
     } else {
@@ -56,6 +57,7 @@ pub fn secret_key(value: &str) -> Vec<String> {
             &["key.name", "KEY_NAME", "key-name"],
         ));
     }
+
     if value == "." {
         messages.push("must not be '.'".to_owned());
     } else if value == ".." {
@@ -88,6 +90,7 @@ pub fn qualified_name(value: &str) -> Vec<String> {
             name
         }
     };
+
     if name.is_empty() {
         messages.push("name part must be non-empty".to_owned());
     }

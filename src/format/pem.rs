@@ -27,6 +27,7 @@ pub fn is_valid(value: &[u8]) -> bool {
         if headers > 0 && !lines.next().is_some_and(is_blank) {
             return false;
         }
+
         let body = from_fn(|| lines.next_if(|line| !line.starts_with(b"-"))).flatten().copied();
         if !is_base64(body) || lines.next().and_then(|end| boundary(end, b"-----END ")) != Some(label) {
             return false;

@@ -15,6 +15,7 @@ pub fn quote(text: &str) -> Cow<'_, str> {
     if visible(text) == text {
         return format!("'{}'", text.replace('\'', r"'\''")).into();
     }
+
     // Line breaks and unprintable characters need the $'…' syntax. Inside it, write a single quote as \047. A shell that
     // lacks this syntax would take \' as the end of the quoted text.
     let mut word = String::from("$'");

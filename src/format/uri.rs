@@ -53,6 +53,7 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
     let Some((authority, tail)) = hierarchy.split_at_checked(end) else {
         return false;
     };
+
     let (user, hosts) = match authority.split_once('@') {
         Some((user, hosts)) => (Some(user), hosts),
         None => (None, authority),
@@ -62,6 +63,7 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
     if hosts.contains('@') {
         return false;
     }
+
     let mut items = hosts.split(',');
     let first = items.next().unwrap_or_default();
     // Parse the URI with only its first host, then parse each remaining host separately. This keeps the time linear.
