@@ -47,6 +47,7 @@ pub(super) fn normalise(crd: &mut CustomResourceDefinition) {
                 values.retain(|value| !value.0.is_null());
             }
         });
+
         let validates_name = root
             .x_kubernetes_validations
             .iter()

@@ -133,6 +133,7 @@ impl Kind {
             let label = ("servicebinding.io/provisioned-service".to_owned(), "true".to_owned());
             crd.metadata.labels = Some([label].into());
         }
+
         // Deleting a CRD deletes all its objects, so GitOps tools must not prune it. The descriptions of fields mention
         // placeholders such as `${uri}`, which Flux must leave alone.
         let annotations = NO_PRUNE_ANNOTATIONS.into_iter().chain([NO_SUBSTITUTION_ANNOTATION]);

@@ -57,6 +57,7 @@ fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule
     let is_omitted = omitted("self");
     let name_fits = format!("{NAME}.matches('{IDENTIFIER}') && !({})", reserved(NAME));
     let was_omitted = format!("oldSelf.hasValue() && {}", omitted("oldSelf.value()"));
+
     rule_saying(
         format!("!({is_omitted}) || ({name_fits}) || ({was_omitted})"),
         format!("'{}' + {}", texts::default_name(), proposal_from_object_name(NAME, prefix, reserved)),

@@ -65,10 +65,12 @@ impl Effect {
         {
             return None;
         }
+
         let status = match raw::field(Some(database), "status") {
             Some(stored) => PostgreSQLDatabaseStatus::deserialize(stored).ok()?,
             None => PostgreSQLDatabaseStatus::default(),
         };
+
         let effective = EffectiveDatabase::of_object(database);
         let annotations = database.pointer("/metadata/annotations");
         let deletion = Deletion {

@@ -107,6 +107,7 @@ impl<'a> EffectiveTenant<'a> {
             (Some(provision), Some(database_ref)) => TenantSource::Both { provision, database_ref },
             (None, None) => TenantSource::Neither,
         };
+
         Self {
             name,
             namespace: None,
