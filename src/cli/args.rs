@@ -226,6 +226,7 @@ fn command_first(mut arguments: Vec<OsString>) -> Vec<OsString> {
             break;
         }
     }
+
     arguments
 }
 

@@ -47,6 +47,7 @@ impl Effect {
         use ProblemKind::{
             Chart, ChartInput, Plugin, Remote, Render, ReplacedNamespaces, Replacements, Syntax,
         };
+
         if is_strict && matches!(problem.kind, ChartInput | Render) {
             return Self::Unreadable;
         }
@@ -56,6 +57,7 @@ impl Effect {
         if matches!(problem.kind, Remote | Chart | Plugin | Replacements | ReplacedNamespaces) {
             return Self::NotFollowed;
         }
+
         if is_strict {
             return Self::Unreadable;
         }
@@ -151,6 +153,7 @@ impl Gaps {
             };
             Some(note(reason, &headline, problems.keys().collect(), names_all))
         };
+
         self.0.iter().filter_map(note).collect()
     }
 }
@@ -164,10 +167,12 @@ fn note(reason: ScanReason, headline: &str, problems: Vec<&Problem>, names_all: 
         ranked.sort_by_key(|(rank, _)| *rank);
         ranked.truncate(NAMED);
     }
+
     let headline = match problems.len() - ranked.len() {
         0 => headline.to_owned(),
         _ => format!("{headline}; {NAMED} of {} causes follow", problems.len()),
     };
+
     let mut note = Finding::new(Severity::Note, reason.as_str(), &headline, "");
     for (_, Problem { place, message, .. }) in ranked {
         let _ = write!(note.message, ". {}: {message}", place.file_and_line());

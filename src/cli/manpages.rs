@@ -25,6 +25,7 @@ pub fn man(folder: Option<&Path>) -> Result<String, Failure> {
         Man::new(command).render(&mut text).map_err(Failure::internal)?;
         return Ok(String::from_utf8_lossy(&text).into_owned());
     };
+
     std::fs::create_dir_all(folder).and_then(|()| clap_mangen::generate_to(command, folder)).map_err(
         |error| {
             let what = format!("cannot write to {}: {error}", folder.display());

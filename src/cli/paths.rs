@@ -54,6 +54,7 @@ impl Named {
         let Ok(location) = Location::of(path) else {
             return Ok(Self::File(path.to_owned()));
         };
+
         let flags = exclude.iter().map(|pattern| (pattern, None, "--exclude".to_owned()));
         let listed = config.exclude.iter().map(|entry| {
             (
@@ -67,6 +68,7 @@ impl Named {
             location.exclude(pattern, base).map_err(failure)
         });
         let excludes = excludes.collect::<Result<_, _>>()?;
+
         // Helm must not see the files that Git ignores, and only Git can tell which those are.
         if renderer.is_some()
             && location.is_git
@@ -75,6 +77,7 @@ impl Named {
             let what = format!("--helm: git cannot list the files in {}", location.top.display());
             return Err(Failure::new(what, "install git, or see what git status says there"));
         }
+
         let renderer = renderer.cloned();
         let work_tree = WorkTree::new(&location);
         Ok(Self::Folder(Box::new(Folder { path: path.to_owned(), location, excludes, work_tree, renderer })))
@@ -183,6 +186,7 @@ pub fn require_one_environment(flag: &str, roots: &[(&str, &Inventory)]) -> Resu
     if names.is_empty() {
         return Ok(());
     }
+
     let names = first_of(names.into_iter(), OFFERED);
     Err(Failure::new(
         format!(

@@ -58,15 +58,18 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
             None => errors.push(invalid_value(object, &["data"], key, "not base64")),
         }
     }
+
     let plain = strings(object, &["stringData"], &mut errors);
     data.extend(plain.into_iter().map(|(key, text)| (key.clone(), bytes(text))));
     let annotations = strings(object, &["metadata", "annotations"], &mut errors);
     let annotations = annotations.into_iter().filter(|(key, _)| *key != SecretFacts::LAST_APPLIED_ANNOTATION);
     let annotations = annotations.map(|(key, text)| (key.clone(), bytes(text))).collect();
+
     if !errors.is_empty() {
         errors.sort_by_key(|error| error.parts.first().and_then(|part| part.line));
         return Err(errors);
     }
+
     let secret = Some(&object.value);
     let metadata = raw::object(secret, "metadata");
     let type_ = string(secret, "type");
@@ -146,6 +149,7 @@ pub fn errors(object: &Object) -> Vec<Finding> {
             let place = object.place_of(["metadata", "name"]);
             errors.push(Finding::unreadable_at(&place, "the Secret has no name", "give it a metadata.name"));
         }
+
         errors.extend(malformed_keys(&object.lines).map(|(map, key, value)| {
             let remedy = if value.lacks_colon() {
                 "put a space after the colon, and quote a value that has a comma"
@@ -188,6 +192,7 @@ fn invalid_value(object: &Object, path: &[&str], key: &str, is: &str) -> Finding
     } else {
         "quote it"
     };
+
     let problem = format!("the value of {} in {map_name} is {is}", quote_bounded(key));
     let mut finding = Finding::unreadable_at(&object.place_of(&path), &problem, remedy);
     // The name of an annotation is not one of the Secret's keys.
@@ -212,6 +217,7 @@ fn strings<'a>(object: &'a Object, path: &[&str], errors: &mut Vec<Finding>) -> 
             return Vec::new();
         }
     };
+
     let mut strings = Vec::new();
     for (key, value) in entries {
         match value {

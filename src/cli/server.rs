@@ -280,6 +280,7 @@ fn failed_connection(error: RequestError) -> Failure {
         let what = format!("the cluster's certificate is not trusted: {error}");
         return Failure::new(what, "check the context's server and certificate-authority");
     }
+
     let log_in = format!("log in again; {RENEW_OIDC_TOKEN}");
     let remedy = match error.failure {
         ReadFailure::Status(401) => &log_in,

@@ -121,6 +121,7 @@ pub fn all() -> Vec<Word> {
             WebhookEvent => "reason of an Event of the webhook configuration",
         }
     );
+
     let status = "status of a condition of any kind";
     for (word, meaning) in [
         ("True", "The condition was checked, and is met."),

@@ -63,6 +63,7 @@ fn misspelled(object: &Object) -> Option<Finding> {
     let kind = object.kind();
     let named = Kind::ALL.into_iter().find(|known| known.as_str() == kind);
     let group = api_version.split('/').next().unwrap_or_default();
+
     // Tell a wrong `apiVersion` from another project's kind that has the same name as one of ours. Assume a mistake only if
     // the API group is missing or resembles one of Covenant's.
     let is_meant = !api_version.contains('/') || Kind::ALL.iter().any(|known| is_near(group, known.group()));
@@ -72,6 +73,7 @@ fn misspelled(object: &Object) -> Option<Finding> {
         let of_group: Vec<_> = Kind::ALL.into_iter().filter(|kind| kind.group() == group).collect();
         (*of_group.first()?, "kind", kind, of_group.iter().map(Kind::to_string).collect())
     };
+
     let path = FieldPath::root(field);
     let found = if given.is_empty() {
         finding::Finding::required(RuleId::FieldRequired, path, format!("must be {}", supported.join(" or ")))
@@ -100,6 +102,7 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
     if is_fact(api_version, kind) {
         return None;
     }
+
     let (field, given, meant) = FACTS.iter().find_map(|(of_version, of_kind)| {
         if is_of(api_version, of_version) && is_near(kind, of_kind) {
             Some(("kind", kind, *of_kind))
@@ -109,6 +112,7 @@ pub fn misspelled_fact(object: &Object) -> Option<Finding> {
             None
         }
     })?;
+
     let remedy = lookalike_before(given).map_or_else(|| format!("did you mean \"{meant}\"?"), String::from);
     let problem = format!("{field} {} does not exist", quote_bounded(given));
     Some(Finding::unreadable_at(&object.place_of([field]), &problem, &remedy))

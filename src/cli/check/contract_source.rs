@@ -162,6 +162,7 @@ impl<'a> ContractSource<'a> {
             ContractCondition::WorkloadsConfigured => &["workloadRefs"],
             ContractCondition::Ready => &[],
         });
+
         let (kind, name, source) = match condition {
             // These conditions can cover several objects, so there is no single remedy.
             ContractCondition::WorkloadsConfigured | ContractCondition::Ready => {
@@ -174,6 +175,7 @@ impl<'a> ContractSource<'a> {
             }
             _ => ("Secret", self.contract.secret_name.unwrap_or_default(), self.secret()),
         };
+
         if verdict.reason == ContractReason::AccessDenied {
             return self.forbidden(&at, kind, name);
         }
@@ -185,16 +187,19 @@ impl<'a> ContractSource<'a> {
             let remedy = format!("\"{name}\" {place} has a name that kustomize made; {RENAMED_BY_KUSTOMIZE}");
             return Part::at(&at, summary, &remedy);
         }
+
         let Some(Fact { object, is_readable, .. }) = source else {
             let is_made = kind == "Secret" && self.facts.has_maker(self.namespace, name);
             let remedy =
                 if is_missing && !is_made { self.remedy_for_missing(kind, name) } else { remedy.to_string() };
             return Part::at(&at, summary, &remedy);
         };
+
         let annotation = ["metadata", "annotations", self.contract.rotated_at()];
         let is_rotation = condition == ContractCondition::RotationPolicySatisfied;
         let kind = object.kind();
         let place = self.place(object, if is_rotation { &annotation } else { &[] });
+
         if !is_readable {
             // An ExternalSecret is unreadable for only one reason: an unsupported API version. So the message can name that
             // cause.
@@ -242,6 +247,7 @@ impl<'a> ContractSource<'a> {
             Some(place.relative_to(&self.object.place.file))
         };
         let rule_of = |key: &str| self.contract.keys.iter().find(|rule| rule.name == Some(key));
+
         let name = source.and_then(Object::name).or(self.contract.secret_name).unwrap_or_default();
         let target = match source {
             Some(source) => {
@@ -249,6 +255,7 @@ impl<'a> ContractSource<'a> {
             }
             None => format!("Secret \"{name}\""),
         };
+
         let makers = self.facts.makers(self.namespace, name);
         let has_tenant_maker =
             makers.iter().any(|maker| maker.object.kind == Kind::PostgreSQLTenant.as_str());
@@ -257,6 +264,7 @@ impl<'a> ContractSource<'a> {
         let maker =
             self.owners.iter().find(|owner| matches!(owner.kind.as_str(), "ExternalSecret" | "SealedSecret"));
         let frozen = self.origin.advice();
+
         let mut parts = Vec::new();
         let mut add = |key: &str, field: &str, message: &str, remedy: &str| {
             let (order, at) = match rule_of(key) {
@@ -266,11 +274,13 @@ impl<'a> ContractSource<'a> {
             };
             parts.push((order, Part::at(&at, message, remedy)));
         };
+
         for key in &report.missing_keys {
             // If the Secret has a similarly named key that the contract does not list, suggest that it is a typo.
             let undeclared = present.iter().map(|(key, _)| *key).filter(|key| rule_of(key).is_none());
             let may_be_typo = key.len() >= SHORTEST && place_of(key).is_none();
             let similar = if may_be_typo { suggestion::nearest(key, undeclared) } else { None };
+
             let remedy = if let Some(similar) = similar
                 && let Some(place) = place_of(similar)
             {
@@ -302,6 +312,7 @@ impl<'a> ContractSource<'a> {
             };
             add(key, "name", &format!("\"{key}\" is missing"), &remedy);
         }
+
         for found in &report.violations {
             let Message { summary, remedy } = &found.text;
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
@@ -313,6 +324,7 @@ impl<'a> ContractSource<'a> {
             add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));
         }
         parts.sort_by_key(|(order, _)| *order);
+
         let of_type = report.type_mismatch.iter().map(|mismatch| {
             let remedy = if frozen.is_empty() {
                 format!("set the type in the {target}, or correct this rule; {TYPE_IS_FIXED}")
@@ -354,6 +366,7 @@ impl<'a> ContractSource<'a> {
                 let remedy = "restore it, or remove this reference";
                 parts.push(Part::at(&at, &format!("{kind} \"{name}\" {gone}"), remedy));
             }
+
             let own = findings.iter().filter(|found| found.kind == kind && found.name == name);
             let source = self.facts.get(kind, self.namespace, name).map(|fact| &fact.object);
             parts.extend(group_by_problem(own).iter().map(|(found, keys)| {
@@ -367,6 +380,7 @@ impl<'a> ContractSource<'a> {
                 Part::at(&at, &found.summary(keys), &remedy)
             }));
         }
+
         parts
     }
 }

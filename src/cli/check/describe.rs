@@ -23,6 +23,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
     });
     let path: Vec<_> = path.collect();
     let place = object.place_of(&path);
+
     let problem = match finding.rule {
         RuleId::FieldType => "has the wrong type".to_owned(),
         RuleId::FieldUnknown => finding.detail.summary.to_string(),
@@ -31,6 +32,7 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
     // The manifest has no fault to correct, so this must not fail a pipeline that refuses warnings.
     let severity =
         if finding.rule == RuleId::DatabasePolicyDelete { Severity::Note } else { finding.severity };
+
     Finding {
         other_end: None,
         changed_at: None,
@@ -51,6 +53,7 @@ fn hint(finding: &rules::finding::Finding, path: &[Cow<'_, str>], value: Option<
     if let Some(lookalike) = value.and_then(Value::as_str).and_then(|text| text.chars().find_map(lookalike)) {
         return Some(lookalike.to_string());
     }
+
     let is_wanted = |type_| finding.detail == of_type(type_);
     let hint = if is_wanted("object") && value.and_then(Value::as_str).is_some_and(lacks_space) {
         "a space is missing after the colon"

@@ -113,6 +113,7 @@ impl InputFacts {
         let source = self.secret_source(contract, namespace);
         let makers = self.makers.of_secret(namespace, name);
         facts.future_type = makers.iter().find_map(|maker| maker.type_.clone());
+
         if source.is_none_or(|fact| fact.object.kind() == "ExternalSecret") {
             facts.produced_keys = makers::combined_keys(&makers);
             facts.made_by = makers.first().map(|maker| maker.object.to_string());
@@ -134,6 +135,7 @@ impl InputFacts {
             }
         }
         forget_unknown_keys(&mut facts);
+
         let read = |kind, name: Option<&str>| match name.and_then(|name| self.get(kind, namespace, name)) {
             Some(Fact { object, is_readable: true, .. }) => Lookup::Found(&object.value),
             _ => Lookup::NotInInput,
@@ -144,6 +146,7 @@ impl InputFacts {
             let kind = reference.kind.map_or("", WorkloadKind::as_str);
             facts.workloads.push(read(kind, reference.name).map(WorkloadFacts::of_object));
         }
+
         facts
     }
 

@@ -23,6 +23,7 @@ pub(super) fn refusals(
     if has_status || old.get("spec") == new.get("spec") {
         return Findings::new();
     }
+
     let status = match kind {
         Kind::PostgreSQLTenant => {
             json!({"phase": TenantPhase::Bound.as_str(), "installedExtensions": old.pointer("/spec/extensions")})
@@ -33,6 +34,7 @@ pub(super) fn refusals(
     if let Value::Object(fields) = &mut old {
         fields.insert("status".to_owned(), status);
     }
+
     let findings = rules::beside(kind, new, Some(&old), claims);
     findings
         .errors()

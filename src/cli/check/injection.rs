@@ -39,8 +39,10 @@ impl InputContracts {
         if !facts.involves_injection(contract) {
             return;
         }
+
         let coverage = server.and_then(|server| server.injection_coverage(namespace));
         facts.injection.coverage = Lookup::Found(coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)));
+
         for name in facts.other_contracts(contract) {
             let is_given =
                 inventory.place_of(&key(Kind::SecretContract.as_str(), namespace, &name)).is_some();

@@ -37,6 +37,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
             }
         }
     }
+
     if !forbidden.is_empty() {
         diagnostics.push(format!(
             "you may not list {} everywhere, so it is not known whether a database or role name is already taken; \
@@ -44,6 +45,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
             forbidden.join(", ")
         ));
     }
+
     objects.set_complete(complete);
     objects
 }

@@ -15,6 +15,7 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
         let status = verdict.status;
         let reason = verdict.reason.as_str();
         let message = verdict.message();
+
         if *condition != ContractCondition::Ready && status == ConditionStatus::False {
             let counts = state::counts(*condition, source.contract.policy);
             let severity = if counts { Severity::Error } else { Severity::Warning };
@@ -27,8 +28,10 @@ pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, 
             };
             entry.findings.push(finding.with_parts(parts));
         }
+
         entry.conditions.push(Condition { type_: condition.as_str(), status, reason, message });
     }
+
     entry.missing_keys.clone_from(&report.missing_keys);
     entry.missing_keys.sort_unstable();
     entry.violations = report.violations.iter().map(violation).collect();

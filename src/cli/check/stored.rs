@@ -14,6 +14,7 @@ use crate::rules::finding::Severity;
 pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
     let new_note = |reason, text: &str, remedy| Finding::new(Severity::Note, reason, text, remedy);
+
     let Some(stored) = stored else {
         let text = "Ready cannot be known in advance: it depends on what the controller does";
         return new_note(unknown, text, "apply the object, then run covenant status");
@@ -25,6 +26,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
             "run covenant status to see what the controller reports",
         );
     };
+
     let text = format!(
         "in the cluster Ready is {} since {}: {}",
         ready.status, ready.last_transition_time, ready.message
@@ -37,6 +39,7 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     } else {
         ""
     };
+
     new_note(words::reason(kind, &ready.reason).map_or(unknown, |(reason, _)| reason), &text, limit)
 }
 

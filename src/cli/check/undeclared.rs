@@ -54,6 +54,7 @@ impl Contracted {
         let required = user.uses.iter().filter(|used| !used.optional && used.way != Way::SubPath);
         let required: BTreeSet<(&str, &str)> =
             required.filter_map(|used| Some((used.secret.name.as_str(), used.key.as_deref()?))).collect();
+
         let mut findings = Vec::new();
         for (secret, key) in required {
             let Some(origin) = self.secrets.get(&(namespace.to_owned(), secret.to_owned())) else { continue };
@@ -66,6 +67,7 @@ impl Contracted {
                 findings.push(warning(workload, secret, key, origin));
             }
         }
+
         if findings.is_empty() {
             return None;
         }

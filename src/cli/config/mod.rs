@@ -67,6 +67,7 @@ impl Config {
     pub fn of(paths: &[PathBuf], command: &str) -> Result<Self, Failure> {
         let mut found = paths.iter().filter_map(|path| find(path));
         let Some((file, location)) = found.next() else { return Ok(Self::default()) };
+
         let absolute = location.top.join(&file);
         let name = location.display(&file);
         if let Some((other, its)) = found.find(|(other, its)| its.top.join(other) != absolute) {
@@ -79,9 +80,11 @@ impl Config {
                 "replace it by a file",
             ));
         }
+
         let folder = absolute.parent().unwrap_or(&location.top).to_owned();
         let is_whole = paths.iter().any(|path| path.canonicalize().is_ok_and(|path| path == folder));
         let mut config = Self { folder, is_whole, ..Self::default() };
+
         if let Some(object) = read(&absolute, &name)? {
             let mut reader = ConfigReader { object: &object, errors: Vec::new() };
             reader.sections(command, &mut config);
@@ -112,6 +115,7 @@ fn find(path: &Path) -> Option<(String, Location)> {
             .filter(|here| start.starts_with(here))
             .unwrap_or_else(|| start.clone())
     };
+
     let folders = start.ancestors().take_while(|folder| folder.starts_with(&last));
     let file = folders.flat_map(|folder| NAMES.map(|name| folder.join(name))).find(|file| file.is_file())?;
     let file = file.strip_prefix(&location.top).ok()?.to_string_lossy().into_owned();
@@ -211,6 +215,7 @@ impl ConfigReader<'_> {
         if keys.iter().any(|key| entry.get(key).is_none_or(Value::is_null)) {
             self.error(path, "needs a finding and a secret, as in {finding: KeyNotMade, secret: shop/mail}");
         }
+
         let reason = self.text(&[path, &["finding"]].concat(), ignore::finding);
         let secrets = self.text(&[path, &["secret"]].concat(), ignore::secrets)?;
         let reason = reason?.value;

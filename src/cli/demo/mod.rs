@@ -47,8 +47,10 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         let _ = writeln!(io::stderr(), "covenant: {missing}");
         return Ok(Code::Unusable);
     }
+
     let binaries = Binaries::obtain(flags.kubernetes_version).map_err(failure)?;
     postgresql::obtain(major).map_err(failure)?;
+
     prose(&format!("Covenant on Kubernetes 1.{} and PostgreSQL {major}", binaries.version.minor));
     let database = step("Starting PostgreSQL", || PostgreSql::start(major, postgresql::Options::default()))?;
     let plane = step("Starting etcd, kube-apiserver and kube-controller-manager", || {
@@ -58,9 +60,11 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     step("Installing CustomResourceDefinitions, roles and policies", || install(&plane, port))?;
     let metrics_port = free_port().map_err(failure)?;
     step("Starting covenant-webhook and covenant-controller", || start(&plane, port, metrics_port))?;
+
     let folder = install::user_folder(&plane);
     let exports = scenes::prepare(&plane, &database, &folder).map_err(Failure::stopped)?;
     let differences = scenes::show(&plane, &folder, &exports).map_err(failure)?;
+
     if !flags.once {
         return run_until_stopped(&plane, &folder, &exports, metrics_port).map_err(Failure::stopped);
     }
@@ -81,6 +85,7 @@ fn start(plane: &ControlPlane, port: u16, metrics_port: u16) -> Result<(), Error
     let webhook = [listen.as_str(), &secret, "--drain-delay=0s", "--metrics-listen=127.0.0.1:0"];
     let metrics = format!("--metrics-listen=127.0.0.1:{metrics_port}");
     let controller = [metrics.as_str(), "--certificates=self-managed", "--restart-delay=1s"];
+
     for (name, flags) in [(names::WEBHOOK, &webhook[..]), (names::CONTROLLER, &controller[..])] {
         let kubeconfig = plane.kubeconfig_for_service_account(names::NAMESPACE, name)?;
         let program = std::env::current_exe().map_err(Error::file(name))?;
@@ -88,6 +93,7 @@ fn start(plane: &ControlPlane, port: u16, metrics_port: u16) -> Result<(), Error
         command.arg(name).arg("--kubeconfig").arg(kubeconfig).args(flags);
         plane.processes().start(name, command)?;
     }
+
     let is_mandatory = "--for=jsonpath={.webhooks[0].failurePolicy}=Fail";
     let configuration = "validatingwebhookconfiguration/covenant";
     plane.wait_until(
@@ -106,6 +112,7 @@ fn run_until_stopped(
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         // Listen first. Otherwise a Ctrl-C right after the message would kill the process instead of stopping it.
         let asked = signals::termination().map_err(io::Error::other)?;
+
         heading("Covenant runs until you press Ctrl-C. To try it, run this in another terminal:");
         say(exports);
         say(format_args!("cd {}", text::quote(folder)));
@@ -115,6 +122,7 @@ fn run_until_stopped(
         say("To follow the controller's decisions:");
         say(format_args!("curl -X PUT --data debug http://127.0.0.1:{metrics_port}/debug/flags/log-level"));
         say(format_args!("tail -f {}", text::quote(&plane.processes().log_file(names::CONTROLLER))));
+
         while tokio::time::timeout(Duration::from_secs(1), asked.stop.cancelled()).await.is_err() {
             // Restart the webhook or the controller if it has exited, as a Deployment would. The controller exits when it
             // loses its Lease, for example while a laptop sleeps.
@@ -125,6 +133,7 @@ fn run_until_stopped(
                 }
             }
         }
+
         say("\nStopping");
         Ok(Code::Good)
     })

@@ -26,10 +26,12 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io
     fs::write(folder.join("postgresql-server.yaml"), register(database))?;
     fs::write(folder.join("shop.yaml"), include_str!("shop.yaml"))?;
     fs::write(folder.join("payroll.yaml"), include_str!("payroll.yaml"))?;
+
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
     symlink(database.programs().join("psql"), programs.join("psql"))?;
+
     Ok(format!(
         "export KUBECONFIG={}\nexport KUBECACHEDIR={} KUBERC=off\nexport PGHOST=localhost PGPORT={}\n\
          export PGSSLROOTCERT={}\nexport PATH={}:\"$PATH\"",
@@ -50,6 +52,7 @@ pub fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize,
         }
         let command = text::command(scene.line);
         say(Style::of_output().paint(Paint::Cyan, &format!("$ {command}")));
+
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", &format!("{exports}\n{command}")]).current_dir(folder);
         // The user's settings for `psql` could lead it to another server, or change what it prints.
@@ -60,9 +63,11 @@ pub fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize,
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
         shell.env(DEMO_COLUMNS, text::width().to_string());
+
         let output = plane.processes().output_within("the last command", shell, COMMAND_LIMIT)?;
         text::output(&output.stdout);
         text::output(&output.stderr);
+
         let differences = scene.differences(&output);
         count += differences.len();
         for difference in differences {

@@ -65,12 +65,14 @@ pub(super) fn command(line: &str) -> String {
 fn continued(line: &str, width: usize) -> String {
     const CONTINUATION: &str = " \\";
     const INDENTATION: &str = "    ";
+
     // Inside single quotes, a backslash does not continue the line.
     let mut is_quoted = false;
     let mut words = line.split(|letter| {
         is_quoted ^= letter == '\'';
         letter == ' ' && !is_quoted
     });
+
     let mut text = words.next().unwrap_or_default().to_owned();
     let mut column = "$ ".len() + text.len();
     for word in words {

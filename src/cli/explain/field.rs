@@ -27,6 +27,7 @@ pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
         schema = next;
         walked.push(name);
     }
+
     let width = Style::of_output().width;
     let mut text = format!("KIND   {kind}, {}\n", kind.api_version());
     if !walked.is_empty() {
@@ -37,6 +38,7 @@ pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
     for line in constraints(schema) {
         let _ = write!(text, "{}", paragraphs(&line, 4, width));
     }
+
     let holder = inside(schema);
     for (name, field) in holder.properties.iter().flatten() {
         let needed = if is_required(holder, name) { ", required" } else { "" };
@@ -155,6 +157,7 @@ fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
     };
     let whole = |number: Option<i64>| number.map(|number| number.to_string());
     let number = |number: Option<f64>| number.map(|number| number.to_string());
+
     let words = schema.enum_.iter().flatten().map(|word| word.0.to_string()).collect::<Vec<_>>();
     let rules = schema.x_kubernetes_validations.iter().flatten().filter_map(|rule| {
         let message = rule.message.as_ref()?;
@@ -164,6 +167,7 @@ fn constraints(schema: &JSONSchemaProps) -> Vec<String> {
         })
     });
     let keys = schema.x_kubernetes_list_map_keys.as_ref().map(|keys| keys.join(", "));
+
     [
         (!words.is_empty()).then(|| format!("One of: {}.", words.join(", "))),
         range(number(schema.minimum), number(schema.maximum), "Value"),

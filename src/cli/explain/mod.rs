@@ -22,6 +22,7 @@ use crate::rules::suggestion::nearest;
 /// Explains a term or field. Without a topic, lists all terms.
 pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     let Some(topic) = topic else { return Ok(listed()) };
+
     // Accept a finding's name as it is printed, in brackets.
     let topic = topic.trim();
     let topic = topic.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(topic);
@@ -32,6 +33,7 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     {
         return field::explain(kind, path.unwrap_or_default());
     }
+
     let known = words::all();
     let is_meant = |name: &str| name.eq_ignore_ascii_case(topic);
     let mut texts: Vec<String> = known.iter().filter(|word| is_meant(&word.word)).map(word_text).collect();
@@ -42,6 +44,7 @@ pub fn explain(topic: Option<&str>) -> Result<String, Failure> {
     texts.extend(names.map(|(name, category, meaning)| entry(name, category, &meaning)));
     texts.extend(cases::text(topic, Style::of_output().width));
     texts.extend(field::named(topic));
+
     if texts.is_empty() {
         return field::with_value(topic).ok_or_else(|| unknown(topic, &known));
     }
@@ -89,6 +92,7 @@ fn listed() -> String {
     );
     let glossary = glossary::words().join(", ");
     let _ = write!(text, "\nGLOSSARY\n{}", paragraphs(&glossary, 4, Style::of_output().width));
+
     let words = words::all();
     for heading in words::HEADINGS {
         let _ = writeln!(text, "\n{heading}");
@@ -99,6 +103,7 @@ fn listed() -> String {
                 None => here.push((&word.of, vec![&word.word])),
             }
         }
+
         for (of, names) in here {
             text += &paragraphs(&format!("{of}:"), 2, Style::of_output().width);
             text += &paragraphs(&names.join(", "), 4, Style::of_output().width);

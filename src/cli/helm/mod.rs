@@ -61,6 +61,7 @@ impl Helm {
     /// Finds `helm` on the `PATH`. Fails if it is missing or too old.
     pub fn find() -> Result<Self, Failure> {
         let program = Program::find()?;
+
         let failure = |error: io::Error| {
             let what = format!("--helm: a private folder cannot be set up: {}", error.kind());
             Failure::new(what, "set TMPDIR to a folder that you can write to")
@@ -69,6 +70,7 @@ impl Helm {
         let runtime =
             runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::internal)?;
         runtime.block_on(program.check_version(&workspace))?;
+
         Ok(Self {
             program,
             workspace,
@@ -108,6 +110,7 @@ impl Helm {
         let run = || async {
             let _core = free_cores.acquire().await;
             let rendered = self.run(job).await;
+
             let total = self.cached_bytes.get() + rendered.as_ref().map_or(0, |text| text.len());
             if total <= MAX_CACHED_BYTES {
                 self.cached_bytes.set(total);
@@ -116,6 +119,7 @@ impl Helm {
             }
             rendered
         };
+
         result.get_or_init(run).await.clone()
     }
 

@@ -49,6 +49,7 @@ impl Program {
         command.args(["version", "--short"]);
         let output = process::run(command, &[], workspace).await.ok();
         let version = output.and_then(|output| parse_version(&String::from_utf8_lossy(&output.stdout)));
+
         let program = self.0.display();
         match version {
             Some(version) if version >= MIN_VERSION => Ok(()),

@@ -39,6 +39,7 @@ impl Progress {
         if !self.is_wanted {
             return work.await;
         }
+
         let mut work = pin!(work);
         let mut is_shown = false;
         while tokio::time::timeout(REFRESH, &mut work).await.is_err() {
@@ -48,6 +49,7 @@ impl Progress {
                 is_shown |= io::stderr().write_all(counter.as_bytes()).is_ok();
             }
         }
+
         if is_shown {
             let _ = io::stderr().write_all(ERASE_LINE.as_bytes());
         }

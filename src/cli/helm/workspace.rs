@@ -77,10 +77,12 @@ impl Workspace {
             let _ = write!(name, "{byte:02x}");
         }
         let chart = StoredChart(name);
+
         let mut contents = self.0.contents.lock();
         if contents.charts.contains(&chart.0) {
             return Ok(chart);
         }
+
         for (path, content) in files {
             if !Path::new(path).components().all(|step| matches!(step, Component::Normal(_))) {
                 return Err(io::ErrorKind::InvalidFilename.into());
@@ -91,6 +93,7 @@ impl Workspace {
             }
             fs::write(file, content)?;
         }
+
         contents.charts.insert(chart.0.clone());
         Ok(chart)
     }
@@ -131,6 +134,7 @@ fn clean_up_on_signal(shared: Arc<Shared>) -> io::Result<()> {
             kind.as_raw_value()
         }));
     }
+
     thread::Builder::new().spawn(move || {
         let (number, ..) = runtime.block_on(futures::future::select_all(signals));
         let contents = shared.contents.lock();

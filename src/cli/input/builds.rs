@@ -53,10 +53,12 @@ impl Kustomizations {
             .flat_map(|folder| source::KUSTOMIZATION_NAMES.map(|name| folder.join(name)));
         let path = candidates.find(|path| path.is_file())?;
         let command = format!("kubectl kustomize {}", argument(path.parent()?));
+
         let patches = self.0.entry(path.clone()).or_insert_with(|| patches(&path));
         if !patches.contains(file) {
             return None;
         }
+
         Some(Message {
             summary: format!("patches of {} are not checked by themselves", path.display()).into(),
             remedy: format!("check what kustomize builds: {command} | covenant check -").into(),

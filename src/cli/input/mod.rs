@@ -81,6 +81,7 @@ impl Input {
             let what = format!("all manifests together are larger than {} MiB", MAX_BYTES >> 20);
             return Err(Failure::new(what, "check them in parts"));
         }
+
         let file: Arc<str> = path.to_string_lossy().into();
         let patched = self.kustomizations.patch_note(path);
         let chart = builds::template_note(path);
@@ -88,6 +89,7 @@ impl Input {
         // found by searching a folder and contains neither `apiVersion` nor `kind`.
         let are_others = chart.is_some() || !may_hold_objects && in_folder;
         let is_ours = Kind::ALL.iter().any(|kind| text.contains(kind.group()));
+
         let mut count = 0;
         for (document, tree) in yaml::trees(text, None) {
             count += 1;
@@ -99,6 +101,7 @@ impl Input {
             {
                 tell(format_args!("warning: {}: {warning}", source::display_name(&file)));
             }
+
             let mut give = |part: Part| {
                 let item = part.into_item(|line| Place { file: Arc::clone(&file), document, line });
                 if chart.is_some() && matches!(item, Item::Broken(..)) {
@@ -111,6 +114,7 @@ impl Input {
                     (item, ..) => item,
                 });
             };
+
             match tree {
                 Ok(tree) => object::split(tree, &mut give),
                 Err(error) => give(Part::Broken(error.line, error.problem)),

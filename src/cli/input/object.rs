@@ -226,11 +226,13 @@ fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
         (Some(_), Some(items)) => items.items(),
         _ => return visit(Part::Object(tree)),
     };
+
     for (index, item) in items.iter().enumerate() {
         if !item.is_map() {
             visit(Part::Broken(item.line, ITEM_IS_NO_OBJECT));
             continue;
         }
+
         let mut node = item.clone();
         // Items of a typed list, such as `SecretList`, may omit `apiVersion` and `kind`. Take them from the list.
         if kind != "List" && item.get("kind").is_none() {
@@ -241,6 +243,7 @@ fn unpack(tree: Tree, depth: usize, visit: &mut impl FnMut(Part)) {
         if let Some(sops) = list.get("sops") {
             node = node.with("sops", sops.clone());
         }
+
         let next = items.get(index + 1).map_or(u32::MAX, |next| next.line);
         let repeated = tree.repeated.iter().filter(|key| (item.line..=next).contains(&key.line));
         unpack(Tree { node, repeated: repeated.copied().collect() }, depth + 1, visit);

@@ -94,6 +94,7 @@ pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> St
     if width == UNLIMITED {
         return text.to_owned();
     }
+
     let mut lines = Vec::new();
     let mut column = taken;
     let mut rest = text;
@@ -103,6 +104,7 @@ pub fn wrapped(text: &str, taken: usize, indentation: usize, width: usize) -> St
         column = indentation;
         rest = split.after;
     }
+
     if !rest.is_empty() {
         lines.push(filled(rest, column, indentation, width));
     }
@@ -123,6 +125,7 @@ fn filled(prose: &str, taken: usize, indentation: usize, width: usize) -> String
         {
             needed += 1 + visible_length(noun);
         }
+
         if place > 0 {
             let is_too_long = column + 1 + needed > width && column > indentation;
             if is_too_long && !word.is_empty() && may_begin_line(word) {
@@ -134,6 +137,7 @@ fn filled(prose: &str, taken: usize, indentation: usize, width: usize) -> String
                 column += 1;
             }
         }
+
         lines.push_str(word);
         column += length;
     }

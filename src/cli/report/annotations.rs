@@ -42,6 +42,7 @@ fn message(entry: &Entry, finding: &Finding) -> String {
         Some(first) if finding.field.is_none() => with_remedy(first),
         _ => finding.sentence(),
     }];
+
     lines.extend(entry.hints_in_diff(finding));
     for related in finding.related() {
         lines.push(if entry.file_at(related) == entry.file_of(finding) {

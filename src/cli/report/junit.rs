@@ -53,6 +53,7 @@ fn case_names(suite: &[Entry]) -> Vec<String> {
     for entry in suite {
         *uses.entry(name(entry)).or_default() += 1;
     }
+
     let mut taken = HashMap::<_, usize>::new();
     let mut names = Vec::new();
     for entry in suite {
@@ -61,6 +62,7 @@ fn case_names(suite: &[Entry]) -> Vec<String> {
         if !is_unique && let Some(roots) = entry.in_roots() {
             name = format!("{name} {roots}");
         }
+
         let number = taken.entry(name.clone()).or_default();
         *number += 1;
         names.push(if *number > 1 { format!("{name} ({number})") } else { name });
@@ -78,6 +80,7 @@ fn case(entry: &Entry, name: &str) -> String {
     } else {
         String::new()
     };
+
     let mut xml = format!(
         "    <testcase classname=\"{}\" name=\"{}\"{position} time=\"0\"",
         // Use the file as the class name, so that objects with the same name in different files stay distinct.
@@ -87,6 +90,7 @@ fn case(entry: &Entry, name: &str) -> String {
     if entry.findings.is_empty() {
         return xml + "/>\n";
     }
+
     xml += ">\n";
     if let Some(first) = errors.first() {
         let element = if entry.is_unreadable() { "error" } else { "failure" };
@@ -101,6 +105,7 @@ fn case(entry: &Entry, name: &str) -> String {
     if !rest.is_empty() {
         let _ = writeln!(xml, "      <system-out>{}</system-out>", escaped(&details(entry, &rest)));
     }
+
     xml + "    </testcase>\n"
 }
 

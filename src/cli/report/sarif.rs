@@ -32,6 +32,7 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
     // GitHub rejects results without a location, so findings about the whole run become notifications instead.
     let (general, located): (Vec<_>, Vec<_>) =
         findings(entries).partition(|(entry, _)| entry.kind.is_none() && !entry.has_position());
+
     let mut invocation =
         BTreeMap::from([("executionSuccessful", json!(!entries.iter().any(Entry::is_unreadable)))]);
     if !general.is_empty() {
@@ -39,10 +40,12 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
             general.iter().map(|(_, note)| json!({"level": "note", "message": message(&note.message)}));
         invocation.insert("toolExecutionNotifications", notes.collect());
     }
+
     let results: Vec<_> = located
         .into_iter()
         .map(|(entry, finding)| result(entry, finding, files, &ids, &mut fingerprints))
         .collect();
+
     json!({
         "$schema": SCHEMA,
         "version": "2.1.0",
@@ -71,6 +74,7 @@ fn rules() -> Vec<(String, Value)> {
             None => rules.push((word.word, vec![word.meaning])),
         }
     }
+
     let describe = |(id, meanings): (String, Vec<String>)| {
         let short = meanings.first().map(String::as_str).unwrap_or_default();
         let help = format!("{}\n\nMore: covenant explain {id}", meanings.join("\n\n"));
@@ -95,6 +99,7 @@ fn result(
     if !files.in_workflow {
         prints.insert(GITHUB_FINGERPRINT, &fingerprint);
     }
+
     let mut result = BTreeMap::from([
         ("ruleId", json!(id)),
         ("level", json!(finding.severity.as_str())),
@@ -102,6 +107,7 @@ fn result(
         ("locations", json!([location])),
         ("partialFingerprints", json!(prints)),
     ]);
+
     if let Some(index) = rule_ids.iter().position(|known| known == id) {
         result.insert("ruleIndex", json!(index));
     }
@@ -171,6 +177,7 @@ fn fingerprint(
         Some(finding.reason),
         finding.place.as_deref(),
     ];
+
     let mut digest = Sha256::new();
     for part in parts {
         let part = part.unwrap_or_default();
@@ -178,6 +185,7 @@ fn fingerprint(
         digest.update(part.as_bytes());
     }
     let hash = digest.finalize().first_chunk().copied().map_or(0, u128::from_be_bytes);
+
     let count = given.entry(hash).or_insert(0);
     *count += 1;
     format!("{hash:032x}:{count}")

@@ -89,6 +89,7 @@ impl Deployer {
         } else {
             flux::read(&mut reader, &object)
         };
+
         let Reader { holder, mut deployment, .. } = reader;
         if let Some(node) = rewritten {
             match position.and_then(|position| holder.resources.get_mut(position)) {
@@ -97,6 +98,7 @@ impl Deployer {
                 None => {}
             }
         }
+
         if deployment.sources.is_empty() {
             deployment.unfollowed.append(&mut deployment.skipped);
         }

@@ -111,6 +111,7 @@ impl Files for WorkTree {
         };
         let mut entries: Vec<_> =
             fs::read_dir(self.location.top.join(folder))?.map(entry).collect::<io::Result<_>>()?;
+
         entries.retain(|(name, kind)| {
             *kind != FileKind::Folder || !self.is_empty_submodule(&join(folder, name))
         });

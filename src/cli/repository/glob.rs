@@ -42,6 +42,7 @@ impl Pattern {
                 }
                 _ => (character.len_utf8(), regex_syntax::escape(character.encode_utf8(&mut [0; 4]))),
             };
+
             expression.push_str(&part);
             rest = rest.get(length..)?;
         }
@@ -85,12 +86,14 @@ impl Exclude {
         if glob.is_empty() || glob.starts_with('!') || glob.split('/').any(|step| step == "..") {
             return Err(invalid());
         }
+
         // As in .gitignore, a name without a slash matches at any level.
         let glob = if glob.contains('/') {
             glob.trim_start_matches("./").trim_start_matches('/').to_owned()
         } else {
             format!("**/{glob}")
         };
+
         Ok(Self {
             written: written.to_owned(),
             base: base.to_owned(),

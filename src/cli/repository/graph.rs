@@ -6,6 +6,7 @@ pub fn sources_first(edges: &[Vec<usize>]) -> Vec<usize> {
     let mut is_new = vec![true; edges.len()];
     let mut enter = |node: usize| is_new.get_mut(node).is_some_and(std::mem::take);
     let targets = |node: usize| edges.get(node).into_iter().flatten().copied();
+
     let mut finished = Vec::with_capacity(edges.len());
     for start in 0..edges.len() {
         let mut stack = if enter(start) { vec![(start, targets(start))] } else { continue };
@@ -18,6 +19,7 @@ pub fn sources_first(edges: &[Vec<usize>]) -> Vec<usize> {
             }
         }
     }
+
     finished.reverse();
     finished
 }

@@ -22,10 +22,12 @@ pub fn inherit(roots: &mut [Root]) {
             }
         }
     }
+
     let children = children(roots, |lineage| &lineage.deploys);
     let mut entries = vec![BTreeSet::new(); roots.len()];
     let order = sources_first(&children);
     let mut is_settled = false;
+
     // One round is enough, unless roots deploy each other in a circle.
     while !is_settled {
         is_settled = true;
@@ -37,6 +39,7 @@ pub fn inherit(roots: &mut [Root]) {
             }
             let passed_entries = own.clone();
             let passed = unknowns.get(parent).map(Unknowns::inherited).unwrap_or_default();
+
             for child in deployed {
                 let (Some(unknowns), Some(entries)) = (unknowns.get_mut(*child), entries.get_mut(*child))
                 else {
@@ -48,6 +51,7 @@ pub fn inherit(roots: &mut [Root]) {
             }
         }
     }
+
     for (root, (unknowns, entries)) in roots.iter_mut().zip(unknowns.into_iter().zip(entries)) {
         root.unknowns = own_unknowns(root, ProblemKind::is_of_replacements);
         root.unknowns.extend(&unknowns);

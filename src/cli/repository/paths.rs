@@ -83,6 +83,7 @@ impl<'a> Paths<'a> {
         } else {
             (folder.to_owned(), target_path)
         };
+
         let mut kind = FileKind::Folder;
         for step in target_path.split('/').filter(|step| !matches!(*step, "" | ".")) {
             if kind != FileKind::Folder {
@@ -92,10 +93,12 @@ impl<'a> Paths<'a> {
                 path.truncate(parent(&path).ok_or(Unresolved::Outside)?.len());
                 continue;
             }
+
             // Never read from `.git`: it is not part of the repository's content, and may hold credentials.
             if step == ".git" {
                 return Err(Unresolved::Outside);
             }
+
             let next = join(&path, step);
             (path, kind) = match self.kind(&next).ok_or(Unresolved::Missing)? {
                 FileKind::Link => {
@@ -141,6 +144,7 @@ impl<'a> Paths<'a> {
             if !seen.insert(folder.clone()) {
                 continue;
             }
+
             let mut folders = Vec::new();
             for (name, kind) in self.list(&folder) {
                 let path = join(&folder, &name);
@@ -150,6 +154,7 @@ impl<'a> Paths<'a> {
                 } else {
                     Ok((path.clone(), kind))
                 };
+
                 let (kind, message) = match target {
                     Ok((real, FileKind::Folder)) => {
                         if admit(&path, true) && (real == path || admit(&real, true)) {
@@ -170,6 +175,7 @@ impl<'a> Paths<'a> {
                     Ok(_) => (ProblemKind::Syntax, source::NO_FILE),
                     Err(_) => (ProblemKind::Missing, super::problem::BROKEN_LINK),
                 };
+
                 if admit(&path, !is_input) {
                     self.problems.insert(Problem { kind, place: self.place(&path, 1), message });
                 }

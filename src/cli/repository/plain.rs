@@ -40,11 +40,13 @@ pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     {
         return Plain::ChartTemplate(chart.to_owned());
     }
+
     let Some(parsed) = loader.parse_found(file) else { return Plain::Other };
     let (mut objects, problems) = parsed.objects();
     if !parsed.is_manifest && !problems.iter().any(|problem| problem.kind != ProblemKind::Syntax) {
         return if problems.is_empty() { Plain::Other } else { Plain::Unreadable(problems) };
     }
+
     // Treat a document as an object if it has two of these three fields. One is not enough: Chart.yaml has apiVersion, and a
     // values file may have kind. Requiring all three would hide a misspelled field, which the caller should report.
     let is_field_of_object = |key: &str| OBJECT_FIELDS.iter().any(|field| field.eq_ignore_ascii_case(key));
@@ -71,6 +73,7 @@ fn is_meant_as_manifest(text: &str) -> bool {
             top_level.copied().collect::<Vec<_>>().join("\n")
         }
     };
+
     let words: Vec<_> = outermost.split(|letter: char| !letter.is_alphanumeric()).collect();
     OBJECT_FIELDS.iter().filter(|field| words.contains(field)).count() > 1
 }

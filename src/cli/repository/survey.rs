@@ -41,8 +41,10 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
         });
     }
     report_helmfiles(&mut builder.loader.paths, excludes);
+
     let mut seen = HashSet::new();
     found.retain(|found| seen.insert((found.folder.clone(), found.file.clone())));
+
     // Templates are not loaded, so they do not count towards the limit.
     let files = found.iter().map(|found| found.file.as_str());
     let files: Vec<_> = files.filter(|file| plain::chart_of(&mut builder.loader, file).is_none()).collect();
@@ -64,6 +66,7 @@ pub fn survey(builder: &mut Builder<'_>, excludes: &[Exclude]) -> Survey {
             kustomizations.insert(folder.clone(), kustomization);
         }
     }
+
     let (tops, named) = tops(builder, kustomizations.into_values().collect());
     builder.prefetch_charts();
     let charts = found.iter().filter(|found| file_name(&found.file) == "Chart.yaml");
@@ -93,6 +96,7 @@ fn tops(
     let mut indexes: BTreeMap<String, usize> = all.iter().map(|own| own.folder.clone()).zip(0..).collect();
     let mut includes = Vec::<Vec<usize>>::new();
     let mut named = HashSet::new();
+
     // `all` grows during the loop: included kustomizations from outside the scanned folder are appended.
     while let Some(kustomization) = all.get(includes.len()).cloned() {
         named.insert(kustomization.file.clone());
@@ -112,6 +116,7 @@ fn tops(
         }
         includes.push(bases);
     }
+
     let mut tops = Vec::new();
     let mut reached = HashSet::new();
     for index in sources_first(&includes) {

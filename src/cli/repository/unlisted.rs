@@ -16,11 +16,13 @@ pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
     }
+
     // Skip files that are part of a build after all. A file that only a KSOPS generator loads is in `left_out`, because no
     // kustomization lists it directly.
     let built: HashSet<_> = roots.iter().flat_map(|root| &root.resources).filter_map(file_of).collect();
     let of_roots = roots.iter().map(|root| Path::new(&root.folder));
     let in_use: HashSet<_> = built.iter().copied().filter_map(folder_of).chain(of_roots).collect();
+
     let mut by_folder: HashMap<&Path, Vec<&Resource>> = HashMap::new();
     for object in left_out {
         if let Some(folder) = file_of(object).filter(|file| !built.contains(file)).and_then(folder_of) {
@@ -28,6 +30,7 @@ pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
             by_folder.entry(folder).or_default().push(object);
         }
     }
+
     for root in roots.iter_mut().filter(|root| root.is_kustomized) {
         let files: HashSet<_> = root.resources.iter().filter_map(file_of).collect();
         let folders: BTreeSet<_> =

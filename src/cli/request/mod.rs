@@ -95,6 +95,7 @@ fn hand_back_all(server: &Server, flags: &CommonFlags) -> Result<Code, Failure> 
             Selection::Unconcerned => {}
         }
     }
+
     let code = if tasks.is_empty() {
         say("No Database was handed back.")?;
         Code::Good
@@ -124,6 +125,7 @@ fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Re
             let dry_run = server.wait(api::patch(server.client(), objects, plan.patch(), true));
             dry_run.map_err(|error| api::rejection(&objects.target, plan.alternative(objects), &error))?;
         }
+
         let effect = format!("{}: {}", objects.target, plan.effect(objects));
         if flags.dry_run {
             say(&effect)?;
@@ -132,10 +134,12 @@ fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Re
             tell(effect);
         }
     }
+
     if flags.dry_run {
         say("This was a dry run. Nothing was changed.")?;
         return Ok(Code::Good);
     }
+
     if asks {
         confirm()?;
     }

@@ -65,12 +65,14 @@ impl Changes {
             let what = format!("--base: git cannot list the changes in {}", location.top.display());
             return Err(Failure::new(what, "see what git status says there"));
         };
+
         self.has_diverged |= revision.has_diverged(&location.top);
         let shown = |path: &String| PathBuf::from(location.display(path));
         self.untracked.extend(untracked.iter().map(shown));
         if let Some(checkout) = work_tree.checkout() {
             self.ignored.extend(checkout.ignored.iter().map(shown));
         }
+
         let candidates: BTreeSet<_> = tracked.into_iter().chain(untracked).collect();
         for path in candidates.iter().filter(|path| folder.scans(path)) {
             let old = bytes(revision, path);
@@ -78,6 +80,7 @@ impl Changes {
             if old == new {
                 continue;
             }
+
             let is_deleted = new.is_none();
             let files: &dyn Files = if is_deleted { revision } else { work_tree };
             let [old, new] =
@@ -113,12 +116,14 @@ fn content(files: &dyn Files, path: &Path, text: &str) -> Content {
     // Any extension counts, so that `web.yaml.j2` is YAML.
     let has_extension = |known: &[&str]| name.split('.').skip(1).any(|extension| known.contains(&extension));
     let is_source = has_extension(&SOURCES) || KUSTOMIZATION_NAMES.contains(&&*name);
+
     let has_chart_file = |folder: &&Path| files.kind(&folder.join("Chart.yaml").to_string_lossy()).is_some();
     let in_chart =
         path.ancestors().skip(1).find(has_chart_file).and_then(|chart| path.strip_prefix(chart).ok());
     if in_chart.is_some_and(|path| !is_of_other_tool(path)) && (is_source || has_extension(&["tgz"])) {
         return Content::Chart;
     }
+
     let has_objects = text.contains("apiVersion") && text.contains("kind");
     let may_hold_manifests = if is_source {
         has_objects || name.contains("values") || !is_of_other_tool(path)

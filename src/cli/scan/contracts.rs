@@ -80,6 +80,7 @@ pub fn print(scan: Scan, implied: Option<&str>) -> Result<Code, Failure> {
     } else if text.is_empty() {
         tell("no Secret needs a contract");
     }
+
     Ok(if report.entries.iter().any(Entry::is_unreadable) { Code::Unusable } else { Code::Good })
 }
 

@@ -20,10 +20,12 @@ impl Diff {
         let is_same = |(old, (new, _)): &(&&str, &(&str, u32))| *old == new;
         let start = old.iter().zip(&new).take_while(is_same).count();
         let end = old.iter().skip(start).rev().zip(new.iter().skip(start).rev()).take_while(is_same).count();
+
         let mut unmatched: HashMap<&str, usize> = HashMap::new();
         for line in old.iter().take(old.len() - end).skip(start) {
             *unmatched.entry(line).or_default() += 1;
         }
+
         let mut lines = Vec::new();
         for (line, number) in new.iter().take(new.len() - end).skip(start) {
             match unmatched.get_mut(line) {
@@ -34,6 +36,7 @@ impl Diff {
         if lines.is_empty() {
             lines.extend(new.get(start.saturating_sub(1)).map(|(_, number)| number));
         }
+
         let separators = new.iter().filter(|(line, _)| line.starts_with("---")).map(|(_, number)| *number);
         Self { lines, separators: separators.collect() }
     }

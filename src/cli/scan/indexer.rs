@@ -145,6 +145,7 @@ impl Indexer {
     fn index(&mut self, object: &Object, reference: &ObjectRef, deployment: Option<Deployment<'_>>) {
         let pod_templates = self.estate.pod_templates();
         let is_relevant = self.estate.add_deployed(&object.value, reference, deployment);
+
         // Record the position of every object, even one that seems unrelated to Secrets. The scan may later guess that the
         // object creates a Secret, and then needs its position for the report.
         let mut source = Source::new(object, self.estate.facts.users.uses_of(&object.value, reference));
@@ -152,6 +153,7 @@ impl Indexer {
             source.fields.insert(field.to_owned(), object.place_of(scan::steps(field).into_iter().flatten()));
         }
         self.sources.insert(reference.id, source);
+
         let has_pod_template = self.estate.pod_templates() != pod_templates;
         if !has_pod_template && let Some(finding) = misspelled_fact(object) {
             self.report(object, vec![finding]);
@@ -211,6 +213,7 @@ impl Source {
             let keys = secret::keys(object).into_iter();
             places.extend(keys.map(|(key, place)| ((String::new(), key.to_owned()), place)));
         }
+
         // Visit required references first, so that a finding points at a required reference rather than an optional one.
         for used in uses.iter().filter(|used| !used.optional).chain(uses) {
             let paths = [
@@ -222,6 +225,7 @@ impl Source {
                 places.entry(id).or_insert_with(|| object.place_of(path));
             }
         }
+
         Self {
             place: object.place.clone(),
             has_namespace: object.namespace().is_some(),

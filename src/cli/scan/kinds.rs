@@ -46,6 +46,7 @@ impl Unread {
         if count == 0 {
             return None;
         }
+
         let permission = if scans_all_namespaces {
             "ask a cluster administrator for the permission, or scan one namespace with -n"
         } else {
@@ -59,12 +60,14 @@ impl Unread {
                 "kubectl get apiservices shows which APIs are down",
             ),
         ];
+
         let causes = causes.into_iter().filter(|(names, ..)| !names.is_empty());
         let (texts, remedies): (Vec<_>, Vec<_>) = causes
             .map(|(names, cause, remedy)| {
                 (format!("{cause} {}", first_of(names.iter().cloned(), NAMED)), remedy)
             })
             .unzip();
+
         let verb = if count == 1 { "is" } else { "are" };
         let text = format!("{} {verb} not checked: {}", counted(count, "kind"), texts.join("; "));
         Some(Finding::new(Severity::Note, ScanReason::NotReadable.as_str(), &text, &remedies.join("; ")))
@@ -85,6 +88,7 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
         return known.into();
     };
     unread.unavailable.extend(discovery.unavailable.into_iter().filter(|group| is_extension(group)));
+
     // Drop the custom kinds that are not installed. Listing them could return 403 instead of 404, because the API server
     // checks permissions first.
     let mut known = Vec::from(known);
@@ -95,6 +99,7 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
         let is_read = has_row(it.group(), &it.kind) || !is_skipped_kind(it.group(), &it.kind);
         is_extension(it.group()) && !is_known && is_read
     });
+
     let mut resources = Vec::new();
     for version in discovery.resources.chunk_by(|left, right| left.api_version == right.api_version) {
         // If the schemas cannot be read, list all kinds of this API version.

@@ -23,6 +23,7 @@ pub fn render(report: &ScanReport, all: bool) -> String {
     let findings = report.by_severity();
     let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);
     let (rows, rows_left) = fit(rows(report, all).iter().map(row), &mut budget);
+
     let mut text = format!("### covenant scan\n\n{}\n", counts(&report.summary));
     text.extend(references(report.summary.references).map(|line| format!("\n{line}\n")));
     if !rows.is_empty() {
@@ -30,6 +31,7 @@ pub fn render(report: &ScanReport, all: bool) -> String {
     }
     text.extend(rest(report, all).map(|rest| format!("\n{rest}\n")));
     text += &findings;
+
     let left_out =
         [(findings_left, "finding"), (rows_left, "table row")].into_iter().filter(|(count, _)| *count > 0);
     let left_out: Vec<_> = left_out.map(|(count, noun)| counted(count, noun)).collect();
@@ -40,6 +42,7 @@ pub fn render(report: &ScanReport, all: bool) -> String {
             "\n\nLeft out to fit the size limit of a comment: {left_out}. `-o text` and `-o json` have everything."
         );
     }
+
     text.trim_end().to_owned() + "\n"
 }
 

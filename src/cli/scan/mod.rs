@@ -146,10 +146,12 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     if flags.print_schema {
         return print(&shared::schema::<ScanReport>());
     }
+
     let is_cluster = flags.server && flags.paths.is_empty() && flags.files.is_empty();
     let paths = if is_cluster { Vec::new() } else { input_paths(&flags.files, &flags.paths, "scan")? };
     let config = Config::of(&paths, "scan")?;
     let server = flags.cluster.connect_if(flags.server)?;
+
     let chosen = flags.namespace.as_deref().or(config.namespace.as_deref());
     let namespace = chosen.or(server.as_ref().map(Server::namespace)).unwrap_or("default");
     let declared = config.made_elsewhere.iter().map(|entry| &entry.value).chain(&flags.made_elsewhere);
@@ -161,21 +163,25 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         now: Some(clock::now()),
         substitutes_variables: false,
     };
+
     let renderer = renderer(flags.helm || config.helm, &paths, namespace, GuessedReferences::Unknown)?;
     let paths = paths
         .iter()
         .map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref()))
         .collect::<Result<Vec<_>, _>>()?;
+
     let mut indexer = Indexer::new(settings.clone(), namespace);
     indexer.assumes_namespace = chosen.is_none() && server.is_none();
     if server.is_some() {
         indexer.to_compare = Some(BTreeMap::new());
     }
     let scan = read(flags, &paths, &settings, indexer, server.as_ref())?;
+
     if flags.contracts {
         let implied_namespace = if chosen.is_some() { None } else { Some(namespace) };
         return contracts::print(scan, implied_namespace);
     }
+
     let report = scan.report(&config, flags.all);
     print_report(&report, flags)?;
     Ok(match shared::exit_code(&report.entries) {
@@ -201,6 +207,7 @@ fn read(
         base = Some(Base { name: name.clone(), baseline: roots.to_baseline(), side });
         indexer.skipped = 0;
     }
+
     let joined_for = if flags.server {
         Some("--server")
     } else if flags.contracts {
@@ -208,6 +215,7 @@ fn read(
     } else {
         None
     };
+
     let mut reader = SideReader::new(&mut indexer, settings, joined_for);
     reader.work_tree(paths)?;
     let (roots, side) = match (joined_for, server) {
@@ -222,6 +230,7 @@ fn read(
             Ok(())
         })?,
     };
+
     indexer.diagnostics.iter().for_each(tell);
     let Indexer { sources, skipped, .. } = indexer;
     Ok(Scan { roots, side, base, sources, skipped, is_complete: settings.is_complete })

@@ -42,6 +42,7 @@ impl<'a> Revision<'a> {
             if !tree.status.success() {
                 return Err(incomplete(name, "its list of files"));
             }
+
             for (path, kind, object) in String::from_utf8_lossy(&tree.stdout).split('\0').filter_map(entry) {
                 if checkout.is_some_and(|checkout| checkout.leaves_out(path)) {
                     continue;
@@ -53,11 +54,13 @@ impl<'a> Revision<'a> {
                     .insert(name.to_owned(), (kind, object.to_owned()));
             }
         }
+
         let mut command = git::command(top, &["cat-file", "--batch"]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut git = command.spawn().map_err(not_started)?;
         let answers =
             BufReader::new(git.stdout.take().ok_or_else(|| Failure::internal("git has no output"))?);
+
         Ok(Self {
             name: name.to_owned(),
             commit,
@@ -144,11 +147,13 @@ impl Blobs {
             .as_mut()
             .ok_or(io::ErrorKind::BrokenPipe)?
             .write_all(format!("{object}\n").as_bytes())?;
+
         let mut header = String::new();
         self.answers.read_line(&mut header)?;
         // The header line is "OBJECT blob SIZE", or "OBJECT missing".
         let size = header.split_whitespace().nth(2).and_then(|size| size.parse::<u64>().ok());
         let size = size.ok_or(io::ErrorKind::NotFound)?;
+
         let kept = size.min(MAX_BYTES as u64 + 1);
         let mut content = Vec::new();
         self.answers.by_ref().take(kept).read_to_end(&mut content)?;
@@ -176,6 +181,7 @@ fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
     if found.status.success() {
         return Ok(Some(text(&found.stdout)));
     }
+
     let shallow = run(top, &["rev-parse", "--is-shallow-repository"])?;
     if !shallow.status.success() {
         let what = format!("--base: git cannot read the repository {}", top.display());
@@ -184,6 +190,7 @@ fn resolve(top: &Path, name: &str) -> Result<Option<String>, Failure> {
     if name == "HEAD" && run(top, &["symbolic-ref", "--quiet", "HEAD"])?.status.success() {
         return Ok(None);
     }
+
     let name = quote_bounded(name);
     Err(if text(&shallow.stdout) == "true" {
         Failure::new(

@@ -79,6 +79,7 @@ impl Built {
                 problems.push((effect, problem.clone()));
             }
         }
+
         let fails_build =
             |problem: &Problem| matches!(problem.kind, ProblemKind::Patch | ProblemKind::Render);
         Self {
@@ -122,6 +123,7 @@ impl<'a> SideReader<'a> {
                 Named::Folder(folder) => {
                     let (repository, ignored) = folder.read_and_count_ignored();
                     repository.require_within_limit()?;
+
                     self.side.ignored += ignored;
                     self.side.outside_checkout.extend(folder.outside_checkout());
                     self.side.empty_submodules.extend(folder.empty_submodules());
@@ -133,6 +135,7 @@ impl<'a> SideReader<'a> {
                 }
             }
         }
+
         if let Some(flag) = self.joined_for {
             let roots: Vec<_> = self.roots.iter().map(|root| (root.name.as_str(), &root.inventory)).collect();
             require_one_environment(flag, &roots)?;
@@ -154,6 +157,7 @@ impl<'a> SideReader<'a> {
                     return Err(Failure::new(what, "name the folder, as in covenant scan . --base main"));
                 }
             };
+
             let revision = Revision::open(&folder.location.top, name, folder.work_tree().checkout())?;
             let repository = folder.read_from(&revision);
             revision.require_complete()?;
@@ -188,11 +192,13 @@ impl<'a> SideReader<'a> {
         let Repository { roots, problems, charts, unused_excludes, .. } = repository;
         let is_strict = self.settings.is_complete;
         self.side.problems.extend(problems.into_iter().map(|it| (Effect::of(&it, None, is_strict), it)));
+
         // A chart that is a root has a note already, from the problems of that root.
         let folders: HashSet<_> = roots.iter().map(|root| &root.folder).collect();
         let charts = charts.iter().filter(|chart| !folders.contains(chart));
         self.side.charts.extend(charts.map(|chart| builds::argument(Path::new(chart))));
         self.side.unused_excludes.push(unused_excludes);
+
         for root in roots {
             // Skip an overlay that was already read through another path on the command line.
             if self.ids.insert(folder.id_of(&root)) {
@@ -207,11 +213,14 @@ impl<'a> SideReader<'a> {
             root.require_all_files();
         }
         self.side.roots.push(Built::new(id.clone(), &root, self.settings.is_complete));
+
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
         self.indexer.begin_installation(root.installer);
+
         let mut inventory = Inventory::default();
         root.variant_of.iter().for_each(|chart| inventory.insert_variant_of(chart));
+
         let mut unbuilt = None;
         if !root.is_broken {
             let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
@@ -234,6 +243,7 @@ impl<'a> SideReader<'a> {
                 .for_each(|it| inventory.insert(&it.value, &self.indexer.namespace, &root.hashed_names));
             unbuilt = Some(Box::new(self.indexer.unbuilt(root.objects())));
         }
+
         // Find the files that would create a Secret, but that no kustomization lists.
         let unlisted =
             root.unlisted_objects().flat_map(|object| self.indexer.unlisted_makers(&object)).collect();
@@ -259,6 +269,7 @@ impl<'a> SideReader<'a> {
         let mut inventory = Inventory::default();
         self.open(false);
         self.indexer.begin_installation(Installer::Unknown);
+
         let has_roots = !self.roots.is_empty();
         for file in files {
             input.each(file, |item| {
@@ -268,6 +279,7 @@ impl<'a> SideReader<'a> {
                 self.indexer.add(item);
             })?;
         }
+
         self.side.charts.extend(input.unrendered_charts);
         self.close(Root {
             name: "the named files".to_owned(),
@@ -297,6 +309,7 @@ impl<'a> SideReader<'a> {
             let findings = self.indexer.entries.iter_mut().flat_map(|entry| &mut entry.findings);
             findings.filter(|it| it.key.is_some()).for_each(|it| it.severity = Severity::Warning);
         }
+
         let roots = if root.role == Role::Named { Vec::new() } else { vec![root.name.clone()] };
         let entries = self.indexer.entries.drain(..).map(|entry| Entry { roots: roots.clone(), ..entry });
         self.side.entries.extend(entries);

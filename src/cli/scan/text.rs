@@ -26,6 +26,7 @@ const WIDEST: usize = 60;
 pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
     let mut text = table(&rows(report, all), style);
     text.extend(rest(report, all).map(|rest| style.line(&rest)));
+
     let findings = report.by_severity();
     if !text.is_empty() {
         text.push('\n');
@@ -36,6 +37,7 @@ pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
         let message = printable(&first.message);
         let line = format!("{}{severity}: {message} [{}]", position(entry, finding), finding.reason);
         let _ = writeln!(text, "{}", wrapped(&line, 0, 4, style.width));
+
         for part in related {
             text += &fault(&(entry.prefix(part) + &printable(&part.message)), 2, style.width);
         }
@@ -44,6 +46,7 @@ pub fn render(report: &ScanReport, all: bool, style: Style) -> String {
             steps.filter(|step| !step.is_empty()).map(|step| remedy(&printable(&step), 2, style.width)),
         );
     }
+
     if !findings.is_empty() {
         text.push('\n');
     }
@@ -65,6 +68,7 @@ pub fn references(tally: Tally) -> Option<String> {
     if total == 0 {
         return None;
     }
+
     let others = others.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} {why}"));
     let others = others.collect::<Vec<_>>().join(", ");
     let separator = if others.is_empty() { "" } else { "; " };
@@ -78,6 +82,7 @@ pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
     if all {
         return shown.into_iter().map(|secret| cells(secret, usize::MAX)).collect();
     }
+
     // Overlays often give the same Secret different namespaces or names. Merge those copies into one row.
     let mut rows = Vec::<(&Secret, usize)>::new();
     let mut indices = HashMap::new();
@@ -89,6 +94,7 @@ pub fn rows(report: &ScanReport, all: bool) -> Vec<[String; 5]> {
             None => rows.push((secret, 0)),
         }
     }
+
     let row = |(secret, more)| {
         let [namespace, name, made_by, used_by, result] = cells(secret, USERS);
         [namespace, if more > 0 { format!("{name} (+{more} alike)") } else { name }, made_by, used_by, result]
@@ -104,6 +110,7 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         let titles: Vec<_> = titles.filter(|title| seen.insert(title.clone())).collect();
         first_of(titles.into_iter(), most)
     };
+
     let made_by = match secret.made_by.as_slice() {
         [] if secret.made_elsewhere => "elsewhere".to_owned(),
         [] => "-".to_owned(),
@@ -120,6 +127,7 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         Outcome::Ignored => "ignored",
         Outcome::Ok => "fine",
     };
+
     let namespace = if secret.namespace == SecretName::ANY_NAMESPACE {
         "(any)".to_owned()
     } else {
@@ -149,6 +157,7 @@ pub fn rest(report: &ScanReport, all: bool) -> Option<String> {
         (count > 0).then(|| format!("{count} {words}"))
     });
     let parts = parts.collect::<Vec<_>>().join(", ");
+
     if all || parts.is_empty() {
         return None;
     }
@@ -168,6 +177,7 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
     if rows.is_empty() {
         return String::new();
     }
+
     let mut widths = COLUMNS.map(str::len);
     for row in rows {
         let lengths = row.iter().map(|cell| cell.chars().count());
@@ -175,6 +185,7 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
             *width = length.max(*width);
         }
     }
+
     let row_width = |row: &[String; 5]| -> usize {
         let cells = row.iter().zip(widths).map(|(cell, width)| cell.chars().count().max(width));
         cells.sum::<usize>() + 2 * (COLUMNS.len() - 1)
@@ -182,6 +193,7 @@ fn table(rows: &[[String; 5]], style: Style) -> String {
     if rows.iter().any(|row| row_width(row) > style.width) {
         return rows.iter().map(|row| list_item(row, style)).collect();
     }
+
     let line = |[cells @ .., result]: [&str; 5]| {
         let mut line = String::new();
         for (cell, width) in cells.iter().zip(widths) {
@@ -218,6 +230,7 @@ pub fn counts(summary: &ScanSummary) -> String {
         counted(summary.errors, "error"),
         counted(summary.warnings, "warning"),
     );
+
     if let Some(base) = &summary.base {
         let _ = write!(text, " since {}", printable(base));
     }

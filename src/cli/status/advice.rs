@@ -151,6 +151,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
         if matches!(reason, PodsReason::AllPodsCurrent | PodsReason::NotEvaluated) {
             continue;
         }
+
         let problem = |workloads: &[&WorkloadStatus], step: &'static str, command| Problem {
             condition: PodsCondition::PodsCurrent.to_string(),
             status: reason.status(),
@@ -163,6 +164,7 @@ pub(super) fn of_pods(namespace: &str, workloads: &[WorkloadStatus]) -> Vec<Prob
                 Some(Remedy { step, command, is_in_messages: false })
             },
         };
+
         let (managed, plain): (Vec<_>, Vec<_>) = workloads
             .iter()
             .filter(|workload| workload.reason == reason.as_str())

@@ -33,6 +33,7 @@ impl Alarm {
             Stage::LoginsClosed => Self::LoginsClosed,
             Stage::Undelivered => Self::Undelivered,
         }));
+
         for condition in conditions(object) {
             if condition.type_ == DatabaseCondition::GrantsEnding.as_str()
                 && condition.status == ConditionStatus::True
@@ -43,6 +44,7 @@ impl Alarm {
                 alarms.push(Self::SurvivingLogin);
             }
         }
+
         if kind == Kind::PostgreSQLTenant {
             let status: PostgreSQLTenantStatus = stored(object);
             if status.grants.iter().any(|grant| grant.state == GrantState::Ending.as_str()) {

@@ -17,6 +17,7 @@ pub(super) fn command(reason: &str, object: &Value) -> Option<String> {
     let producer = contract.external_secret.and_then(|reference| reference.name).map(quote);
     let here = format!("kubectl --namespace {}", quote(namespace));
     let annotation = quote(contract.rotated_at());
+
     Some(match (ContractReason::from_word(reason)?, producer) {
         (R::SecretNotFound, None) => format!("{here} get secrets"),
         (R::ExternalSecretNotFound, _) => format!("{here} get externalsecrets"),

@@ -64,6 +64,7 @@ impl Details {
         } else {
             annotation(database, names::ABANDON_ANNOTATION).map(|_| Caveat::Abandoned)
         };
+
         let owner = text_at(database, "/spec/loginRole");
         let logins = field(database, "/status/twinRole").map(|twin| format!("{owner} or {twin}"));
         Self {
@@ -157,6 +158,7 @@ impl Details {
         if kind == Kind::PostgreSQLInstance {
             return vec![("Address", known(&self.address)), ("PostgreSQL version", known(&self.version))];
         }
+
         let server = match &self.address {
             Some(address) => format!("{} ({address})", known(&self.instance)),
             None => known(&self.instance),
@@ -167,6 +169,7 @@ impl Details {
         }
         lines.push(("User", known(if self.user.is_some() { &self.user } else { &self.logins })));
         lines.extend(self.secret.clone().map(|secret| ("Secret", secret)));
+
         let mut policy = known(&self.reclaim_policy);
         if kind == Kind::PostgreSQLTenant && self.reclaim_policy.is_some() {
             let remark = match self.policy_caveat {
@@ -182,6 +185,7 @@ impl Details {
             );
         }
         lines.push(("Reclaim policy", policy));
+
         lines.push(("Password age", known(&self.password_time.map(|time| age(time, now)))));
         lines.push(("Next rotation", self.next_rotation(now)));
         lines

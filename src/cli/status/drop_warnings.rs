@@ -49,6 +49,7 @@ fn correct_tenant(server: &Server, tenant: &mut Subject) {
         }
         return;
     }
+
     let report = &mut tenant.report;
     if report.reason.is_some() && !report.is_outdated {
         return;

@@ -56,6 +56,7 @@ pub(super) fn of(report: &Report, style: Style) -> String {
     {
         return format!("{title}: Ready is Unknown: {}\n", printable(reason));
     }
+
     let readiness = readiness(report, style);
     match caveat(report) {
         Some(caveat) => {

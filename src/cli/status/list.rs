@@ -44,10 +44,12 @@ pub(super) fn text(
     now: Timestamp,
 ) -> String {
     refer_to_instances(subjects);
+
     let are_several = subjects.len() > 1;
     let mut brief = String::new();
     let mut databases = Vec::new();
     let mut detailed = Vec::new();
+
     for subject in &*subjects {
         let is_row = subject.kind == Kind::PostgreSQLDatabase && !subject.is_named;
         if is_row {
@@ -59,6 +61,7 @@ pub(super) fn text(
             brief += &headline::of(&subject.report, Style { colour: false, ..style });
         }
     }
+
     // A Tenant comes before its Database, whose name is usually generated.
     detailed.sort_by_cached_key(|subject| {
         (headline::urgency(&subject.report), subject.kind == Kind::PostgreSQLDatabase)
@@ -66,6 +69,7 @@ pub(super) fn text(
     let (alarms, others): (Vec<_>, Vec<_>) = blocks(&detailed, are_several, read_events, style, now)
         .into_iter()
         .partition(|block| matches!(block.urgency, Urgency::Alarm(_)));
+
     let mut texts: Vec<String> = alarms.iter().map(Block::text).collect();
     if !brief.is_empty() {
         texts.push(brief);
@@ -99,6 +103,7 @@ fn blocks(
             _ => Vec::new(),
         };
         let mut body = text::body(report, &details, style);
+
         // If a kind's Events cannot be listed, say that once, under the first object.
         let mut notice = None;
         if *is_named || !report.is_ready() {
@@ -113,11 +118,13 @@ fn blocks(
                 body += &events.warnings_of(*kind, object, style, now);
             }
         }
+
         let urgency = headline::urgency(report);
         let mut position = blocks.len();
         if !is_named {
             position = *positions.entry((urgency, body.clone())).or_insert(position);
         }
+
         if position == blocks.len() {
             blocks.push(Block { urgency, headlines: Vec::new(), body });
         }
@@ -162,6 +169,7 @@ fn refer_to_instances(subjects: &mut [Subject]) {
             }
         }
     }
+
     for Subject { kind, object, report, .. } in subjects.iter_mut().filter(|subject| !subject.is_named) {
         let instance = match kind {
             Kind::PostgreSQLDatabase => text_at(object, "/spec/instanceRef/name"),

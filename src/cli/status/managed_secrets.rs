@@ -35,6 +35,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
             text_at(object, "/status/secretName") == secret
                 || makers.iter().any(|maker| maker.secret == secret)
         };
+
         for problem in &mut report.problems {
             let list = || server.list(Kind::PostgreSQLTenant, Some(namespace)).unwrap_or_default();
             let tenants = tenants.entry(namespace.clone()).or_insert_with(list);
@@ -47,6 +48,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
                 maker = all.iter().find(creates_secret);
                 maker.and_then(|maker| of_maker(&problem.reason, maker))
             };
+
             if let Some(remedy) = remedy {
                 problem.remedy = Some(remedy);
                 if problem.reason == ContractReason::SecretNotFound.as_str() {
@@ -117,6 +119,7 @@ fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
         }
         _ => return None,
     };
+
     let namespace = quote(text_at(maker, "/metadata/namespace"));
     let name = quote(text_at(maker, "/metadata/name"));
     let command = format!("kubectl --namespace {namespace} describe {} {name}", kind.to_ascii_lowercase());
@@ -153,5 +156,6 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
         ),
         _ => return None,
     };
+
     Some(Remedy { step, command: Some(command), is_in_messages: false })
 }

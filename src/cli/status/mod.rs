@@ -138,12 +138,14 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         let what = "an object cannot be selected by name with --all-namespaces";
         return Err(Failure::new(what, "give its namespace with --namespace"));
     }
+
     let server = Server::connect(&flags.cluster)?;
     let namespace = if flags.all_namespaces {
         None
     } else {
         Some(flags.namespace.as_deref().unwrap_or_else(|| server.namespace()))
     };
+
     let is_namespaced = targets.is_empty() || targets.iter().any(|target| target.kind.namespaced());
     if is_namespaced
         && let Some(name) = namespace
@@ -152,6 +154,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         let what = format!("there is no namespace {name}");
         return Err(Failure::new(what, "kubectl get namespaces lists the existing ones"));
     }
+
     let read = || {
         if targets.is_empty() {
             return namespace::of(&server, namespace);
@@ -166,6 +169,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         Some(limit) => wait::wait(&server, limit, read)?,
         None => read()?,
     };
+
     drop_warnings::correct(&server, &mut subjects);
     managed_secrets::advise(&server, &mut subjects);
     restarts::advise(&server, &mut subjects);
@@ -176,6 +180,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
     for subject in subjects.iter_mut().filter(|subject| subject.is_named) {
         subject.report.details = Details::read(&server, subject.kind, &subject.object);
     }
+
     match flags.output {
         Output::Json => {
             let results = subjects.iter().map(|subject| &subject.report).collect();
@@ -192,6 +197,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
             print(&list::text(&mut subjects, events, Style::of_output(), now()))?
         }
     };
+
     if let Some(outage) = controller::outage(&server) {
         tell(outage);
         return Ok(Code::Found);
@@ -209,6 +215,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
             server.list(kind, in_kind).map_err(|failure| unreadable(kind, "list", namespace, failure))?;
         return Ok(objects.into_iter().map(|object| Subject::new(kind, object)).collect());
     };
+
     let found =
         server.get(kind, in_kind, name).map_err(|failure| unreadable(kind, "get", namespace, failure))?;
     let object = match found {

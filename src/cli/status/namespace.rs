@@ -29,6 +29,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
     let has_tenants = !tenants.is_empty();
     let has_nothing = listed.iter().all(|(_, found)| found.is_err());
     let lacks_contracts = matches!(listed, [(_, Err(ReadFailure::Status(403))), .., (_, Ok(_))]);
+
     let mut subjects = Vec::new();
     let mut failures: Vec<Failure> = Vec::new();
     let mut hidden = Vec::new();
@@ -53,9 +54,11 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
             }
         }
     }
+
     if has_nothing && !failures.is_empty() {
         return Err(failures.swap_remove(0));
     }
+
     failures.iter().for_each(tell);
     if lacks_contracts {
         let place = namespace.map_or_else(|| "-A".to_owned(), |name| format!("--namespace {}", quote(name)));
@@ -79,6 +82,7 @@ fn used(namespace: Option<&str>, tenants: &[Value], databases: &[Value]) -> BTre
         used.insert(named(Kind::PostgreSQLDatabase, tenant, "/status/databaseRef/name"));
         used.insert(named(Kind::PostgreSQLInstance, tenant, "/spec/provision/instanceRef/name"));
     }
+
     for database in databases {
         let own = named(Kind::PostgreSQLDatabase, database, "/metadata/name");
         if used.contains(&own) || Some(text_at(database, "/spec/tenantRef/namespace")) == namespace {

@@ -61,6 +61,7 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     let word = meant_word(key, is_label, [REQUESTS, DATABASE_ONLY].as_flattened())?;
     let meant = format!("{}/{word}", names::DATABASE_GROUP);
     let is_request = REQUESTS.contains(&word);
+
     let remedy = if !is_request && kind == Kind::PostgreSQLTenant {
         format!(
             "remove it; if you need its effect, ask a resource administrator to set the annotation {meant} on the \
@@ -74,6 +75,7 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
         // Nothing to report: the object has the correctly spelled annotation, with this value.
         return None;
     };
+
     let field = if is_label { "label" } else { "annotation" };
     let name = text_at(object, "/metadata/name");
     Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
@@ -91,6 +93,7 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
         // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
         listed.or_else(|| server.get(Kind::PostgreSQLDatabase, None, name).ok().flatten())
     };
+
     let databases: Vec<_> = subjects
         .iter()
         .map(
@@ -99,6 +102,7 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
             },
         )
         .collect();
+
     for (subject, database) in subjects.iter_mut().zip(databases) {
         add_to(subject, database.as_ref());
     }
@@ -195,6 +199,7 @@ fn how_to_drop(database: &Value) -> Option<String> {
 fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
+
     let status: PostgreSQLTenantStatus = stored(tenant);
     let pending = status.requests(tenant).unanswered(&status.answered());
     let previous = status.login.and_then(|login| login.previous_username);
@@ -208,6 +213,7 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
              for the old role {previous:?}"
         ));
     }
+
     notes.extend(database.into_iter().flat_map(of_database));
     notes
 }

@@ -142,6 +142,7 @@ impl Tracker {
             }
             self.add(reading);
         }
+
         let reading_of = |awaited: &Awaited| readings.iter().find(|reading| reading.uid == awaited.uid);
         self.0.retain_mut(|awaited| !awaited.update(reading_of(awaited)));
         for awaited in &self.0 {
@@ -156,6 +157,7 @@ impl Tracker {
                 ));
             }
         }
+
         Continue(
             self.0.first().map(|first| format!("the new password for {} is not ready yet", first.describe())),
         )

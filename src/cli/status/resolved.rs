@@ -97,6 +97,7 @@ impl Status<'_> {
         if health(self.kind, reason).is_some_and(|health| health != Health::Healthy) {
             proofs.push(was_ready_since || self.holds(READY));
         }
+
         if self.kind == Kind::SecretContract {
             // Nodes keep a replaced immutable Secret in their caches, whatever the condition says.
             let is_lasting = reason == PodsReason::ImmutableSecretReplaced.as_str();
@@ -109,6 +110,7 @@ impl Status<'_> {
             if reason == PasswordChangeReason::RetirementPending.as_str() {
                 return false;
             }
+
             if PasswordChangeReason::from_word(reason).is_some() {
                 let is_requested = revocation::warning(self.kind, self.object).is_some();
                 proofs.push(self.lacks(DatabaseCondition::PasswordChangePending) && !is_requested);
@@ -117,6 +119,7 @@ impl Status<'_> {
                 proofs.push(self.are_grants_in_order());
             }
         }
+
         !proofs.is_empty() && proofs.iter().all(|proof| *proof)
     }
 

@@ -23,18 +23,21 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
         let Some(namespace) = &report.namespace else { continue };
         let Some(name) = EffectiveContract::of_object(contract).secret_name else { continue };
         let may_be_faulty = report.stored != ConditionStatus::True || lacks_taken_key(contract);
+
         for problem in &mut report.problems {
             let needs_restart = problem.condition == PodsCondition::PodsCurrent.as_str()
                 && NEED_RESTART.iter().any(|reason| reason.as_str() == problem.reason);
             if !needs_restart {
                 continue;
             }
+
             let Some(remedy) = &mut problem.remedy else { continue };
             if may_be_faulty {
                 remedy.step = CORRECT_FIRST;
                 remedy.command = None;
                 continue;
             }
+
             let passwords = by_namespace.entry(namespace.clone()).or_insert_with(|| read(server, namespace));
             if passwords.are_in(&SecretName::new(namespace, name)) {
                 remedy.step = CHANGE_PASSWORD_FIRST;

@@ -30,10 +30,12 @@ pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
     if kind == Kind::PostgreSQLTenant && object.pointer("/status/binding").is_none() {
         return None;
     }
+
     let conditions = conditions(object);
     let pending = conditions.iter().find(|it| it.type_ == PENDING && it.status == ConditionStatus::True)?;
     let is_closed =
         |it: &Condition| [READY, PENDING].contains(&it.type_.as_str()) && it.message.contains(LOGINS_CLOSED);
+
     if pending.message == AWAITS_DELIVERY {
         Some(Stage::Undelivered)
     } else if conditions.iter().any(is_closed) && !pending.message.contains(MAY_STILL_WORK) {
@@ -61,6 +63,7 @@ pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
         }
         Kind::SecretContract | Kind::PostgreSQLInstance => return None,
     };
+
     let value = requested.revoke?;
     // The conditions are about this request only if the controller has recorded it.
     let is_recorded = recorded.revoke.as_ref() == Some(&value);

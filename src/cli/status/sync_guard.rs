@@ -22,14 +22,17 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
         let Some(name) = EffectiveContract::of_object(contract).external_secret.and_then(|it| it.name) else {
             continue;
         };
+
         for problem in &mut report.problems {
             if problem.reason != ContractReason::ExternalSecretNotReady.as_str() {
                 continue;
             }
+
             // Someone who may not list Events gets the usual advice.
             let list = || server.events_of("ExternalSecret", Some(namespace)).unwrap_or_default();
             let events = by_namespace.entry(namespace.clone()).or_insert_with(list);
             let Some(refusal) = refusal(events, name) else { continue };
+
             problem.faults = vec![format!("The sync guard refused ExternalSecret \"{name}\": {refusal}")];
             problem.remedy = Some(Remedy {
                 step: "no key is updated until you correct the source or the contract; then, to sync at once, run",

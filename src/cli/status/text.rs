@@ -23,6 +23,7 @@ pub(super) fn body(report: &Report, details: &[(&str, String)], style: Style) ->
     if report.alarm().is_some() {
         let _ = writeln!(text, "  It {}", headline::readiness(report, style));
     }
+
     if report.reason.is_none() {
         // The problems of such an object are about its deletion or a revocation, and may warn of a drop.
         let faults = report.problems.iter().flat_map(|problem| &problem.faults);
@@ -122,14 +123,17 @@ pub(super) fn inventory(databases: &[&Report]) -> String {
         ];
         rows.push(cells.map(|cell| printable(cell.unwrap_or("-"))));
     }
+
     rows.sort();
     rows.insert(0, ["DATABASE", "SERVER", "TENANT", "STATUS", "NAME"].map(str::to_owned));
+
     let mut widths = [0; 5];
     for row in &rows {
         for (width, cell) in widths.iter_mut().zip(row) {
             *width = cell.chars().count().max(*width);
         }
     }
+
     let mut text = String::new();
     for [cells @ .., name] in &rows {
         for (cell, width) in cells.iter().zip(widths) {

@@ -38,6 +38,7 @@ pub(super) fn wait(
             "name the objects to wait for, as in sctr/web",
         ));
     };
+
     let mut requests = Tracker::default();
     let mut announced = String::new();
     loop {
@@ -45,6 +46,7 @@ pub(super) fn wait(
             tell("there is nothing to wait for; check the namespace, and apply the objects first");
             return Ok((subjects, false));
         }
+
         // Check for a pending password change first, and only then let `awaited` check the Secrets. In the opposite order, a
         // rotation could finish between the two checks. The wait would then end before the Pods have the new password.
         let password = match awaited_password(server, &subjects, &mut requests) {
@@ -56,6 +58,7 @@ pub(super) fn wait(
             Err(failure) => Some(format!("cannot tell whether a rotation is pending: {failure}")),
         };
         let Some(awaited) = awaited(server, &subjects, password)? else { return Ok((subjects, true)) };
+
         if awaited != announced && !limit.is_zero() {
             tell(format!("waiting: {awaited}"));
             announced.clone_from(&awaited);
@@ -64,6 +67,7 @@ pub(super) fn wait(
             tell(format!("timed out: {awaited}"));
             return Ok((subjects, false));
         }
+
         std::thread::sleep(PAUSE);
         match read() {
             Ok((newer, true)) => subjects = newer,
@@ -96,6 +100,7 @@ fn awaited(
     if controller::outage(server).is_some() {
         return Ok(Some("no controller is running".to_owned()));
     }
+
     let in_status = subjects
         .iter()
         .filter(|subject| subject.counts)
@@ -103,6 +108,7 @@ fn awaited(
     if let Some(awaited) = in_status.or(password) {
         return Ok(Some(awaited));
     }
+
     let contracts: Vec<_> = subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect();
     for Subject { report, object, .. } in &contracts {
         let namespace = report.namespace.as_deref().unwrap_or_default();
@@ -124,6 +130,7 @@ fn awaited(
             }
         }
     }
+
     for Subject { report, .. } in contracts.iter().filter(|contract| !names_workloads(&contract.object)) {
         tell(format!("{} has no spec.workloadRefs, so no Pods were waited for", report.title()));
     }
@@ -135,6 +142,7 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
     let title = report.title();
     let SecretContractStatus { conditions, .. } = stored(object);
     let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
+
     if report.is_deleted && !report.is_ready() {
         Some(format!("{title} is being deleted"))
     } else if !report.is_ready() {
@@ -165,6 +173,7 @@ fn awaited_password(
         of_kind(Kind::PostgreSQLDatabase).map(|database| Reading::of_database(&database.object)).collect();
     let mut tenants: Vec<Value> =
         of_kind(Kind::PostgreSQLTenant).map(|tenant| tenant.object.clone()).collect();
+
     let contracts: Vec<_> = of_kind(Kind::SecretContract).collect();
     for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
@@ -175,6 +184,7 @@ fn awaited_password(
         let listed = if_visible(server.list(Kind::PostgreSQLTenant, namespace))?;
         tenants.extend(listed.into_iter().filter(delivers));
     }
+
     let mut undelivered = None;
     for tenant in &tenants {
         let name = text_at(tenant, "/status/databaseRef/name");
@@ -185,12 +195,14 @@ fn awaited_password(
         };
         readings.push(Reading::of_tenant(tenant, database.as_ref()));
         let Some(database) = database else { continue };
+
         readings.push(Reading::of_database(&database));
         let delivered = stored::<PostgreSQLTenantStatus>(tenant).answered_of_database();
         if stored::<PostgreSQLDatabaseStatus>(&database).answered().is_pending(&delivered) {
             undelivered = Some(format!("the new password of PostgreSQLDatabase {name} is not delivered"));
         }
     }
+
     Ok(requests.update(&readings).map_continue(|awaited| awaited.or(undelivered)))
 }
 

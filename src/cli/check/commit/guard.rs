@@ -18,6 +18,7 @@ pub fn may_release_sync(server: &Server, stored: &Value, manifest: &Value, facts
     let new = EffectiveContract::of_object(manifest);
     let Some(name) = guarded(stored, &old) else { return false };
     let Some(Lookup::Found(external)) = &facts.external_secret else { return false };
+
     let is_failing = external.ready.as_ref().is_some_and(|ready| ready.status.as_deref() == Some("False"));
     let is_same_sync =
         old.secret_name == new.secret_name && new.external_secret.and_then(|it| it.name) == Some(name);
@@ -27,6 +28,7 @@ pub fn may_release_sync(server: &Server, stored: &Value, manifest: &Value, facts
     if !is_failing || !is_same_sync || keeps_rules || matches!(facts.secret, Lookup::Absent) {
         return false;
     }
+
     // Events expire, and not everyone may list them. Without one, the guard remains a possible cause.
     let events = server.events_of("ExternalSecret", Some(text_at(stored, "/metadata/namespace")));
     !has_other_cause(&events.unwrap_or_default(), name)

@@ -80,6 +80,7 @@ impl Commit {
         let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
         let namespaces: BTreeSet<&str> =
             contracts.map(|(_, object)| inventory.namespace_of(object)).collect();
+
         let mut commit = Self::default();
         let mut schemas = Schemas::new(server);
         let mut unread = BTreeSet::new();
@@ -88,6 +89,7 @@ impl Commit {
             if !is_affected && !namespaces.contains(reference.namespace.as_str()) {
                 continue;
             }
+
             let plural = uncompared::plural(&reference.kind);
             let stored =
                 server.read(&reference.api_version, &plural, Some(&reference.namespace), &reference.name);
@@ -98,6 +100,7 @@ impl Commit {
                 Lookup::Forbidden | Lookup::Failed(_) => drop(unread.insert(plural)),
                 _ => {}
             }
+
             let compared = Compared {
                 effect: effect(object, &stored, &mut schemas),
                 secret: Maker::of_object(&object.value, &reference)
@@ -112,6 +115,7 @@ impl Commit {
             }
             commit.compared.insert(reference, compared);
         }
+
         for plural in unread {
             inventory.diagnostics.push(format!(
                 "the stored {plural} cannot be read, so a change to them may go unnoticed; check that you have \
@@ -125,6 +129,7 @@ impl Commit {
                  correct their apiVersion, or install the operator first"
             ));
         }
+
         commit
     }
 
@@ -150,6 +155,7 @@ impl Commit {
         {
             facts.may_keep_old_keys = policy.rules_out_updates();
         }
+
         let mut origin = Origin::Cluster;
         match self.fate(&makers, contract, namespace, &stored.secret) {
             Fate::Kept => {}
@@ -173,6 +179,7 @@ impl Commit {
                     origin = Origin::Orphaned { maker: maker.to_string() };
                     facts.may_keep_old_keys = true;
                 }
+
                 stored.secret = Lookup::NotInInput;
                 let lacks_external_secret = matches!(stored.external_secret, Some(Lookup::Absent));
                 if lacks_external_secret && may_create_external_secret(&makers) {
@@ -180,6 +187,7 @@ impl Commit {
                 }
             }
         }
+
         // A manifest has no status. That of the cluster holds as long as the spec is the same.
         if self.is_external_secret_unchanged(contract, &makers) {
             facts.external_secret = stored.external_secret.take();
@@ -219,6 +227,7 @@ impl Commit {
         let has_effect = |effect| makers.iter().any(|maker| self.effect(maker) == effect);
         // A maker that only merges its keys into a Secret cannot create that Secret.
         let has_creator = makers.iter().any(|maker| maker.role != Role::Merges);
+
         if let Lookup::Found(secret) = stored {
             if let Some(owner) = self.renamed_owner(namespace, secret) {
                 // The owner's operator deletes the Secret, and only another maker can bring it back.
@@ -233,6 +242,7 @@ impl Commit {
                 return Fate::Frozen { advice, keys: secret.data.keys().cloned().collect() };
             }
         }
+
         if matches!(stored, Lookup::Absent) {
             if !has_creator {
                 return Fate::Missing { deleted_by: None };
@@ -241,6 +251,7 @@ impl Commit {
                 return Fate::Written;
             }
         }
+
         if has_effect(Effect::Rewrites) { Fate::Written } else { Fate::Kept }
     }
 
@@ -311,6 +322,7 @@ impl Commit {
                     .iter()
                     .any(|owner| owner.kind == object.kind && owner.name == object.name)
         };
+
         let (object, _) = self.compared.iter().find(|(object, compared)| {
             // cert-manager leaves the old Secret behind.
             object.namespace == namespace
@@ -358,12 +370,14 @@ fn effect_of_update(manifest: &Object, stored: &Value, schemas: &mut Schemas<'_>
     if manifest.kind() == "ExternalSecret" && frozen::resumes(&manifest.value, stored) {
         return Effect::Rewrites;
     }
+
     let mut differs = |manifest: &Object, stored: &Value| {
         changes_maker(&manifest.value, stored) || schemas.removes_field(manifest, stored)
     };
     if !differs(manifest, stored) {
         return Effect::Unchanged;
     }
+
     if manifest.kind() != Kind::PostgreSQLTenant.as_str()
         || tenant::is_failing(stored)
         || tenant::switches_logins(&manifest.value, stored)

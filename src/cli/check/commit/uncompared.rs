@@ -28,6 +28,7 @@ pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> b
     else {
         return false;
     };
+
     let is_same = |old: &Maker| {
         old.secret == maker.secret
             && old.reach == maker.reach
@@ -39,6 +40,7 @@ pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> b
     {
         return false;
     }
+
     maker.keys.is_some()
         || FIXED_KEYS.contains(&reference.kind.as_str())
         || !changes_maker(&manifest.value, &stored) && !Schemas::new(server).removes_field(manifest, &stored)

@@ -70,6 +70,7 @@ impl Merged {
             roots: self.common_roots.get(&entry.identity()).cloned().into_iter().collect(),
             ..entry
         });
+
         let mut results: Vec<Entry> = Vec::new();
         let mut indices = HashMap::new();
         for entry in common.chain(self.results) {
@@ -80,6 +81,7 @@ impl Merged {
                     // often rename an object, but the user has only one line to fix.
                     object = Default::default();
                 }
+
                 let index = *indices.entry((file, line, object, outcome(&entry))).or_insert(results.len());
                 if let Some(first) = results.get_mut(index) {
                     first.roots.extend(entry.roots);
@@ -89,6 +91,7 @@ impl Merged {
             results.push(entry);
         }
         results.extend(more);
+
         let mut report = Report::new(results, self.common.summary.skipped);
         report.suggests_affected = self.common.suggests_affected;
         report

@@ -75,6 +75,7 @@ impl Environments {
             }
             _ => {}
         };
+
         match path {
             Named::File(file) => self.input.each(file, visit)?,
             Named::Folder(folder) => {
@@ -82,6 +83,7 @@ impl Environments {
                 repository.require_within_limit()?;
                 repository.roots.iter_mut().for_each(Root::require_all_files);
                 read_plain(&mut self.input, folder, &repository, &mut visit)?;
+
                 for root in repository.roots.iter().filter(|root| root.is_kustomized) {
                     let problems = root
                         .problems
@@ -94,6 +96,7 @@ impl Environments {
             }
         }
         self.previous.entry(String::new()).or_default().extend(plain);
+
         let failure = |broken| {
             Failure::new(
                 format!("--old: {broken}"),
@@ -110,6 +113,7 @@ impl Environments {
         repositories.iter().try_for_each(Repository::require_within_limit)?;
         let has_roots =
             repositories.iter().flat_map(|repository| &repository.roots).any(|root| root.is_kustomized);
+
         let unused = paths.iter().zip(&repositories).filter(|(path, _)| path.folder().is_some());
         self.notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
         if let Some(folder) = paths.iter().find_map(Named::folder) {
@@ -120,6 +124,7 @@ impl Environments {
                 *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
             }
         }
+
         let mut ids = HashSet::new();
         for (path, repository) in paths.iter().zip(repositories) {
             let mut visit = |item| if has_roots { self.plain.push(item) } else { self.common.add(item) };
@@ -130,11 +135,13 @@ impl Environments {
                 }
                 Named::Folder(folder) => folder,
             };
+
             read_plain(&mut self.input, folder, &repository, &mut visit)?;
             Input::default().each_found(&repository.left_out, |item| match item {
                 Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
                 _ => {}
             })?;
+
             // Skip problems in `plain_files`, the manifests outside any kustomization. `read_plain` has already reported
             // those problems.
             let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
@@ -147,6 +154,7 @@ impl Environments {
                     effect => self.gaps.insert(effect, problem, None),
                 }
             }
+
             for mut root in
                 repository.roots.into_iter().filter(|it| it.is_kustomized && ids.insert(folder.id_of(it)))
             {
@@ -159,6 +167,7 @@ impl Environments {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -197,6 +206,7 @@ impl Environments {
         let sources = roots.shared.len() + roots.alternatives.len() + usize::from(!self.plain.is_empty());
         let names_roots = sources > 1;
         let needs_copies = !roots.alternatives.is_empty();
+
         let mut inventory = std::mem::take(&mut self.common);
         let mut copies = Shared::default();
         for item in std::mem::take(&mut self.plain) {
@@ -205,6 +215,7 @@ impl Environments {
             }
             inventory.add(item);
         }
+
         for root in &roots.shared {
             let is_sample = root.variant_of.is_some();
             for object in root.objects() {
@@ -217,6 +228,7 @@ impl Environments {
                 inventory.add_object(object, is_sample);
             }
         }
+
         self.add_previous(&mut inventory, "");
         (inventory, copies)
     }

@@ -28,6 +28,7 @@ pub fn render(report: &Report, style: Style) -> String {
     let mut entries: Vec<_> = report.results.iter().filter(|entry| !entry.on_stderr).collect();
     let has = |entry: &Entry, severity| entry.with_severity(severity).next().is_some();
     entries.sort_by_key(|entry| (!has(entry, Severity::Error), !has(entry, Severity::Warning)));
+
     let mut notes = HashSet::new();
     let mut text = String::new();
     let mut last_document = None;
@@ -41,6 +42,7 @@ pub fn render(report: &Report, style: Style) -> String {
             }
         }
         lines.extend(entry.unknowns.iter().map(|part| ReportLine::single(entry, None, part, style)));
+
         if lines.is_empty() {
             continue;
         }
@@ -50,6 +52,7 @@ pub fn render(report: &Report, style: Style) -> String {
                 continue;
             }
         }
+
         // Print one heading for consecutive unreadable items of the same YAML document.
         let document = entry.kind.is_none().then_some((&entry.file, entry.document));
         if std::mem::replace(&mut last_document, document) != document || document.is_none() {
@@ -59,11 +62,13 @@ pub fn render(report: &Report, style: Style) -> String {
         }
         text += &with_remedies(&lines, style);
     }
+
     if harmless > SHOWN {
         let rest = counted(harmless - SHOWN, "more object");
         text.push('\n');
         text += &style.line(&format!("…and {rest} with only notes or unknown results (-o json lists them)"));
     }
+
     if text.is_empty() { text } else { text + "\n" }
 }
 
@@ -137,6 +142,7 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
     if let [part] = finding.parts.as_slice() {
         return vec![ReportLine::single(entry, Some(finding), part, style)];
     }
+
     let hint = finding.hint.as_deref().unwrap_or_default();
     let label = label(Some(finding.severity), style);
     let field = finding.field.as_deref().map(|field| printable(field) + " ").unwrap_or_default();
@@ -145,6 +151,7 @@ fn finding_lines<'a>(entry: &Entry, finding: &'a Finding, style: Style) -> Vec<R
     let taken = FINDING + STEP;
     let indentation = FINDING + 2 * STEP;
     let mut lines = vec![ReportLine { text, indentation, remedies: ["", ""] }];
+
     for part in &finding.parts {
         let start = format!("{:taken$}{}", "", position(entry, part));
         let problem = wrapped(&printable(&part.message), start.chars().count(), indentation, style.width);
@@ -195,6 +202,7 @@ pub fn counts(summary: &Summary) -> String {
     let not_ready = summary.not_ready;
     let contracts = format!("contracts: {ready} Ready, {not_ready} not Ready, {} Unknown", summary.unknown);
     let has_contracts = ready + not_ready + summary.unknown > 0;
+
     let parts = [
         (summary.objects > 0 || !has_contracts, objects),
         (has_contracts, contracts),

@@ -120,6 +120,7 @@ impl<'p, 'a> Composer<'p, 'a> {
         if depth > MAX_DEPTH {
             return Err(self.at(&span, problem::DEPTH));
         }
+
         let line = self.line(&span);
         let block_line = match &event {
             // The parser's span starts at the first non-empty line, so subtract the block's leading empty lines.
@@ -130,6 +131,7 @@ impl<'p, 'a> Composer<'p, 'a> {
             _ => 0,
         };
         let here = Node::written(self.origin.clone(), line, block_line);
+
         let (node, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = resolve::resolve(&text, style, tag.as_deref(), self.dialect);
@@ -146,6 +148,7 @@ impl<'p, 'a> Composer<'p, 'a> {
             Event::Alias(id) => return self.alias(id, &span, depth),
             _ => return Err(self.at(&span, problem::SYNTAX)),
         };
+
         if anchor != 0 {
             self.keep(anchor, &node, &span)?;
         }
@@ -200,6 +203,7 @@ impl<'p, 'a> Composer<'p, 'a> {
                 (Event::MappingEnd, _) => break,
                 found => found,
             };
+
             if let Event::Alias(id) = event {
                 let key =
                     self.alias(id, &span, depth)?.scalar().ok_or_else(|| self.at(&span, problem::KEY))?;
@@ -208,6 +212,7 @@ impl<'p, 'a> Composer<'p, 'a> {
                 entries.push(((key.into(), self.node(found, depth + 1)?.on_line(line)), false));
                 continue;
             }
+
             let Event::Scalar(text, style, anchor, tag) = event else {
                 return Err(self.at(&span, problem::KEY));
             };
@@ -220,6 +225,7 @@ impl<'p, 'a> Composer<'p, 'a> {
                 entries.extend(merged.into_iter().map(|entry| (entry, true)));
                 continue;
             }
+
             let key = resolve::key(&text, style, tag.as_deref(), self.dialect)
                 .ok_or_else(|| self.at(&span, problem::KEY))?;
             if plain && let Some(lookalike) = problem::lookalike_before(&key) {
@@ -228,16 +234,19 @@ impl<'p, 'a> Composer<'p, 'a> {
             if anchor != 0 {
                 self.keep(anchor, &Node::written(self.origin.clone(), line, 0).with_text(&key), &span)?;
             }
+
             let found = self.next()?;
             let mut value = self.node(found, depth + 1)?.on_line(line);
             value.lacks_colon = value.is_null() && self.ends_entry(&span);
             entries.push(((self.intern(&key), value), false));
         }
+
         if self.dialect == Dialect::Kustomize {
             // The last entry of a key wins, so move the merged entries to the front.
             entries.sort_by_key(|(_, is_merged)| !is_merged);
         }
         entries.sort_by(|((left, _), _), ((right, _), _)| left.cmp(right));
+
         for pair in entries.windows(2) {
             if let [((key, first), false), ((next, again), false)] = pair
                 && key == next
@@ -252,6 +261,7 @@ impl<'p, 'a> Composer<'p, 'a> {
                 });
             }
         }
+
         if self.dialect == Dialect::Kustomize {
             // Of a key that is written twice in a patch, kustomize takes the first value.
             entries.dedup_by(|((later, _), _), ((earlier, _), is_merged)| later == earlier && !*is_merged);

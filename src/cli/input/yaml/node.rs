@@ -121,6 +121,7 @@ impl Node {
             (_, 0) => (moved(self.line), 0),
             (_, block_line) => (moved(self.line), moved(block_line)),
         };
+
         let node = match &self.content {
             Content::List(items) => self.with_items(items.iter().map(|item| item.embedded_in(outer))),
             Content::Map(entries) => {
@@ -264,6 +265,7 @@ impl Node {
             Content::Map(entries) => entries.iter().map(|(key, value)| (key.len(), value)).fold((0, 0), add),
             _ => (0, 0),
         };
+
         let weight = u32::try_from(weight).unwrap_or(u32::MAX);
         Self {
             line: self.line,
@@ -344,11 +346,13 @@ impl Node {
         if let Some(text) = self.text() {
             return change(text).map(|text| convert(self, &text));
         }
+
         let changed = self.with_children(|child| child.with_strings(change, convert));
         let keys: Vec<_> = self.entries().iter().map(|(key, _)| change(key)).collect();
         if keys.iter().all(Option::is_none) {
             return changed;
         }
+
         let entries = changed.as_ref().unwrap_or(self).entries().iter().zip(keys);
         Some(
             self.with_entries(

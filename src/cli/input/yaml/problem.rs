@@ -115,6 +115,7 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
         let summary = format!("a key appears twice in one map, first on line {}", only.first);
         return Message { summary: summary.into(), remedy: "keep one of them".into() };
     }
+
     let pairs = keys.iter().take(LISTED).map(|key| format!("on lines {} and {}", key.first, key.line));
     let pairs = pairs.collect::<Vec<_>>().join(", ");
     let more = match keys.len().saturating_sub(LISTED) {
@@ -122,6 +123,7 @@ pub fn repeated_keys(keys: &[RepeatedKey]) -> Message {
         more => format!(" and {more} more"),
     };
     let summary = format!("{} appear twice in one map: {pairs}{more}", counted(keys.len(), "key"));
+
     let remedy = match keys.iter().find(|key| key.is_type_field) {
         Some(key) => format!("if another object begins on line {}, put --- before it", key.line).into(),
         None => "keep one of each".into(),
@@ -147,9 +149,11 @@ impl Unreadable {
         if [ALIASES, DEPTH].contains(&self.problem) {
             return self;
         }
+
         let first = self.line.saturating_sub(ABOVE).max(first_line);
         let before = usize::try_from(first - first_line).unwrap_or(usize::MAX);
         let lines: Vec<(u32, &str)> = (first..=self.line).zip(text.lines().skip(before)).collect();
+
         for (line, text) in lines.into_iter().rev() {
             if line == self.line
                 && let Some(problem) = tool_leftover(text)
@@ -162,6 +166,7 @@ impl Unreadable {
             if line == self.line && has_bracket_in_value(text, self.problem == BRACKETS) {
                 return Self { line, problem: UNQUOTED };
             }
+
             // Stop at the start of the current list item. Earlier lines cannot have caused the error.
             if text.trim_start().starts_with("- ") {
                 break;
@@ -192,6 +197,7 @@ fn has_bracket_in_value(line: &str, is_in_flow: bool) -> bool {
     if !is_in_flow && !entry.starts_with(['[', '{']) && !value.starts_with(['[', '{']) {
         return false;
     }
+
     let mut quote = None;
     let mut previous = ' ';
     for letter in entry.chars() {

@@ -78,6 +78,7 @@ fn guess(text: &str) -> Result<Value, Message> {
         }
         _ => {}
     }
+
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     if matches!(unsigned, ".inf" | ".Inf" | ".INF") || matches!(text, ".nan" | ".NaN" | ".NAN") {
         return Err(problem::NOT_FINITE);
@@ -111,10 +112,12 @@ fn integer(text: &str) -> Option<Number> {
         [b'0', _, ..] => (8, digits.get(1..)?),
         _ => (10, digits),
     };
+
     // Reject a second sign here, because `from_str_radix` would accept it.
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return None;
     }
+
     let magnitude = u64::from_str_radix(digits, radix).ok()?;
     match i64::try_from(magnitude) {
         Ok(value) if negative => Some(Number::from(-value)),

@@ -42,6 +42,7 @@ impl Reader {
             section = Cow::Owned(corrected);
             trees = self.parse(line, &section);
         }
+
         if let Some(Err(error)) = trees.last_mut() {
             *error = error.clone().explained(&section, line);
         } else if self.is_strict

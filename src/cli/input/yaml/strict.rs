@@ -15,15 +15,18 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
     if !["\t", "?", " :", "[:", "{:", ",:"].iter().any(|mark| text.contains(mark)) {
         return None;
     }
+
     let error = |offset: usize, problem| {
         Some(Unreadable { line: first_line + line_breaks(text.get(..offset)?), problem })
     };
+
     let mut block_columns = Vec::new();
     let mut flow_depth = 0_usize;
     let mut gap = Gap::default();
     for token in Scanner::with_options(StrInput::new(text), options()) {
         let (span, kind) = token.ok()?.into_parts();
         let Range { start, end } = span.byte_range()?;
+
         let mut plain_indentation = None;
         match &kind {
             TokenType::BlockMappingStart | TokenType::BlockSequenceStart => {
@@ -42,6 +45,7 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
                 if flow_depth > 0 && (value.contains('?') || value.starts_with(':')) {
                     return error(start, problem::INDICATOR);
                 }
+
                 let indentation = block_columns.last().map_or(0, |column| column + 1);
                 let is_too_early =
                     |at: &usize| before_tab(text, *at).is_some_and(|it| it.len() < indentation);
@@ -60,11 +64,13 @@ pub(super) fn first_error(text: &str, first_line: u32, dialect: Dialect) -> Opti
             TokenType::Scalar(..) => {}
             _ => continue,
         }
+
         if let Some(tab) = gap.refused_tab(text, start, dialect) {
             return error(tab, problem::STRAY_TAB);
         }
         gap = Gap { start: end, plain_indentation, is_in_flow: flow_depth > 0 };
     }
+
     error(gap.refused_tab(text, text.len(), dialect)?, problem::STRAY_TAB)
 }
 
@@ -84,6 +90,7 @@ impl Gap {
         let blank_length = gap.len() - gap.trim_start().len();
         let first_comment = gap.find('#').unwrap_or(gap.len());
         let last_comment = gap.rfind('#').unwrap_or(0);
+
         let is_refused = |at: &usize| {
             let Some(before) = before_tab(text, self.start + at) else { return false };
             if *at < blank_length
@@ -95,6 +102,7 @@ impl Gap {
             let is_in_comment = dialect == Dialect::Kustomize && (first_comment..last_comment).contains(at);
             !self.is_in_flow && !is_in_comment
         };
+
         (0..gap.len()).find(is_refused).map(|at| self.start + at)
     }
 }

@@ -26,6 +26,7 @@ impl Match {
     pub fn parameters(&self, prefix: &str, syntax: Syntax) -> Parameters {
         let path = if prefix.is_empty() { "path".to_owned() } else { format!("{prefix}.path") };
         let folder = if self.folder.is_empty() { "." } else { &self.folder };
+
         let mut row = Parameters::default();
         let mut names = vec![("basename", file_name(folder))];
         if let Some((name, content)) = &self.file {
@@ -36,6 +37,7 @@ impl Match {
             row.insert(format!("{path}.{field}"), name);
             row.insert(format!("{path}.{field}Normalized"), &normalize(name));
         }
+
         for (index, segment) in folder.split('/').enumerate() {
             match syntax {
                 Syntax::Plain => row.insert(format!("{path}[{index}]"), segment),
@@ -52,6 +54,7 @@ pub fn matches(loader: &mut Loader<'_>, generator: &Node, result: &mut Expanded)
     let top = loader.paths.location.source_root();
     let folders = selected(generator.items_at(&["directories"]), |glob| folders(&mut loader.paths, glob));
     let mut found: Vec<_> = folders.into_iter().map(|folder| Match { folder, file: None }).collect();
+
     for path in selected(generator.items_at(&["files"]), |glob| files(&mut loader.paths, glob)) {
         let Ok((file, FileKind::File)) = loader.paths.resolve(top, &path) else { continue };
         let parsed = loader.parse(&file);
@@ -60,6 +63,7 @@ pub fn matches(loader: &mut Loader<'_>, generator: &Node, result: &mut Expanded)
             result.unfollowed.insert(Problem { place: problem.place.clone(), ..unreadable });
             continue;
         }
+
         result.files.push(file);
         let content = parsed.documents.first().map(|tree| tree.node.clone()).unwrap_or_default();
         let elements = if content.is_list() { content.items() } else { std::slice::from_ref(&content) };
@@ -122,6 +126,7 @@ fn files(paths: &mut Paths<'_>, glob: &str) -> Vec<String> {
     let Some(pattern) = Pattern::glob_across_folders(glob) else { return Vec::new() };
     let fixed = glob.split(['*', '?', '[', '{']).next().and_then(parent).unwrap_or_default();
     let Ok((start, FileKind::Folder)) = paths.resolve(top, fixed) else { return Vec::new() };
+
     let mut found = Vec::new();
     paths.walk(&start, |path, is_folder| {
         if !is_folder

@@ -57,11 +57,13 @@ pub fn values(
             None => Values::Unknown(entry.clone()),
         });
     }
+
     // `valuesObject` replaces `values`. The two are not merged.
     // In an Application that a chart has rendered, `values` is already parsed.
     let map = |field| helm.get(field).filter(|values| values.is_map());
     let inline = map("valuesObject").or_else(|| map("values")).or_else(|| stated(helm, &["values"]));
     values.extend(inline.cloned().map(Values::Inline));
+
     for parameter in helm.items_at(&["parameters"]) {
         let text = parameter.get("value").and_then(Node::scalar).unwrap_or_default();
         values.push(Values::Set {
@@ -70,6 +72,7 @@ pub fn values(
             is_string: parameter.get("forceString").is_some_and(Node::is_true),
         });
     }
+
     for parameter in helm.items_at(&["fileParameters"]) {
         let name = parameter.text_at(&["name"]).to_owned();
         values.push(match locate(reader, application, parameter.nearest(["path"]), chart) {
@@ -102,6 +105,7 @@ fn locate(
             None => (chart, written.as_str()),
         }
     };
+
     if path.contains(['$', '{', '*']) {
         return None;
     }
@@ -113,6 +117,7 @@ fn locate(
 fn with_build_environment(text: &str, application: &Resource) -> String {
     let namespace = application.node.text_at(&["spec", "destination", "namespace"]);
     let known = [("ARGOCD_APP_NAME", application.name()), ("ARGOCD_APP_NAMESPACE", namespace)];
+
     let mut parts = text.split('$');
     let mut result = parts.next().unwrap_or_default().to_owned();
     for part in parts {

@@ -127,6 +127,7 @@ fn read_source(reader: &mut Reader<'_, '_>, application: &Resource, written: &No
     let Some(folder) = reader.folder(&origin(written), path.text_at(&[]), path) else {
         return read_remote(reader, application, written);
     };
+
     let source = with_overrides(reader, written, &folder, application.name());
     reader.skip_unknown(Some(&source), "source", SOURCE);
     reader.skip_unknown(source.get("directory"), "source.directory", DIRECTORY);
@@ -137,6 +138,7 @@ fn read_source(reader: &mut Reader<'_, '_>, application: &Resource, written: &No
         reader.deployment.skipped.insert(fields::not_followed(plugin, "source.plugin"));
         reader.deployment.has_plugin = true;
     }
+
     let method = method(reader, application, &source, &folder);
     let is_chart = matches!(method, Method::Chart(_));
     let default_namespace = stated(&application.node, &["spec", "destination", "namespace"]).cloned();
@@ -187,6 +189,7 @@ fn method(reader: &mut Reader<'_, '_>, application: &Resource, source: &Node, fo
     let paths = &mut reader.loader.paths;
     let has_kustomization = KUSTOMIZATION_NAMES.iter().any(|name| paths.resolve(folder, name).is_ok());
     let is_chart = chart::is_chart(paths, folder);
+
     if has_settings("directory") {
         Method::Directory(Directory::new(source))
     } else if is_chart && (has_settings("helm") || !has_kustomization) {

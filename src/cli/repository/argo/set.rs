@@ -42,6 +42,7 @@ const NO_MATCH: Message =
 pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     let spec = set.node.nearest(["spec"]);
     let Some(template) = spec.get("template") else { return Expanded::default() };
+
     let mut expansion = Expansion {
         loader,
         syntax: if spec.get("goTemplate").is_some_and(Node::is_true) { Syntax::Go } else { Syntax::Plain },
@@ -53,6 +54,7 @@ pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
         expansion.result.unfollowed.insert(limit);
         Vec::new()
     });
+
     let mut result = expansion.result;
     if applications.is_empty() {
         result.unfollowed.append(&mut result.skipped);
@@ -80,6 +82,7 @@ impl Expansion<'_, '_> {
         for entry in spec.items_at(&["generators"]) {
             rows.extend(self.generate(entry)?);
         }
+
         for source in sources(template.nearest(["spec"])) {
             let path = source.text_at(&["path"]);
             for row in std::mem::take(&mut rows) {
@@ -87,6 +90,7 @@ impl Expansion<'_, '_> {
             }
             rows = self.without_improbable(path, rows);
         }
+
         let template = template
             .with("apiVersion", template.with_text(self.set.api_version()))
             .with("kind", template.with_text("Application"))
@@ -135,6 +139,7 @@ impl Expansion<'_, '_> {
                     continue;
                 }
             };
+
             self.result.skipped.extend(fields::unknown(generator, kind, known));
             for row in generated {
                 rows.push(self.with_values(generator, row)?);
@@ -162,12 +167,14 @@ impl Expansion<'_, '_> {
                 .insert(fields::not_followed(generator, "a git generator with an unknown path"));
             return Ok(vec![Parameters::partial()]);
         }
+
         let mut rows = Vec::new();
         for found in git::matches(self.loader, generator, &mut self.result) {
             let row = found.parameters(generator.text_at(&["pathParamPrefix"]), self.syntax);
             self.spend(row.weight())?;
             rows.push(row);
         }
+
         if rows.is_empty() {
             self.result.unfollowed.insert(Problem::at(ProblemKind::Remote, generator, NO_MATCH));
         }
@@ -201,11 +208,13 @@ impl Expansion<'_, '_> {
         let Some((first, others)) = merge.items_at(&["generators"]).split_first() else {
             return Ok(Vec::new());
         };
+
         let mut rows = self.generate(first)?;
         for entry in others {
             let overrides = self.generate(entry)?;
             for base in std::mem::take(&mut rows) {
                 self.spend(overrides.len() * keys.len())?;
+
                 let mut is_overridden = false;
                 for other in &overrides {
                     let is_match = have_same(&keys, &base, other);
@@ -242,6 +251,7 @@ impl Expansion<'_, '_> {
         if !row.is_partial || !path.contains("{{") || !has_fixed_name(&path) {
             return Ok(vec![row]);
         }
+
         let mut complete = Vec::new();
         let mut pending = vec![row.clone()];
         while let Some(row) = pending.pop() {
@@ -253,9 +263,11 @@ impl Expansion<'_, '_> {
                 }
                 continue;
             };
+
             let Some(name) = self.syntax.parameter(action).filter(|name| row.get(name).is_none()) else {
                 continue;
             };
+
             let (folder, prefix) = before.rsplit_once('/').unwrap_or(("", before));
             let suffix = after.split('/').next().unwrap_or_default();
             for child in git::subfolders(&mut self.loader.paths, folder).iter().rev() {

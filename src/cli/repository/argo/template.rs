@@ -89,11 +89,13 @@ impl Syntax {
             if result.len() > MAX_LENGTH || self == Self::Go && is_statement(action) {
                 return text.to_owned();
             }
+
             rest = after;
             let Some(value) = self.evaluate(action, parameters) else {
                 result.extend([before, "{{", action, "}}"]);
                 continue;
             };
+
             result.push_str(if action.starts_with("- ") { before.trim_end() } else { before });
             result.push_str(&value);
             if action.ends_with(" -") {
@@ -188,16 +190,19 @@ fn run(command: &[&str], piped: Option<String>, parameters: &Parameters) -> Opti
             None => None,
         };
     }
+
     let (function, written) = command.split_first()?;
     if let Some(text) = literal(function) {
         return Some(text.to_owned());
     }
+
     let mut arguments = Vec::new();
     for word in written {
         arguments.push(run(&[word], None, parameters)?);
     }
     arguments.extend(piped);
     let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
+
     Some(match (*function, arguments.as_slice()) {
         ("default", [default, ""]) => (*default).to_owned(),
         ("default", [_, text]) | ("toString", [text]) => (*text).to_owned(),

@@ -52,6 +52,7 @@ impl Collector<'_, '_> {
             files.insert(join(folder, path), content);
         }
         self.strike_absent_dependencies(chart, folder);
+
         let subcharts = join(folder, "charts");
         for (index, dependency) in chart.dependencies.iter().enumerate() {
             // A chart that is declared under several aliases is copied once.

@@ -40,9 +40,11 @@ impl Prepared<'_> {
             let has_line = loader.text(file).is_ok_and(|text| (1..=line_breaks(&text) + 1).contains(&line));
             Some((file, if has_line { line } else { 1 }))
         });
+
         let values = self.values();
         let inputs = Inputs { has_failed: true, ..self.inputs(loader, &values) };
         let guess = guess::behind_failure(loader, &self.chart, &inputs, cause, place);
+
         let mut summary = match &self.release.variant {
             Some(_) => format!("the chart cannot be rendered: {cause}"),
             None => format!("the release {} cannot be rendered: {cause}", quote_bounded(&self.release.name)),
@@ -50,6 +52,7 @@ impl Prepared<'_> {
         if let Some(guess) = guess {
             let _ = write!(summary, ", perhaps because of {}", guess.describe());
         }
+
         let lacks_input =
             guess.is_some() || !self.overrides.problems.is_empty() || matches!(cause, Cause::NotRun(_));
         Problem {
@@ -65,6 +68,7 @@ impl Prepared<'_> {
         if guess == Some(Guess::Dependency) {
             return format!("run helm dependency build {folder}");
         }
+
         let repeat =
             format!("Helm's message may quote a value; to see it, run {}", self.command(loader, &folder));
         match cause {

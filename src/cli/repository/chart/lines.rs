@@ -105,10 +105,12 @@ impl<'a> Lines<'a> {
         if let Some(text) = node.text().filter(|text| !text.chars().all(is_in_word)) {
             self.words.0.entry(text).or_default().push(node.clone());
         }
+
         // A smaller collection can be equal by chance.
         if node.depth() > 1 || node.entries().len() > 1 {
             self.collections.entry(node.weight()).or_default().push(node);
         }
+
         for item in node.items() {
             self.add_values(item);
         }
@@ -149,6 +151,7 @@ impl Search<'_> {
         if let Some(original) = only(same_size.filter(|other| **other == node)) {
             return Node::clone(original);
         }
+
         if node.is_list() {
             return start.with_items(node.items().iter().map(|item| self.locate_item(item)));
         }
@@ -158,6 +161,7 @@ impl Search<'_> {
                 entries.map(|(name, value)| (name.clone(), self.locate_field(key, name, value, anchor))),
             );
         }
+
         let line = node.text().and_then(|word| self.line_of(word, key, anchor));
         node.moved_to(line.as_ref().unwrap_or(start))
     }
@@ -195,6 +199,7 @@ impl Search<'_> {
         if let Some(line) = only(lines.clone()) {
             return Some(line.clone());
         }
+
         let anchor = anchor?;
         let anchors = self.occurrences(anchor).chain(self.shared.keys.get(anchor));
         // A word that is everywhere is near anything, and comparing all pairs would be slow.
@@ -204,6 +209,7 @@ impl Search<'_> {
         if let Some(line) = only(lines.filter(is_near)) {
             return Some(line.clone());
         }
+
         let anchor = only(anchors)?;
         let mut templates = self.shared.helpers.iter().chain([self.template]);
         let template = templates.find(|template| distance(&template.start, anchor).is_some());

@@ -51,6 +51,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
     let mut chart = Chart { folder: folder.to_owned(), size: files.len(), files, ..Chart::default() };
     chart.metadata = document(loader, &chart, "Chart.yaml");
     chart.dependencies = dependencies(loader, &chart, depth);
+
     for dependency in &chart.dependencies {
         if let Source::Folder(subchart) = &dependency.source {
             chart.size = chart.size.saturating_add(subchart.size);
@@ -58,6 +59,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
         }
     }
     chart.defaults = merge(&chart.defaults_of_subcharts(), &document(loader, &chart, VALUES));
+
     if chart.size > MAX_FILES {
         chart.problem = problem(TOO_LARGE);
     }
@@ -66,6 +68,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
         chart.dependencies.clear();
         chart.defaults = chart.metadata.with_entries([]);
     }
+
     let chart = Rc::new(chart);
     loader.charts.loaded.insert(folder.to_owned(), Rc::clone(&chart));
     chart
@@ -92,6 +95,7 @@ fn list_files(paths: &mut Paths<'_>, top: &str) -> BTreeMap<String, String> {
             break;
         }
         folders_left -= 1;
+
         for (name, _) in paths.list(folder) {
             let path = join(&inside, &name);
             match guard::resolve(paths, folder, &name) {
@@ -112,9 +116,11 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
     let downloaded = downloaded(&loader.paths, &chart.folder);
     let declared = entries(loader, chart, DECLARATIONS);
     let locked = if downloaded.is_empty() { Vec::new() } else { entries(loader, chart, LOCKS) };
+
     let committed = |entry: &Node| vendored.iter().find(|it| it.name == entry.text_at(&["name"]));
     // Argo CD builds the dependencies only if one is missing. Until then, a committed archive wins over its source.
     let is_built = declared.iter().any(|entry| committed(entry).is_none());
+
     let mut dependencies = Vec::new();
     for entry in &declared {
         let local = match entry.text_at(&["repository"]).strip_prefix("file://") {
@@ -131,12 +137,14 @@ fn dependencies(loader: &mut Loader<'_>, chart: &Chart, depth: usize) -> Vec<Dep
             let file = downloaded.iter().find(|file| version::is_archive_of(file, entry, &locked));
             file.cloned().map_or(Source::Absent, Source::Archive)
         };
+
         dependencies.push(Dependency {
             name: entry.text_at(&["name"]).to_owned(),
             entry: entry.clone(),
             source,
         });
     }
+
     for subchart in vendored {
         if dependencies.iter().all(|it| it.name != subchart.name) {
             dependencies.push(subchart);
@@ -154,6 +162,7 @@ fn vendored(loader: &mut Loader<'_>, chart: &str, depth: usize) -> Vec<Dependenc
     let Ok((folder, FileKind::Folder)) = guard::resolve(&mut loader.paths, chart, "charts") else {
         return Vec::new();
     };
+
     let mut found = Vec::new();
     for (name, _) in loader.paths.list(&folder) {
         if name.starts_with(['.', '_']) {

@@ -27,16 +27,19 @@ pub fn objects(
 ) -> Result<BTreeMap<String, Vec<Node>>, Problem> {
     let metadata = join(&chart.folder, "Chart.yaml");
     loader.keep(&metadata, text.len()).map_err(|it| Problem { kind: ProblemKind::ChartInput, ..it })?;
+
     let mut documents: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for part in split(text) {
         let (path, document) = part.split_once('\n').unwrap_or((part, ""));
         // A template can print a header of its own, so only the paths of real files are believed.
         documents.entry(chart.file_of(path).unwrap_or(&metadata)).or_default().push(document);
     }
+
     let read =
         |file| Template::new(loader.paths.location.display(file), loader.text(file).unwrap_or_default());
     let helpers: Vec<_> = chart.with_subcharts().into_iter().flat_map(Chart::helpers).map(read).collect();
     let lines = Lines::new(&helpers, values);
+
     let mut objects = BTreeMap::new();
     for (file, documents) in documents {
         let template = read(file);
@@ -65,6 +68,7 @@ fn parse(documents: &[&str], template: &Node) -> Result<Vec<Node>, Problem> {
     for (_, tree) in documents.iter().flat_map(|document| yaml::trees(document, None)) {
         // Helm accepts a repeated key, and the last one wins.
         let tree = Tree { node: tree.map_err(|_| invalid())?.node, repeated: Vec::new() };
+
         let mut is_valid = true;
         object::split(tree, &mut |part| match part {
             Part::Object(tree) => nodes.push(tree.node),

@@ -52,6 +52,7 @@ impl<'a> Prepared<'a> {
         if !is_release_name(self.stand_ins.name()) {
             return Err(Problem::at(ProblemKind::Render, &self.release.at, INVALID_NAME));
         }
+
         // Helm 4 drops a last line that has no line break if its length is a multiple of 4,096.
         let values = format!("{}\n", self.overrides.values.to_value());
         let chart = self.store(loader, renderer, &values);

@@ -27,6 +27,7 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
                 Err(problem) => drop(build.problems.insert(prepared.excused(problem))),
             }
         }
+
         renderer
             .helm
             .render(jobs, |(prepared, build), rendered| prepared.add_rendered(loader, build, rendered));
@@ -39,6 +40,7 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
             build.problems.insert(Problem { kind, place, message: NOT_RENDERED });
         }
     }
+
     for (prepared, build) in prepared.iter().zip(&mut builds) {
         prepared.finish(loader, build);
     }
@@ -66,6 +68,7 @@ impl Prepared<'_> {
                 Err(self.failure(loader, error))
             }
         };
+
         match objects {
             Ok(mut objects) => {
                 let inputs = self.inputs(loader, &values);
@@ -73,6 +76,7 @@ impl Prepared<'_> {
                 build.resources = objects.into_values().flatten().map(Resource::generated).collect();
                 let absent = unrendered::absent_dependencies(&self.chart, &values);
                 unrendered::add_absent(build, self.release, &values, &absent);
+
                 // The values file of another environment lies in the chart, but this release does not show what it does.
                 let files = self.chart.with_subcharts().into_iter().flat_map(|chart| &chart.files);
                 let files = files.filter(|(path, _)| !is_variant(path)).map(|(_, file)| file);

@@ -55,6 +55,7 @@ fn steps(name: &str) -> Option<Vec<Step>> {
             (_, Step::Index(_)) => return None,
         }
     }
+
     let has_empty_key = steps.iter().any(|step| matches!(step, Step::Key(key) if key.is_empty()));
     if has_empty_key || steps.len() > MAX_STEPS {
         return None;

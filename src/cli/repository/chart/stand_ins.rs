@@ -89,6 +89,7 @@ impl StandIns {
         if !text.contains("{{") {
             return None;
         }
+
         let is_for_helm = |text: &str| OF_HELM.iter().any(|word| text.contains(word));
         let has_template = is_for_helm(text);
         let mut result = String::new();
@@ -101,6 +102,7 @@ impl StandIns {
             // The whole expression, with its braces.
             let expression = rest.get(before.len()..rest.len() - after.len())?;
             result.push_str(before);
+
             // `else` and `end` do not show whose they are. Beside an expression for Helm, they probably close its block.
             let continues_template = has_template && matches!(words.as_slice(), ["else" | "end"]);
             if let [word] = words.as_slice()

@@ -60,9 +60,11 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
         variant: Some(DEFAULTS.to_owned()),
         ..Release::default()
     };
+
     let mut variants: Vec<_> = chart.files.iter().filter(|(path, _)| is_variant(path)).collect();
     // Of several links to one file, keep the one next to `values.yaml`.
     variants.sort_by_key(|(path, _)| path.contains('/'));
+
     let mut seen: HashSet<&String> = chart.files.get(VALUES).into_iter().collect();
     let mut releases = vec![defaults.clone()];
     for (path, file) in variants.into_iter().filter(|(_, file)| seen.insert(file)) {

@@ -127,12 +127,14 @@ fn find(loader: &mut Loader<'_>, folder: &str, path: &Node) -> Result<Option<Str
     let written = path.text().unwrap_or_default();
     // Helm would download a URL, or start a plugin for a scheme such as `secrets://`. A placeholder hides the real name.
     let is_local = !["://", "{{", "$", "*"].iter().any(|mark| written.contains(mark));
+
     let files = loader.paths.files;
     // A file that is kept out of Git, or out of this checkout, may well exist where the release is deployed.
     let is_elsewhere = || {
         joined_lexically(folder, written)
             .is_some_and(|it| files.is_ignored(&it) || files.is_outside_checkout(&it))
     };
+
     match guard::resolve(&mut loader.paths, folder, written) {
         Ok((file, FileKind::File)) => Ok(Some(file)),
         Ok(_) | Err(Unresolved::Missing) if is_local && !is_elsewhere() => Ok(None),

@@ -35,6 +35,7 @@ fn allows(constraint: &str, version: &str) -> bool {
     } else {
         usize::MAX
     };
+
     let wanted = constraint.trim_start_matches(['^', '~', '=', 'v']).split(['.', '+']).take(fixed);
     let mut pairs = wanted.zip(version.trim_start_matches('v').split(['.', '+']));
     pairs.all(|(wanted, found)| {

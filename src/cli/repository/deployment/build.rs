@@ -30,6 +30,7 @@ impl Deployment {
                 None => all = Some(output),
             }
         }
+
         let mut output = all.unwrap_or_default();
         output.is_applied_by_flux = self.sources.iter().any(|it| matches!(it.method, Method::Flux { .. }));
         output.installer = Some(self.installer);
@@ -38,6 +39,7 @@ impl Deployment {
         if self.has_plugin {
             build.reclassify(ProblemKind::Render, ProblemKind::ChartInput);
         }
+
         // Flux and Argo CD have only what is in Git, unless a plugin provides more.
         if !build.problems.iter().any(|problem| problem.kind == ProblemKind::Plugin) {
             build.problems.append(&mut build.kept_out);
@@ -83,12 +85,14 @@ impl Source {
         let mut ignore = Ignore::new(ignore, builder.loader.paths.location.source_root());
         let mut plain = Output::default();
         let mut bases = BTreeSet::new();
+
         for Found { folder, file } in
             builder.loader.paths.walk(top, |path, is_folder| is_folder || !is_json(path))
         {
             let inside = ancestors(&folder).take_while(|folder| below(top, folder).is_none());
             let base = inside.filter_map(|folder| builder.kustomization(folder)).last();
             let cause = ignore.cause(&mut builder.loader, base.as_ref().map_or(&file, |base| &base.file));
+
             match (base, cause) {
                 (base, Some(place)) => {
                     let path = base.map_or(file, |base| base.folder.clone());
@@ -101,6 +105,7 @@ impl Source {
                 (None, None) => plain.add_plain(builder, file),
             }
         }
+
         let mut build = std::mem::take(&mut plain.build);
         let include = |base: &String| match builder.kustomization(base) {
             Some(base) => build.include(&builder.build(&base), &self.path),
@@ -109,10 +114,12 @@ impl Source {
         if let Err(stop) = bases.iter().try_for_each(include) {
             build.stop(stop);
         }
+
         if bases.is_empty() && edits.entries().is_empty() {
             build.resources.iter_mut().for_each(Resource::quote_annotations);
             return Output { build, ..plain };
         }
+
         let generated =
             Kustomization { folder: top.to_owned(), fields: edits.clone(), ..Kustomization::default() };
         let Output { build, hashed_names, .. } =
@@ -134,6 +141,7 @@ impl Source {
         if let Method::Flux { variables: Some(variables), .. } = &self.method {
             variables.substitute(build, &self.path)?;
         }
+
         if let Some(namespace) = &self.default_namespace {
             let lacks_namespace =
                 |object: &&mut Resource| object.namespace().is_empty() && !object.is_cluster_scoped();
@@ -141,6 +149,7 @@ impl Source {
                 object.node = object.node.with_field(&["metadata", "namespace"], namespace.clone());
             }
         }
+
         for map in ["labels", "annotations"] {
             let Some(common) = self.common_metadata.get(map) else { continue };
             build.visit_all(common.entries().len(), common)?;

@@ -46,12 +46,14 @@ impl Directory {
             }
             if is_folder { self.is_recursive } else { self.applies(path, top) }
         });
+
         let mut output = Output::default();
         for Found { file, .. } in found {
             if !builder.loader.text(&file).is_ok_and(|text| text.contains(SKIP_MARKER)) {
                 output.add_plain(builder, file);
             }
         }
+
         let paths = &mut builder.loader.paths;
         for folder in folders {
             // A link is not listed, because it may lead out of the repository.

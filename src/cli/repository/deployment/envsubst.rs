@@ -34,6 +34,7 @@ fn substitute_at<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: u
             rest = after.strip_prefix('$').unwrap_or(after);
             continue;
         };
+
         let Some((expression, after)) = split_outside_braces(inside, '}') else { break };
         match evaluate(expression, lookup, depth) {
             Some(value) => result.extend([before, &value]),
@@ -53,6 +54,7 @@ fn split_outside_braces(text: &str, separator: char) -> Option<(&str, &str)> {
         if character == separator && depth == 0 && !is_escaped {
             return Some((text.get(..index)?, text.get(index + 1..)?));
         }
+
         match (previous, character) {
             ('$', '{') => depth += 1,
             (_, '}') => depth = depth.saturating_sub(1),
@@ -72,12 +74,14 @@ fn evaluate<'a>(expression: &str, lookup: &dyn Fn(&str) -> Variable<'a>, depth: 
         let Variable::Set(value) = lookup(name) else { return None };
         return Some(value.len().to_string());
     }
+
     let end = expression.find(|character: char| !character.is_ascii_alphanumeric() && character != '_');
     let (name, operation) = expression.split_at_checked(end.unwrap_or(expression.len()))?;
     let argument = |text: &str| {
         let substituted = substitute_at(text, lookup, depth + 1);
         if substituted.contains("${") { None } else { Some(substituted) }
     };
+
     let default = [":=", ":-", "="].iter().find_map(|operator| operation.strip_prefix(operator));
     match (lookup(name), default) {
         (Variable::Set("") | Variable::Unset, Some(default)) => argument(default),
@@ -92,6 +96,7 @@ fn apply(operation: &str, value: &str, argument: &dyn Fn(&str) -> Option<String>
     let operators = [",,", ",", "^^", "^", "##", "#", "%%", "%", "//", "/#", "/%", "/", ":", ""];
     let (operator, rest) = operators.iter().find_map(|it| Some((*it, operation.strip_prefix(it)?)))?;
     let (first, others) = value.split_at(value.ceil_char_boundary(1));
+
     match (operator, rest) {
         ("", "") => Some(value.to_owned()),
         (",,", "") => Some(value.to_lowercase()),
@@ -116,6 +121,7 @@ fn trim<'a>(operator: &str, value: &'a str, pattern: &str) -> Option<&'a str> {
     if fixed.is_empty() || fixed.contains(['*', '?', '[', '\\']) {
         return None;
     }
+
     let trimmed = match (operator, open) {
         (_, None) if is_prefix => value.strip_prefix(fixed),
         (_, None) => value.strip_suffix(fixed),

@@ -38,6 +38,7 @@ impl Ignore {
                 self.of_folders.insert((*folder).to_owned(), read(loader, folder));
             }
         }
+
         let lists =
             [&self.of_source].into_iter().chain(folders.iter().filter_map(|it| self.of_folders.get(*it)));
         let matches = |rule: &&Rule| {

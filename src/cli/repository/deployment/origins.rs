@@ -65,9 +65,11 @@ impl Origins {
             _ => return,
         };
         let Some(spec) = spec.filter(|spec| spec.get("url").is_some()) else { return };
+
         let is_git = object.kind() == "GitRepository" || spec.text_at(&["kind"]) == "GitRepository";
         let url = if is_git { repository_name(spec.text_at(&["url"])) } else { None };
         self.urls.entry(name.to_owned()).or_default().insert(url);
+
         let ignore = spec.get("ignore").cloned();
         let known = self.ignores.entry(name.to_owned()).or_insert_with(|| ignore.clone());
         if *known != ignore {
@@ -82,6 +84,7 @@ impl Origins {
         if kind == "GitRepository" && name == BOOTSTRAP {
             return Origin::Bootstrap;
         }
+
         let urls = self.urls.get(name).filter(|urls| kind == "GitRepository" && urls.len() == 1);
         let Some(url) = urls.and_then(|urls| urls.first()?.clone()) else {
             return Origin::Named(format!("{kind} {name}"));

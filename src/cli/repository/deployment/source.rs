@@ -94,6 +94,7 @@ impl Deployment {
                 Method::Chart(release) => writeln!(key, "chart {}", release.settings()),
             };
         }
+
         for problem in &self.skipped {
             let _ = writeln!(key, "{} {}", problem.place.file_and_line(), problem.message);
         }

@@ -45,6 +45,7 @@ impl Variables {
                         Rc::make_mut(&mut variables.secret_keys)
                             .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
                     }
+
                     // A controller fills in an empty Secret, for example with a copy of another.
                     variables.is_complete &= entries.clone().next().is_some();
                     variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
@@ -57,6 +58,7 @@ impl Variables {
             }
         }
         variables.set(post_build.entries_at(&["substitute"]));
+
         let has_none = variables.is_complete && variables.values.is_empty();
         if has_none && post_build.text_at(&["substituteStrategy"]) != "Always" {
             return None;
@@ -89,6 +91,7 @@ impl Variables {
                 .iter()
                 .all(|map| object.node.text_at(&["metadata", map, SUBSTITUTE]) != "disabled")
         };
+
         let mut growth = 0;
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
@@ -100,6 +103,7 @@ impl Variables {
                 }
                 variable
             };
+
             let mut substitute = |text: &str| {
                 if growth > MAX_OBJECT_WEIGHT || !text.contains("${") {
                     return None;
@@ -112,6 +116,7 @@ impl Variables {
             if growth > MAX_OBJECT_WEIGHT {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
+
             let undefined = undefined.into_inner();
             object.substitution = if undefined.is_empty() {
                 None

@@ -118,6 +118,7 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
     let Some(folder) = reader.folder(&origin, &written, path) else { return };
     reader.skip_unknown(Some(settings), "spec", SPEC);
     reader.skip_unknown(settings.get("postBuild"), "spec.postBuild", POST_BUILD);
+
     let method = Method::Flux {
         edits: reader.edits(settings, &EDITS, &folder),
         variables: settings
@@ -125,6 +126,7 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
             .and_then(|post_build| Variables::new(post_build, object, &reader.holder.resources)),
         ignore: settings.get("sourceRef").and_then(|reference| reader.origins.ignore_of(reference)),
     };
+
     let common_metadata = settings.get("commonMetadata").cloned().unwrap_or_default();
     let handling = Handling {
         is_forced: settings.get("force").is_some_and(Node::is_true),

@@ -76,6 +76,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         }
         Some((path, reader.folder(&origin, &written, path)?))
     });
+
     reader.skip_unknown(Some(spec), "spec", SPEC);
     reader.skip_unknown(spec.field(&["chart", "spec"]), "spec.chart.spec", CHART);
     let settings = spec.field(&["chart", "spec"]).cloned().unwrap_or_default();
@@ -90,6 +91,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         }
         return Some(object.node.with_field(&["spec", "values"], reader.remote_values(&values)));
     };
+
     let file = |entry: &Node| Values::File {
         folder: reader.loader.paths.location.source_root().to_owned(),
         path: entry.with_text(&within_source(entry)),
@@ -102,6 +104,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         [only] if within_source(only) == "values.yaml" => &[],
         files => files,
     };
+
     let release = Release {
         chart: folder.clone(),
         at: path.clone(),
@@ -112,6 +115,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         can_look_up: true,
         ..Release::default()
     };
+
     if !spec.field(&["install", "disableHooks"]).is_some_and(Node::is_true) {
         reader.deployment.installer = Installer::Helm;
     }
@@ -132,6 +136,7 @@ fn release_name(object: &Resource, spec: &Node) -> String {
     if name.len() <= MAX_RELEASE_NAME || is_unknown(&name) {
         return name;
     }
+
     // Flux replaces the end of a name that is too long for Helm with twelve digits of its hash.
     let mut short: String = name.chars().take(MAX_RELEASE_NAME - 13).chain(['-']).collect();
     for byte in Sha256::digest(&name).iter().take(6) {
@@ -157,6 +162,7 @@ fn values_from(reference: &Node, owner: &Resource, siblings: &[Resource]) -> Val
     let source = sibling(reference, owner, siblings);
     let source = source.filter(|source| source.kind() == "ConfigMap" && source.node.get("sops").is_none());
     let content = source.and_then(|source| source.node.field(&["data", key]));
+
     let name = reference.text_at(&["targetPath"]).to_owned();
     match content {
         None if name.is_empty() => Values::Unknown(reference.clone()),

@@ -137,6 +137,7 @@ impl Build {
             return Err(Stop(limit.clone()));
         }
         self.steps.spend(base.problems.len() + base.fields.len() + base.files.len(), entry)?;
+
         self.kept_out.extend(base.kept_out.iter().cloned());
         self.files.extend(base.files.iter().cloned());
         self.problems.extend(base.problems.iter().cloned());

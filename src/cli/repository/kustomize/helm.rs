@@ -38,6 +38,7 @@ impl Builder<'_> {
         for chart in charts(kustomization) {
             self.add_chart(build, kustomization, chart)?;
         }
+
         for entry in kustomization.list("generators") {
             let parsed = if entry.text().is_some_and(|text| text.contains('\n')) {
                 Rc::new(Parsed::inline(entry))
@@ -48,6 +49,7 @@ impl Builder<'_> {
                     None => continue,
                 }
             };
+
             let is_chart = |node: &&Node| node.text_at(&["kind"]) == KIND;
             let charts: Vec<_> = parsed.documents.iter().map(|tree| &tree.node).filter(is_chart).collect();
             let mut is_emulated = !parsed.documents.is_empty();
@@ -57,6 +59,7 @@ impl Builder<'_> {
             if !is_emulated {
                 build.report(ProblemKind::Plugin, entry, PLUGIN);
             }
+
             charts.into_iter().try_for_each(|chart| self.add_chart(build, kustomization, chart))?;
         }
         Ok(())
@@ -84,10 +87,12 @@ impl Builder<'_> {
         let Some(mut release) = release(&mut self.loader.paths, kustomization, entry) else {
             return self.add_remote_chart(build, &kustomization.folder, entry);
         };
+
         if release.namespace.is_none() {
             release.namespace.clone_from(&self.namespace);
             build.inherits_namespace = true;
         }
+
         let namespace = release.namespace.as_ref().and_then(Node::scalar).unwrap_or_default();
         for mut rendered in chart::build(&mut self.loader, &[release]) {
             for object in &mut rendered.resources {
@@ -112,11 +117,13 @@ impl Builder<'_> {
         let file = read(&mut chart.get("valuesFile").into_iter());
         let additional = read(&mut chart.items_at(&["additionalValuesFiles"]).iter());
         let inline: Vec<_> = chart.get("valuesInline").into_iter().cloned().collect();
+
         let mut values = chart.with_entries([]);
         for layer in by_precedence(chart, file, inline, additional).iter().filter(|layer| layer.is_map()) {
             build.steps.spend(layer.weight() / 64, chart)?;
             values = merge(&values, layer, None).ok().flatten().unwrap_or_else(|| layer.clone());
         }
+
         let mut node =
             chart.with_value(json!({"apiVersion": "builtin", "kind": KIND})).with("valuesInline", values);
         let name = ["releaseName", "name", "chartName"].iter().find_map(|field| chart.get(field));

@@ -25,6 +25,7 @@ pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Re
     if object.field(&ANNOTATIONS).is_none_or(Node::is_null) {
         object = object.with_field(&ANNOTATIONS, object.nearest(["metadata"]).with_entries([]));
     }
+
     for operation in operations {
         let mut editor = Editor { copied: 1 };
         object = match editor.operate(&object, operation) {
@@ -34,6 +35,7 @@ pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Re
         steps.spend(editor.copied, operation)?;
         check_size(&object, operation)?;
     }
+
     if object.entries_at(&ANNOTATIONS).is_empty()
         && let Some(metadata) = object.get("metadata")
     {
@@ -59,6 +61,7 @@ impl Editor {
         let value = || {
             operation.get("value").cloned().unwrap_or_else(|| operation.with_value(serde_json::Value::Null))
         };
+
         match operation.text_at(&["op"]) {
             "add" => self.edit(object, &path, Change::Add(value())),
             "replace" => self.edit(object, &path, Change::Replace(value())),
@@ -85,12 +88,14 @@ impl Editor {
         let Some((step, rest)) = path.split_first() else {
             return if let Change::Replace(value) = change { Ok(value) } else { Err(INVALID) };
         };
+
         let change = if rest.is_empty() {
             change
         } else {
             Change::Replace(self.edit(child(node, step).ok_or(NO_PATH)?, rest, change)?)
         };
         self.copied += node.entries().len() + node.items().len();
+
         if node.is_map() {
             return match change {
                 Change::Add(value) | Change::Replace(value) => Ok(node.with(step, value)),
@@ -100,6 +105,7 @@ impl Editor {
         if !node.is_list() {
             return Err(NO_PATH);
         }
+
         let mut items = node.items().to_vec();
         let length = items.len();
         match change {

@@ -74,12 +74,14 @@ impl Kustomization {
         {
             return None;
         }
+
         let mut problems = parsed.problems.clone();
         let mut invalid =
             |node: &Node, message| problems.push(Problem::at(ProblemKind::Invalid, node, message));
         if !written.is_map() && !written.is_null() {
             invalid(&written, NO_MAP);
         }
+
         let mut fields = Vec::new();
         for (key, value) in written.entries() {
             // Match field names case-insensitively, as kustomize's JSON decoder does.

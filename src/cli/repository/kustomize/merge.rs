@@ -76,6 +76,7 @@ fn map<'a>(old: Option<&Node>, patch: &'a Node, kind: Option<&str>) -> Result<Op
         "delete" => return Ok(None),
         _ => return Err(Mismatch(patch.nearest([DIRECTIVE]))),
     };
+
     let untouched =
         old.map(Node::entries).unwrap_or_default().iter().filter(|(key, _)| patch.get(key).is_none());
     let mut entries: Vec<_> = untouched.cloned().collect();
@@ -100,10 +101,12 @@ fn list<'a>(
         Some("replace") => None,
         _ => old,
     };
+
     let old_items = old.map(Node::items).unwrap_or_default();
     let key_of = |item: &Node| item.get(key).and_then(Node::scalar);
     let by_key: HashMap<_, _> =
         old_items.iter().rev().filter_map(|item| Some((key_of(item)?, item))).collect();
+
     let mut items = Vec::new();
     let mut patched = HashSet::new();
     for change in patch.items().iter().filter(|item| !is_directive(item)) {
@@ -117,6 +120,7 @@ fn list<'a>(
             }
         }
     }
+
     let untouched = old_items.iter().filter(|item| key_of(item).is_none_or(|name| !patched.contains(&name)));
     Ok(Some(old.unwrap_or(patch).with_items(items.into_iter().chain(untouched.cloned()))))
 }

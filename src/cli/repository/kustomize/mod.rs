@@ -94,6 +94,7 @@ impl<'a> Builder<'a> {
         if let Some(known) = self.kustomizations.get(folder) {
             return known.clone();
         }
+
         let paths = &mut self.loader.paths;
         let found = KUSTOMIZATION_NAMES.iter().find_map(|name| match paths.resolve(folder, name) {
             Ok((file, FileKind::File)) => Some(file),
@@ -103,6 +104,7 @@ impl<'a> Builder<'a> {
             let parsed = self.loader.parse(&file);
             Kustomization::new(folder, file, &parsed).map(Rc::new)
         });
+
         self.kustomizations.insert(folder.to_owned(), kustomization.clone());
         kustomization
     }
@@ -115,11 +117,13 @@ impl<'a> Builder<'a> {
         if let Some(built) = self.built.get(&shared).or_else(|| self.built.get(&for_namespace)) {
             return Rc::clone(built);
         }
+
         let mut build = self.build_on(Build::default(), kustomization);
         if kustomization.is_empty() {
             let place = self.loader.paths.place(&kustomization.file, 1);
             build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message: NO_FIELDS });
         }
+
         let build = Rc::new(build);
         let key = if build.inherits_namespace { for_namespace } else { shared };
         self.built.insert(key, Rc::clone(&build));
@@ -151,6 +155,7 @@ impl<'a> Builder<'a> {
         if !kustomization.file.is_empty() {
             build.mark_read(self.loader.paths.location.display(&kustomization.file));
         }
+
         for entry in kustomization.list("resources").iter().chain(kustomization.list("bases")) {
             self.add_resource(build, folder, entry)?;
         }
@@ -159,11 +164,13 @@ impl<'a> Builder<'a> {
             build.visit_all(1, fields)?;
             build.check_duplicates(fields);
         }
+
         for entry in kustomization.list("configurations") {
             if let Some(parsed) = self.parse(build, folder, entry) {
                 build.fields.extend(parsed.documents.iter().flat_map(|tree| fields::configured(&tree.node)));
             }
         }
+
         self.generate(build, kustomization)?;
         self.add_charts(build, kustomization)?;
         for entry in kustomization.list("components") {
@@ -173,15 +180,18 @@ impl<'a> Builder<'a> {
                 self.run(build, &component)?;
             }
         }
+
         if let Some(schema) = fields.field(&["openapi", "path"]) {
             build.report(ProblemKind::Plugin, schema, OPENAPI);
         }
+
         self.apply_patches(build, kustomization, "patchesStrategicMerge")?;
         self.apply_patches(build, kustomization, "patches")?;
         transform::apply(build, fields)?;
         self.apply_patches(build, kustomization, "patchesJson6902")?;
         self.skip_replacements(build, kustomization);
         self.run_transformers(build, kustomization)?;
+
         build.record_input(fields);
         build.check_weight(fields)
     }
@@ -198,11 +208,13 @@ impl<'a> Builder<'a> {
             Some((path, FileKind::File)) => {
                 let (objects, problems) = self.loader.parse_as(&path, Dialect::Kustomize).objects();
                 build.problems.extend(problems);
+
                 for object in &objects {
                     let has_name = object.node.field(&["metadata", "name"]).is_some();
                     if !object.node.entries().is_empty() && (object.kind().is_empty() || !has_name) {
                         build.report(ProblemKind::Invalid, &object.node, NO_OBJECT);
                     }
+
                     // A Secret with a repeated key is reported later, as unreadable input.
                     if object.kind() != "Secret"
                         && let Some(first) = object.repeated.first()
@@ -212,6 +224,7 @@ impl<'a> Builder<'a> {
                         build.problems.insert(Problem { kind: ProblemKind::Invalid, place, message });
                     }
                 }
+
                 build
                     .append(objects.into_iter().filter(|object| !object.node.entries().is_empty()), entry)?;
             }
@@ -232,6 +245,7 @@ impl<'a> Builder<'a> {
         if self.stack.len() >= MAX_NESTING {
             return Err(Stop::at(entry, TOO_DEEP));
         }
+
         let (kind, message) = match self.kustomization(folder) {
             None => (ProblemKind::Missing, NO_KUSTOMIZATION),
             Some(_) if self.stack.iter().any(|open| open == folder) => (ProblemKind::Cycle, CYCLE),

@@ -88,12 +88,14 @@ fn hash(object: &Node) -> String {
     if object.get(more).is_some_and(Node::is_map) {
         content.insert(more, field(more));
     }
+
     // Escape the same characters as Go's JSON encoder, or the hash would differ from kustomize's.
     let text = ['<', '>', '&', '\u{2028}', '\u{2029}']
         .into_iter()
         .fold(json!(content).to_string(), |text, character| {
             text.replace(character, &format!("\\u{:04x}", u32::from(character)))
         });
+
     // Kustomize's alphabet: hexadecimal with some digits replaced, so that a suffix cannot spell a word.
     let digit = |nibble: u8| "gh2k456789mbcdtf".chars().nth(nibble.into());
     Sha256::digest(text).iter().take(5).flat_map(|byte| [byte >> 4, byte & 15]).filter_map(digit).collect()
@@ -122,6 +124,7 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
     if build.resources.iter().all(|resource| resource.earlier_ids().all(|id| id.name == resource.name())) {
         return Ok(());
     }
+
     let resources = build.resources.clone();
     let index = by_earlier_name(&resources);
     for (updated, referrer) in build.resources.iter_mut().zip(&resources) {
@@ -137,6 +140,7 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
             }
             _ => None,
         });
+
         for (named, path) in in_pod.chain(elsewhere).chain(configured) {
             let mut compared = 0;
             let mut change = |reference: &Node| {
@@ -146,11 +150,13 @@ fn update_references(build: &mut Build) -> Result<(), Stop> {
                 let name = referent(candidates, referrer).filter(|name| *name != old)?;
                 Some(renamed(reference, name, referrer.namespace()))
             };
+
             if let Some(node) = fields::update(&updated.node, &path, false, &mut change) {
                 updated.node = node;
             }
             build.steps.spend(1 + compared, &referrer.node)?;
         }
+
         if referrer.api_version() == "builtin"
             && let Some(values) = referrer.node.get("valuesInline")
         {

@@ -34,6 +34,7 @@ impl Builder<'_> {
         for entry in kustomization.list(field) {
             build.steps.spend(entry.weight() / 64, entry)?;
             let Some(patch) = self.load_patch(build, &kustomization.folder, field, entry) else { continue };
+
             let target = match entry.get("target").filter(|target| target.is_map()) {
                 None => None,
                 Some(written) => {
@@ -44,6 +45,7 @@ impl Builder<'_> {
                     Some(target)
                 }
             };
+
             let operations = patch.documents.first().map(|tree| &tree.node).filter(|node| node.is_list());
             match (operations, target, patch.merge_patches().as_slice()) {
                 (Some(operations), Some(target), _) => {
@@ -74,6 +76,7 @@ impl Builder<'_> {
             build.report(ProblemKind::Patch, entry, NO_PATCH);
             return None;
         };
+
         let mut parse = |dialect| match source {
             PatchSource::File(path) => self.parse_as(build, folder, path, dialect),
             PatchSource::Inline(text) => {
@@ -85,6 +88,7 @@ impl Builder<'_> {
                 Some(Rc::new(parsed))
             }
         };
+
         // Kustomize parses a strategic merge patch like a resource, but converts a JSON patch to JSON as kubectl would.
         let patch = parse(Dialect::Kustomize)?;
         let is_json_patch = patch.documents.first().is_some_and(|tree| tree.node.is_list());
@@ -133,6 +137,7 @@ fn apply_json(
             Err((operation, reason)) => failures.push((operation, does_not_apply(object, &reason.summary))),
         }
     }
+
     if let Some((operation, message)) = failures.into_iter().next() {
         build.report_failure(ProblemKind::Patch, operation, message);
     }
@@ -165,6 +170,7 @@ fn apply_merge(
     let allows = |option| entry.field(&["options", option]).is_some_and(Node::is_true);
     let may_rename = allows("allowNameChange");
     let may_change_kind = allows("allowKindChange");
+
     // Remove apiVersion, kind, namespace and name from the patch, so that it cannot change them. The options
     // `allowKindChange` and `allowNameChange` make exceptions.
     let mut changes = patch.node.without("apiVersion");
@@ -175,6 +181,7 @@ fn apply_merge(
         let metadata = metadata.without("namespace");
         changes = changes.with("metadata", if may_rename { metadata } else { metadata.without("name") });
     }
+
     let mut kept = Vec::with_capacity(build.resources.len());
     let mut failure = None;
     for mut object in std::mem::take(&mut build.resources) {
@@ -182,6 +189,7 @@ fn apply_merge(
             // Charge the merge against the work limit. The object's size counts less than the patch's, because a merge
             // usually copies few of the object's nodes.
             build.steps.spend(changes.weight() / 64 + object.node.weight() / 1024, entry)?;
+
             let built_in_kind = object.is_built_in().then(|| object.kind());
             match merge(&object.node, &changes, built_in_kind) {
                 Ok(None) => continue,
@@ -204,6 +212,7 @@ fn apply_merge(
         kept.push(object);
     }
     build.resources = kept;
+
     if let Some((part, message)) = failure {
         build.report_failure(ProblemKind::Patch, part, message);
     }

@@ -31,10 +31,12 @@ impl Builder<'_> {
             } else {
                 self.parse_if_file(&kustomization.folder, entry).unwrap_or_default()
             };
+
             let mut is_emulated = !parsed.documents.is_empty() && parsed.problems.is_empty();
             for transformer in &parsed.documents {
                 is_emulated &= run_builtin(build, &transformer.node)?;
             }
+
             if is_emulated {
                 parsed
                     .documents
@@ -59,6 +61,7 @@ impl Builder<'_> {
         if (generator.text_at(&["apiVersion"]), generator.text_at(&["kind"])) != ("viaduct.ai/v1", "ksops") {
             return Ok(false);
         }
+
         let mut is_emulated = generator.get("secretFrom").is_none();
         for entry in generator.items_at(&["files"]) {
             let parsed = self.parse_if_file(folder, entry);

@@ -65,6 +65,7 @@ impl Requirement {
         } else {
             term.trim().strip_prefix('!').map_or((term, None, false), |key| (key, None, true))
         };
+
         let values = values.map(|values| values.split(',').map(|value| value.trim().to_owned()).collect());
         let key = key.trim();
         if key.is_empty() || !key.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c)) {

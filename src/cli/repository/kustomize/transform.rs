@@ -24,6 +24,7 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
     let text = |field| {
         fields.get(field).and_then(|node| Some((node, node.scalar().filter(|text| !text.is_empty())?)))
     };
+
     if let Some((node, namespace)) = text("namespace") {
         build.visit_all(STEPS + build.fields.len(), node)?;
         let namespace = node.with_text(&namespace);
@@ -39,6 +40,7 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
             }
         }
     }
+
     for (field, is_prefix) in [("namePrefix", true), ("nameSuffix", false)] {
         if let Some((node, affix)) = text(field) {
             build.visit_all(STEPS + affix.len() + build.fields.len(), node)?;
@@ -48,6 +50,7 @@ pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
             }
         }
     }
+
     for entry in fields.items_at(&["labels"]) {
         let is_set = |option| entry.get(option).is_some_and(Node::is_true);
         let reach = if is_set("includeSelectors") {
@@ -76,6 +79,7 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
     if matches!(resource.kind(), "Namespace" | "CustomResourceDefinition" | "APIService") {
         return;
     }
+
     let affixed = |name: &str| if is_prefix { format!("{affix}{name}") } else { format!("{name}{affix}") };
     resource.rename(&affixed(resource.name()));
     let content = if is_prefix { Content::Prefixed } else { Content::Suffixed };
@@ -87,6 +91,7 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
             resource.node = node;
         }
     }
+
     let history = Rc::make_mut(&mut resource.history);
     if is_prefix {
         history.prefixes.push(Rc::clone(affix));
@@ -99,6 +104,7 @@ fn add_affix(resource: &mut Resource, affix: &Rc<str>, is_prefix: bool, fields: 
 fn add_pairs(build: &mut Build, pairs: Option<&Node>, map: &str, reach: Reach) -> Result<(), Stop> {
     let Some(pairs) = pairs.filter(|pairs| !pairs.entries().is_empty()) else { return Ok(()) };
     build.visit_all(STEPS + pairs.entries().len(), pairs)?;
+
     for resource in &mut build.resources {
         let mut paths = vec![vec!["metadata", map]];
         let kind = if resource.is_built_in() { resource.kind() } else { "" };
@@ -108,6 +114,7 @@ fn add_pairs(build: &mut Build, pairs: Option<&Node>, map: &str, reach: Reach) -
         if reach == Reach::Selectors {
             paths.extend(selector(kind).map(<[_]>::to_vec));
         }
+
         for path in paths {
             let old = resource.node.field(&path).unwrap_or(pairs);
             let merged = old.with_entries(old.entries().iter().chain(pairs.entries()).cloned());

@@ -57,10 +57,12 @@ impl Finder<'_> {
                 let deployers = deployer::deployers(loader, build, &mut unit.unfollowed);
                 found.extend(deployers.into_iter().map(|deployer| (index, deployer)));
             }
+
             for object in &build.resources {
                 self.origins.add_source(object);
             }
         }
+
         for (_, deployer) in &found {
             for (origin, path) in deployer.paths(&self.origins) {
                 self.origins.add_path(&mut loader.paths, origin, &path);
@@ -93,6 +95,7 @@ impl Finder<'_> {
             self.link(parent, index, deployment);
             return None;
         }
+
         let within_limits = self.check_limits(parent, &key, &first.path);
         if let Err(problem) =
             within_limits.and_then(|()| self.builder.loader.keep(&first.folder, settings.len()))
@@ -100,6 +103,7 @@ impl Finder<'_> {
             self.repository.problems.push(problem);
             return None;
         }
+
         let index = self.units.len();
         self.deployed.entry(key).or_default().insert(settings, index);
         let charts = deployment.releases().map(|release| release.chart.clone()).collect();

@@ -131,17 +131,20 @@ pub fn find(
     let mut loader = Loader::new(Paths::new(files, location));
     loader.charts.renderer = renderer;
     let mut finder = Finder::new(loader, location, excludes);
+
     let mut survey = survey(&mut finder.builder, excludes);
     finder.repository.unused_excludes = survey.unused_excludes;
     for top in survey.tops {
         let output = Output::of_kustomization(Build::clone(&finder.builder.build(&top)));
         finder.add_candidate(top.folder.clone(), Unit::new(Origin::Kustomization, &top.folder, output));
     }
+
     // Without a whole chart, the scan was given a library or a folder of templates. Those are reported as skipped.
     if !survey.charts.is_empty() {
         survey.loose.retain(|found| !chart::is_part(&mut finder.builder.loader, &found.file));
     }
     let loose = finder.add_manifests(survey.loose);
+
     finder.follow_deployments();
     finder.add_undeployed_charts(survey.charts);
     finder.into_repository(loose)
@@ -160,6 +163,7 @@ impl Finder<'_> {
         let mut loose = Vec::new();
         let mut charts = BTreeSet::new();
         let mut seen = HashSet::new();
+
         for Found { folder, file } in files.into_iter().filter(|found| seen.insert(found.file.clone())) {
             let is_left_out = is_in_kustomization(&mut self.builder, &folder);
             match plain::read_loose(&mut self.builder.loader, &file) {
@@ -177,6 +181,7 @@ impl Finder<'_> {
             }
             loose.push((file, is_left_out));
         }
+
         self.repository.charts = charts.into_iter().collect();
         loose
     }
@@ -190,6 +195,7 @@ impl Finder<'_> {
         let mut bootstrap = Vec::new();
         let mut with_environments = Vec::new();
         let mut others = Vec::new();
+
         for folder in charts {
             if loader.charts.used.contains_key(&folder) {
                 continue;
@@ -202,6 +208,7 @@ impl Finder<'_> {
                 bootstrap.push(folder);
             }
         }
+
         self.add_variants(&bootstrap);
         self.add_variants(&with_environments);
         others.retain(|folder| !self.builder.loader.charts.used.contains_key(folder));

@@ -36,6 +36,7 @@ pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
             }
         }
     }
+
     drafts.sort_by_cached_key(key);
     for of_folder in drafts.chunk_by_mut(|left, right| left.root.folder == right.root.folder) {
         let is_only_one = of_folder.len() == 1;
@@ -61,6 +62,7 @@ pub fn named(mut drafts: Vec<Draft>) -> Vec<Root> {
             }
         }
     }
+
     let mut roots: Vec<Root> = drafts.into_iter().map(|draft| draft.root).collect();
     roots.sort_by(|left, right| left.id.cmp(&right.id));
     roots

@@ -71,10 +71,12 @@ impl Finder<'_> {
         let Output { files, kustomizations, ignored, .. } = &unit.output;
         let paths = files.iter().chain(kustomizations).chain(ignored.keys());
         let mut replaced: Vec<_> = paths.filter_map(|path| self.candidates.get(path).copied()).collect();
+
         // The values that a chart needs to deploy another often come from outside the repository.
         if unit.has_failed_render() {
             return replaced;
         }
+
         for variants in charts.iter().filter_map(|chart| self.variants.get(chart)) {
             match unit.variant {
                 // A chart that deploys itself does so for one environment.
@@ -105,6 +107,7 @@ impl Finder<'_> {
         let covers: Vec<_> = self.units.iter().map(|unit| self.replaced_by(unit)).collect();
         let edges =
             self.units.iter().zip(&covers).map(|(unit, replaced)| [&unit.deploys[..], replaced].concat());
+
         let mut live = BTreeMap::new();
         let mut replaced = HashSet::new();
         for start in sources_first(&edges.collect::<Vec<_>>()) {
@@ -112,6 +115,7 @@ impl Finder<'_> {
             if matches!(unit.origin, Origin::Deployed { .. }) || replaced.contains(&start) {
                 continue;
             }
+
             // A folder can deploy itself: `flux bootstrap` adds a Flux Kustomization that points to its own folder. The
             // folder then has two builds. Keep only the one that has Flux's settings and variables.
             let is_own = |index: &usize| covers.get(*index).is_some_and(|replaced| replaced.contains(&start));
@@ -120,6 +124,7 @@ impl Finder<'_> {
             if pending.is_empty() {
                 pending.push(start);
             }
+
             while let Some(index) = pending.pop() {
                 if let Entry::Vacant(entry) = live.entry(index) {
                     entry.insert(start);
@@ -128,6 +133,7 @@ impl Finder<'_> {
                 }
             }
         }
+
         live.retain(|index, _| !replaced.contains(index));
         live
     }
@@ -189,6 +195,7 @@ impl Finder<'_> {
         let live: BTreeMap<_, _> =
             self.live_units().into_iter().map(|(index, start)| (index, self.entry_name(start))).collect();
         self.excuse_defaults();
+
         let mut selection = Selection::default();
         for (index, unit) in std::mem::take(&mut self.units).into_iter().enumerate() {
             let Some(reached_from) = live.get(&index).cloned() else { continue };
@@ -196,6 +203,7 @@ impl Finder<'_> {
                 unit;
             let lineage = Lineage { units: vec![index], deploys, replaceable };
             self.repository.problems.extend(unfollowed);
+
             match origin {
                 Origin::PlainFile => selection.add_plain_file(folder, output, lineage),
                 Origin::LeftOut => {
@@ -211,6 +219,7 @@ impl Finder<'_> {
                 Origin::Deployed { by, charts, .. } => {
                     selection.take_deployed_files(&mut output);
                     self.report_ignored_candidates(std::mem::take(&mut output.ignored));
+
                     let deployers = live_deployers(deployed_by, &live);
                     let root = Root { deployers, lineage, ..self.root(&folder, output) };
                     if is_worth_reporting(&root) {
@@ -278,6 +287,7 @@ impl Finder<'_> {
             installer,
             ..
         } = output;
+
         let is_broken = problems.iter().any(|problem| problem.kind.is_fatal());
         problems.append(&mut plain_problems);
         let folder = self.location.display(folder);

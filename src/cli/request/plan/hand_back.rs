@@ -46,6 +46,7 @@ pub(crate) fn select(objects: &Objects, tenants: &[Value]) -> Selection {
         Ok(plan) => return Selection::Chosen(plan),
         Err(why) => why,
     };
+
     if tenant_uid(database).is_empty() || is_deleting(database) {
         return Selection::Unconcerned;
     }
@@ -73,16 +74,19 @@ impl HandBack {
             passed_over.retain(|other| Some(other) != recipient.as_ref());
             Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0, passed_over }
         };
+
         if status.hand_back_pending == Some(true)
             && let Some(tenant) = objects.served_tenant()
         {
             return Ok(plan(tenant));
         }
+
         require_released(database)?;
         if objects.target.name.starts_with(TENANT_DATABASE_PREFIX) && status.was_released_unprovisioned() {
             return Err("it was never provisioned by Covenant, so it cannot be handed back. To make its database and role \
                 names available again, delete this Database object; that drops nothing on the server".to_owned());
         }
+
         let tenant = match &objects.peer {
             Peer::Found(tenant) if uid(tenant) != tenant_uid(database) && !is_deleting(tenant) => tenant,
             Peer::Forbidden => {
@@ -93,6 +97,7 @@ impl HandBack {
             }
             _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
         };
+
         if !asks_for(tenant, database) {
             return Err(format!(
                 "{title} asks for another database. The Tenant's Instance, database, role, locale and encoding must \
@@ -103,6 +108,7 @@ impl HandBack {
         if !bound_to.is_empty() && bound_to != objects.target.name {
             return Err(format!("{title} is bound to the Database {bound_to}"));
         }
+
         Ok(plan(tenant))
     }
 
@@ -111,6 +117,7 @@ impl HandBack {
         let is_annotated = has_hand_back_request(&objects.object);
         self.removals += u32::from(self.is_annotated && !is_annotated);
         self.is_annotated = is_annotated;
+
         if is_annotated {
             Progress::Pending("the controller to accept the request".to_owned())
         } else if self.removals < ATTEMPTS {
@@ -136,6 +143,7 @@ impl Plan for HandBack {
         if self.passed_over.is_empty() {
             return effect;
         }
+
         format!(
             "{effect} These Tenants are also waiting for the database, and will not get it: {}. If the database is being \
              moved, do not hand it back; see docs/databases/move.md#move-it-to-another-namespace",
@@ -156,11 +164,13 @@ impl Plan for HandBack {
                     .to_owned(),
             );
         };
+
         if tenant_uid(database) != self.tenant_uid {
             let progress = self.before_binding(objects);
             let was_written = self.is_annotated || self.removals > 0;
             return if was_written { progress.unless_blocked(database) } else { progress };
         }
+
         if stored::<PostgreSQLDatabaseStatus>(database).hand_back_pending == Some(true) {
             return Progress::Pending(with_cause(
                 "the controller to verify the database",
@@ -172,6 +182,7 @@ impl Plan for HandBack {
             return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant, Ready)))
                 .unless_blocked(database);
         }
+
         let secret = text_at(tenant, "/status/secretName");
         let not_ready = readiness_note(tenant);
         let delivery = if not_ready.is_some() { "That Tenant has" } else { "Pods can log in with" };

@@ -55,6 +55,7 @@ impl Proof {
             self.unfinished = values.pending().cloned().collect();
             return Stage::Missing;
         }
+
         self.later.insert(own.to_owned());
         // A GitOps tool may put an earlier value back, which does not make it a later request.
         if let Some(annotated) = &values.annotated
@@ -62,6 +63,7 @@ impl Proof {
         {
             self.later.insert(annotated.clone());
         }
+
         self.stage = self.next_stage(values);
         self.stage
     }
@@ -74,6 +76,7 @@ impl Proof {
         if self.is_ours_or_later(values.recorded.as_deref()) {
             return Stage::Recorded;
         }
+
         // Our request was recorded, and is not any more.
         if self.stage == Stage::Recorded
             && let Some(stage) = self.stage_of_successor(values)

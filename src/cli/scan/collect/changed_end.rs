@@ -34,6 +34,7 @@ fn changed_line(
     if own.as_ref().is_some_and(|own| own.line == entry.line_of(finding)) {
         return None;
     }
+
     finding.other_end.as_ref().and_then(|other| near(&other.file, other.line)).or(own).or_else(|| {
         let files = roots.iter().filter(|root| entry.roots.contains(&root.name)).flat_map(|root| &root.files);
         let mut changed = files.filter_map(|file| Some((file, diffs.get(&**file)?.first()?)));

@@ -27,6 +27,7 @@ pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
     let read_before = files_of_roots(base, true);
     let in_broken_root = files_of_roots(side, false);
     let failing = failing_files(side, gaps);
+
     let mut seen = HashSet::new();
     let mut not_read = Vec::new();
     for file in &base.changes.files {
@@ -39,6 +40,7 @@ pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
         if file.content == Content::Other && !is_in_broken_root {
             continue;
         }
+
         let message = if is_in_broken_root {
             "its root cannot be built"
         } else if file.is_deleted {

@@ -69,6 +69,7 @@ impl<'a> MergedFindings<'a> {
         if evaluated.is_about_weak_reference(finding) {
             self.unprintable.extend(finding.secret.clone());
         }
+
         let keys = self.keys(finding).into_iter().flatten().collect::<Vec<_>>();
         let is_of_others = |index: &&usize| {
             self.found
@@ -82,6 +83,7 @@ impl<'a> MergedFindings<'a> {
         {
             index = *self.unmade.entry(secret.clone()).or_insert(index);
         }
+
         if let Some((first, roots)) = self.found.get_mut(index) {
             roots.push(root);
             if finding.severity < first.severity {
@@ -90,6 +92,7 @@ impl<'a> MergedFindings<'a> {
         } else {
             self.found.push((finding.clone(), vec![root]));
         }
+
         for key in keys {
             self.indices.entry(key).or_insert(index);
         }
@@ -122,6 +125,7 @@ impl<'a> MergedFindings<'a> {
             entry.findings.push(self.describe(found));
             entry.cause = entry.cause.take().or_else(|| self.related(found).cloned());
         }
+
         let mut listed: HashSet<_> = entries.values().map(Entry::identity).collect();
         for (id, user) in &self.passed {
             let entry = self.entry(user);
@@ -152,12 +156,14 @@ impl<'a> MergedFindings<'a> {
                 _ => format!("{other} is {place}"),
             }
         });
+
         let finding =
             Finding::new(found.severity, found.reason.as_str(), &found.text.summary, &found.text.remedy);
         let finding = match source {
             Some(source) => finding.in_place(source.place_of_finding(found)),
             None => finding,
         };
+
         let secret = found.secret.as_ref().filter(|secret| !self.unprintable.contains(secret));
         let place = secret.map(|secret| format!("{}/{}", secret.namespace, redact::name(&secret.name)));
         // The position of a removed maker is one of the base revision.

@@ -138,6 +138,7 @@ impl Scan {
         let mut secrets = MergedSecrets::new(&self.sources);
         let mut references = Tally::default();
         let mut unused_ignores: Vec<_> = config.ignore.iter().collect();
+
         for (root, evaluated) in self.roots.iter().zip(self.roots.evaluate(baseline, &ignore)) {
             references += Tally::of(&evaluated.rows);
             secrets.add(root, &evaluated);
@@ -146,6 +147,7 @@ impl Scan {
                 ignored.add(root, &evaluated, finding);
                 secrets.mark_ignored(finding);
             }
+
             findings.add_users(&evaluated);
             for finding in &evaluated.graded.findings {
                 findings.add(root, &evaluated, finding);
@@ -154,11 +156,13 @@ impl Scan {
                 older.add(root, &evaluated, finding);
             }
         }
+
         let mut entries = findings.into_entries();
         // With `--base`, the report is only about the change.
         if self.base.is_none() {
             entries.extend(self.unused_settings(config, &secrets, &unused_ignores));
         }
+
         let (secrets_in_use, listed_secrets) = secrets.finish();
         Merged {
             entries,
@@ -182,6 +186,7 @@ impl Scan {
         if !config.is_whole {
             return entries;
         }
+
         for pattern in &config.made_elsewhere {
             if !secrets.has_any(&pattern.value) {
                 entries.push(gaps::unused_setting("made-elsewhere", &pattern.text, Some(&pattern.place)));
@@ -206,6 +211,7 @@ impl Scan {
         } else {
             notes.extend(notes::charts(self.side.charts.iter().collect()));
         }
+
         notes.extend(files::sparse_note(&self.side.outside_checkout));
         notes.extend(files::submodule_note(&self.side.empty_submodules));
         notes.extend(notes::unchecked(secrets, self.base.is_some()));

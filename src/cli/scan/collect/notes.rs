@@ -42,6 +42,7 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
             more => format!("Secret {first} and {more} more"),
         })
     };
+
     let mut notes = Vec::new();
     if !has_base && let Some(names) = named(Outcome::NoMaker) {
         let remedy = "if a Secret is created outside these manifests, declare it with --made-elsewhere, or use --server \
@@ -52,6 +53,7 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
         let text = format!("nothing in the input makes {names}{scope}");
         notes.push(note(ScanReason::MakerUnknown, &text, remedy));
     }
+
     if let Some(names) = named(Outcome::NotReadable) {
         let text = format!("you may not read {names}");
         notes.push(note(

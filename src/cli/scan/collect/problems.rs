@@ -79,6 +79,7 @@ fn new_and_older_gaps(side: &Side, base: &Side) -> (Gaps, Gaps) {
     let before = BaseBuilds::of(base);
     let mut new = Gaps::default();
     let mut older = Gaps::default();
+
     for root in &side.roots {
         let name = Some(root.name.as_str());
         let has_stopped_building = !root.builds && before.did_build(root);
@@ -97,6 +98,7 @@ fn new_and_older_gaps(side: &Side, base: &Side) -> (Gaps, Gaps) {
             }
         }
     }
+
     for (effect, problem) in &side.problems {
         if before.had(problem) {
             older.insert(*effect, problem, None);

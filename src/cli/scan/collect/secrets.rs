@@ -36,12 +36,14 @@ impl<'a> MergedSecrets<'a> {
             let result = if *severity == Severity::Error { Outcome::Error } else { Outcome::Warning };
             self.faulty.extend(secret.map(|secret| (secret.clone(), result)));
         }
+
         self.in_use.extend(evaluated.rows.iter().map(|row| row.secret));
         for row in evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret)) {
             let mut secret = self.secret(row, worst.get(&Some(row.secret)).copied());
             if root.role != Role::Named {
                 secret.roots.push(root.name.clone());
             }
+
             let Some(known) = self.listed.get_mut(row.secret) else {
                 self.listed.insert(row.secret, secret);
                 continue;
@@ -51,6 +53,7 @@ impl<'a> MergedSecrets<'a> {
                 // The report's table shows only the first few objects.
                 std::mem::swap(known, &mut secret);
             }
+
             let keys = known.keys.take().zip(secret.keys);
             known.keys = keys.map(|(keys, also)| keys.into_iter().filter(|key| also.contains(key)).collect());
             known.made_elsewhere |= secret.made_elsewhere;
@@ -102,6 +105,7 @@ impl<'a> MergedSecrets<'a> {
                 line: place.map(|place| place.line),
             }
         };
+
         let result = match (worst, row.evaluation()) {
             (Some(Severity::Error), _) => Outcome::Error,
             (Some(Severity::Warning), _) => Outcome::Warning,
@@ -112,6 +116,7 @@ impl<'a> MergedSecrets<'a> {
             (_, Evaluation::Optional) => Outcome::Optional,
             (_, Evaluation::Compared) => Outcome::Ok,
         };
+
         let keys = row.keys.as_ref().filter(|keys| !keys.iter().any(|key| is_unknown(key)));
         Secret {
             namespace: row.secret.namespace.clone(),

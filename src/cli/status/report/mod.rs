@@ -72,6 +72,7 @@ impl Report {
         let ready = conditions.iter().find(|condition| condition.type_ == READY);
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
+
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
         let is_warned = ready.is_some_and(|ready| ready.message.starts_with(DROP_PENDING));
         if (ready.is_none() || is_outdated) && !is_warned {
@@ -82,6 +83,7 @@ impl Report {
         if ready.is_none_or(|ready| is_outdated || ready.reason == TenantReason::Releasing.as_str()) {
             problems.extend(advice::waiting_deletion(object));
         }
+
         let mut report = Self {
             kind: kind.as_str(),
             namespace: text_at("/metadata/namespace"),
@@ -102,6 +104,7 @@ impl Report {
             alarms: Alarm::of_status(kind, object),
             caveat: None,
         };
+
         if let Some(warning) = revocation::unreported(kind, object) {
             report.warn_of_revocation(warning);
         }
@@ -154,6 +157,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             remedy: remedy(kind, object, condition, &status),
         });
     }
+
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
     for type_ in TRUE_WHEN_WRONG {
         let Some(condition) = conditions.iter().find(|condition| condition.type_ == type_.as_str()) else {
@@ -170,6 +174,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
             });
         }
     }
+
     problems.extend(advice::of_pods(namespace, &status.workloads));
     problems
 }
@@ -217,6 +222,7 @@ fn best_step(
     if is_secret_missing && EffectiveContract::of_object(object).external_secret.is_some() {
         return "check the ExternalSecret that should create it";
     }
+
     if lists_findings(condition, status)
         && let Some(step) = common_step(&status.workload_findings)
     {
@@ -310,6 +316,7 @@ fn failing<'a>(
         });
         return others.map(|condition| (condition, false)).collect();
     }
+
     let policy = EffectiveContract::of_object(object).policy;
     let counted = |condition: &Condition| {
         ContractCondition::from_word(&condition.type_).is_none_or(|check| counts(check, policy))
@@ -321,6 +328,7 @@ fn failing<'a>(
         .map(|condition| (condition, counted(condition)))
         .collect();
     failing.sort_by_key(|(condition, counts)| (!counts, condition.status == ConditionStatus::Unknown));
+
     let mut selected: Vec<(&Condition, bool)> = Vec::new();
     for (condition, counts) in failing {
         let repeats = |(before, _): &(&Condition, bool)| {
@@ -331,6 +339,7 @@ fn failing<'a>(
             selected.push((condition, counts));
         }
     }
+
     if selected.is_empty() && ready.status != ConditionStatus::True {
         selected.push((ready, true));
     }
@@ -373,6 +382,7 @@ fn listed(condition: &Condition, status: &SecretContractStatus) -> Option<Vec<St
     if faults.is_empty() {
         return None;
     }
+
     let all = usize::try_from(count).unwrap_or_default().max(faults.len());
     faults.truncate(SHOWN);
     if all > faults.len() {

@@ -61,11 +61,13 @@ impl<'a> Fields<'a> {
             if text.trim().is_empty() || text.starts_with('#') {
                 continue;
             }
+
             // An action that stands alone indents its output itself.
             if text.contains(':') {
                 parents.retain(|(outer, _)| *outer < indentation);
             }
             let mut parent = parents.last().map_or("", |(_, name)| name);
+
             // A line in flow style, such as `secretKeyRef: {name: db, key: password}`, has several fields.
             for entry in text.split(" #").next().unwrap_or_default().split(", ") {
                 let (mut name, mut value) = entry.split_once(':').unwrap_or((entry, ""));
@@ -73,6 +75,7 @@ impl<'a> Fields<'a> {
                     parent = unquoted(name);
                     (name, value) = (inner, rest);
                 }
+
                 let name = unquoted(name);
                 let value = unquoted(without_closing_brackets(value));
                 if (indentation, name) == (0, "kind") {
@@ -116,6 +119,7 @@ impl<'a> Fields<'a> {
             let mut fields = self.0.iter().filter(|field| field.kind.is_empty() || field.kind == kind);
             Some((*path, list, fields.find_map(|field| adds_key(field, path.last()?, list))?))
         })?;
+
         let extended = if path == ["spec", "data"] {
             let item = list.with_value(json!({"secretKey": UNLISTED_KEYS}));
             list.with_items(list.items().iter().cloned().chain([item]))
@@ -140,6 +144,7 @@ impl<'a> Fields<'a> {
             );
             Some(reference.with("key", key.with_text(GUESSED_KEY)))
         };
+
         if let Some(reference) = node.get("secretKeyRef") {
             return Some(node.with("secretKeyRef", mark(reference, "secretKeyRef")?));
         }
@@ -173,9 +178,11 @@ fn adds_key(field: &Field<'_>, parent: &str, list: &Node) -> Option<Guess> {
         let is_listed = list.items().iter().any(|it| it.text_at(&["secretKey"]) == field.value);
         return if is_listed { None } else { field.guess() };
     }
+
     if field.parent != parent {
         return None;
     }
+
     // A guess in the value does not change the key.
     if field.name.contains(PRINTED) {
         return field.line.condition.or(field.line.name);

@@ -53,12 +53,14 @@ impl Trace<'_> {
                 line.text.push_str(part);
                 continue;
             }
+
             if line.text.trim_start().is_empty() {
                 line.condition = condition;
             }
             // A block that opens within the line decides only a part of it.
             let inline = if line.condition.is_none() { condition } else { None };
             line.content = line.content.or(content).or(inline);
+
             if !line.has_colon {
                 line.name = line.content;
                 line.has_colon = part.contains(':');
@@ -108,8 +110,10 @@ impl<'a> Tracer<'a> {
         if depth > MAX_DEPTH || self.traces.contains_key(name) {
             return self.traces.get(name).cloned().unwrap_or_default();
         }
+
         // A template that calls itself finds this entry.
         self.traces.insert(name, Rc::default());
+
         let mut trace = Trace::default();
         let mut variables = HashMap::new();
         let mut blocks: Vec<Option<Guess>> = Vec::new();
@@ -122,6 +126,7 @@ impl<'a> Tracer<'a> {
                     continue;
                 }
             };
+
             let of_variable =
                 action.operands().iter().find_map(|word| variables.get(variable(word)?).copied());
             let read = self.read_by(action, &mut trace, depth).or(of_variable);
@@ -130,6 +135,7 @@ impl<'a> Tracer<'a> {
                 trace.actions.push((action.first_line..=action.last_line, guess));
                 variables.extend(action.assigned().map(|name| (name, guess)));
             }
+
             if matches!(action.keyword(), "else" | "end") {
                 blocks.pop();
             }
@@ -139,6 +145,7 @@ impl<'a> Tracer<'a> {
                 trace.print(PRINTED, condition, read);
             }
         }
+
         let trace = Rc::new(trace);
         self.traces.insert(name, Rc::clone(&trace));
         trace
@@ -161,6 +168,7 @@ impl<'a> Tracer<'a> {
                 ("tpl", _) if self.inputs.has_failed => self.trace(IN_VALUES, depth + 1).first_guess(),
                 _ => self.inputs.read_by(words, self.scope),
             };
+
             first = first.or(guess);
             words = arguments;
         }

@@ -63,6 +63,7 @@ impl Inputs<'_> {
         if !word.starts_with(['.', '$']) {
             return None;
         }
+
         let mut strings = arguments.iter().map_while(|word| literal(word));
         let mut fields =
             word.split('.').skip_while(|it| !matches!(*it, "Values" | "Capabilities" | "Subcharts"));
@@ -106,6 +107,7 @@ impl Inputs<'_> {
         if value.is_none_or(Node::is_map) && self.absent.iter().any(reaches) {
             return Some(Guess::Dependency);
         }
+
         // A placeholder can also stand for a map that the path leads into.
         let nearest = self.values.nearest(path);
         let is_guessed = if self.has_failed {

@@ -43,18 +43,22 @@ pub fn behind_failure(
         Cause::TemplateSyntax | Cause::KubeVersion | Cause::MissingTemplate => return None,
         _ => {}
     }
+
     let (file, line) = place?;
     if chart.archives().any(|archive| archive == file) {
         return Some(Guess::Archive);
     }
+
     let sources = Sources::read(loader, chart, inputs.values);
     let templates = sources.parse();
     let mut owners = chart.enabled_charts(inputs.values);
     owners.retain(|(owner, _)| owner.files.values().any(|own| own == file));
+
     owners.iter().find_map(|(owner, scope)| {
         let mut tracer = Tracer::new(inputs, &templates, &owner.folder, scope);
         tracer.of_undefined = chart.archives().next().map(|_| Guess::Archive);
         let trace = tracer.trace(file, 0);
+
         // For invalid YAML, Helm knows no line of the template.
         let mut actions = trace.actions.iter();
         let failed =
@@ -75,6 +79,7 @@ pub fn mark_unknown(
     if !inputs.may_matter_to(*chart.cluster_queries.get_or_init(|| sources.cluster_queries())) {
         return Vec::new();
     }
+
     let templates = sources.parse();
     let references = loader.charts.renderer.as_ref().map(|renderer| renderer.guessed_references);
     let mut problems = Vec::new();
@@ -84,11 +89,13 @@ pub fn mark_unknown(
             if tracer.trace(file, 0).first_guess().is_none() {
                 continue;
             }
+
             let with_calls = tracer.trace_with_calls(file);
             let mut fields = Fields::default();
             for trace in &with_calls {
                 fields.add(&trace.lines);
             }
+
             let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
             let mut about_keys = None;
             for object in &mut *rendered {
@@ -100,6 +107,7 @@ pub fn mark_unknown(
                     }
                 }
             }
+
             let (kind, what, guess) = match (fields.guess_about_names(rendered), about_keys) {
                 (Some(guess), _) => (ProblemKind::GuessedSecrets, "Secrets", guess),
                 (None, Some(guess)) => (ProblemKind::GuessedKeys, "keys", guess),

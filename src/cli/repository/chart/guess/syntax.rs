@@ -78,6 +78,7 @@ pub fn parse(text: &str) -> Parsed<'_> {
             Token::Action(action) if depth > 0 && action.keyword() == "end" => depth -= 1,
             _ => {}
         }
+
         match parsed.definitions.last_mut() {
             Some((_, tokens)) if depth > 0 => tokens.push(token),
             _ => parsed.body.push(token),

@@ -41,11 +41,13 @@ pub(crate) fn evidence(uid: &str, events: &[Value]) -> Evidence {
     let mut own: Vec<&Value> =
         events.iter().filter(|event| text_at(event, "/involvedObject/uid") == uid).collect();
     own.sort_by_key(|event| time_of(event));
+
     let last_word = |reason: &str| {
         let last = own.last().filter(|event| text_at(event, "/reason") == reason)?;
         Some(text_at(last, "/message").to_owned())
     };
     let remains = last_word(EventReason::DatabaseRetained.as_str());
+
     if let Some(dropped) =
         own.iter().find(|event| text_at(event, "/reason") == ChangeKind::DatabaseDropped.as_str())
     {

@@ -52,6 +52,7 @@ pub(crate) fn effect(database: &DatabaseView, surroundings: &Surroundings) -> St
         sentences
             .push(format!("These roles of guests may still have access: {}.", status.guest_roles.join(", ")));
     }
+
     sentences.join(" ")
 }
 
