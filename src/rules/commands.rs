@@ -146,9 +146,11 @@ fn prose_after<'a>(command: &str, after: &'a str, is_sql: bool) -> Option<&'a st
         }
         return Some(after.strip_prefix('.').unwrap_or(after));
     }
+
     if !is_sql && let Some(prose) = after.strip_prefix("; ") {
         return Some(prose);
     }
+
     // A dot can also be a path, as in `helm template ..`.
     let is_path = command.ends_with([' ', '.', '/']);
     let is_full_stop = !is_path && (after == "." || after.starts_with(". "));

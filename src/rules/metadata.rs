@@ -116,6 +116,7 @@ fn texts<'a>(value: Option<&'a Value>, path: &FieldPath, findings: &mut Findings
             return Vec::new();
         }
     };
+
     let mut texts = Vec::new();
     for (key, value) in entries {
         match value {

@@ -146,6 +146,7 @@ fn fields_of(
     let is_checked = |name: &str| place.is_some() || !matches!(name, "apiVersion" | "kind" | "metadata");
     let below = |name| Place { above: place, step: Step::Field(name) };
     let known = schema.properties.iter().flatten().filter(|(name, _)| is_checked(name));
+
     let mut checked = 0;
     for (name, schema_of_field) in known.clone() {
         let is_required = || schema.required.iter().flatten().any(|required| required == name);
@@ -162,15 +163,18 @@ fn fields_of(
             None => {}
         }
     }
+
     if checked == object.len() {
         return;
     }
+
     let is_known = |name: &str| schema.properties.as_ref().is_some_and(|fields| fields.contains_key(name));
     for name in object.keys().filter(|name| is_checked(name) && !is_known(name)) {
         if let Some(remedy) = suggestion::misplaced_field(name) {
             findings.push(Finding::misplaced_field(below(name).path(), remedy));
             continue;
         }
+
         // Searching for a similar field name is expensive. Skip it once there are too many errors to be typos.
         let names = known.clone().map(|(name, _)| name.as_str());
         let nearest = if findings.len() < SUGGESTED { suggestion::nearest(name, names) } else { None };
@@ -211,6 +215,7 @@ fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, fi
         let detail = format!("should have at least {limit} items");
         refuse(RuleId::FieldBounds, place, Shown::plain(items.len()), detail, findings);
     }
+
     let Some(JSONSchemaPropsOrArray::Schema(schema_of_item)) = &schema.items else { return };
     let mut seen = HashSet::with_capacity(items.len());
     for (index, value) in items.iter().enumerate() {
@@ -237,6 +242,7 @@ fn text_of(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &m
         }
         return;
     }
+
     if let Some(limit) = limit(schema.max_length)
         && is_longer(text, limit)
     {

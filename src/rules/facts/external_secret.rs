@@ -61,6 +61,7 @@ impl ExternalSecretFacts {
         let target = raw::object(spec, "target");
         let ready = raw::items(status, "conditions")
             .find(|item| raw::text(Some(item.value), "type") == Some("Ready"));
+
         Self {
             uid: word(metadata, "uid"),
             generation: raw::integer(metadata, "generation"),
@@ -126,6 +127,7 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let has = |parent, list| raw::items(parent, list).next().is_some();
     let templated = raw::object(template, "data").and_then(Value::as_object);
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
+
     let has_template = !keys.is_empty() || has(template, "templateFrom");
     let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
     // Decide whether the Secret can get keys that the spec does not list. For example, a key name with `{{` is a Go
@@ -133,6 +135,7 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let has_unknown_keys = has(template, "templateFrom")
         || keys.iter().any(|key| key.contains("{{"))
         || if has_template { merges } else { has(spec, "dataFrom") };
+
     if merges || !has_template {
         keys.extend(raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")));
     }

@@ -58,10 +58,12 @@ impl Findings {
         if self.len() < 2 {
             return self;
         }
+
         let order = DocumentOrder::of(order);
         let mut keyed: Vec<_> =
             self.kept.into_iter().map(|finding| (finding.field.document_position(&order), finding)).collect();
         keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
+
         let mut kept: Vec<Finding> = Vec::with_capacity(keyed.len());
         // Remove duplicates by comparing the messages of each field. Formatting is skipped for fields with only one finding,
         // which is the common case.
@@ -81,6 +83,7 @@ impl Findings {
             }
             kept.push(finding);
         }
+
         Self { kept, ..self }
     }
 
@@ -92,6 +95,7 @@ impl Findings {
         for finding in &old.kept {
             stored.entry(finding.identity()).or_default().push(finding);
         }
+
         // The old list may have overflowed and dropped `old.more` errors, which cannot be compared. So treat up to that many
         // of the new errors as pre-existing, even without a match.
         let mut unknown = old.more;
@@ -103,10 +107,12 @@ impl Findings {
                 let same = before.iter().position(|old| finding.is_no_worse_than(old))?;
                 Some(before.swap_remove(same))
             });
+
             let is_excused = known.is_none() && finding.severity == Severity::Error && unknown > 0;
             unknown -= usize::from(is_excused);
             known.is_some() || is_excused
         };
+
         let kept = self.kept.into_iter();
         let kept =
             kept.map(|finding| if is_old(&finding) { finding.as_warning() } else { finding }).collect();

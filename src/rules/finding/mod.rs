@@ -284,6 +284,7 @@ impl Finding {
         if !body.is_empty() && !self.detail.is_empty() {
             body.push_str(": ");
         }
+
         if self.in_body {
             let _ = write!(body, "{} in body ", self.field);
         }

@@ -54,6 +54,7 @@ impl Contract {
         if !contract.injects() {
             return None;
         }
+
         let variable = |key: &EffectiveKey<'_>| {
             Some(Variable {
                 name: key.env_name.or(key.name)?.to_owned(),
@@ -70,6 +71,7 @@ impl Contract {
                 include_init_containers: workload.include_init_containers,
             })
         };
+
         Some(Self {
             variables: contract.keys.iter().filter_map(variable).collect(),
             targets: contract.workloads.iter().filter_map(target).collect(),

@@ -68,11 +68,13 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
         InjectLabel::Invalid => plan.errors.push(Error::LabelValue),
         InjectLabel::On => {}
     }
+
     let named = &pod.injection.contracts;
     if named.len() > limits::CONTRACTS_PER_POD {
         plan.errors.push(Error::TooManyContracts);
         return plan;
     }
+
     if named.is_empty() {
         let listing =
             contracts.iter().filter(|(_, it)| owner.is_some_and(|owner| it.target(owner).is_some()));
@@ -82,6 +84,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
         }
         plan.errors.extend(errors);
     }
+
     // Maps each (container, variable) pair to the contract that injects it, to detect conflicts.
     let mut sources = HashMap::new();
     for name in named {
@@ -92,6 +95,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
                 continue;
             }
         };
+
         for listed in &target.containers {
             let container = match container(pod, name, target, listed) {
                 Ok(container) => container,
@@ -100,6 +104,7 @@ pub fn plan<'a>(pod: &PodTemplate, owner: Option<Owner<'_>>, contracts: &'a Cont
                     continue;
                 }
             };
+
             let own: HashSet<&str> = container.env.iter().map(|variable| variable.name.as_str()).collect();
             for variable in &contract.variables {
                 if let Some(first) = sources.insert((listed, &variable.name), name) {

@@ -48,11 +48,13 @@ impl Block<'_> {
         if !self.has_end {
             return true;
         }
+
         let letters = || self.body.iter().copied().flatten().copied().filter(|byte| *byte != b'=');
         // Any other character may belong to the headers of an encrypted key, or to a variable.
         if !letters().all(|byte| byte.is_ascii_alphanumeric() || b"+/".contains(&byte)) {
             return false;
         }
+
         let start: Vec<u8> = letters().take(8).collect();
         let announced = match STANDARD_NO_PAD.decode(start).as_deref() {
             Ok([0x30, length @ ..=0x7f, ..]) => 2 + usize::from(*length),
@@ -95,6 +97,7 @@ pub(crate) fn defect(secret: &SecretFacts, key: &str) -> Option<Implausible> {
         }
         _ => return None,
     };
+
     let value = secret.value(key)?;
     if is_tls(secret) && is_encoded_twice(key, value) {
         return Some(Implausible::EncodedTwice);
@@ -103,6 +106,7 @@ pub(crate) fn defect(secret: &SecretFacts, key: &str) -> Option<Implausible> {
     if !(is_tls(secret) || is_pair) || may_hide_blocks(value) {
         return None;
     }
+
     let mut defect = None;
     for block in blocks(value) {
         if unusable.iter().any(|label| block.is(label)) {

@@ -24,6 +24,7 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
     let Some(instance) = database.instance else { return findings };
+
     let claim = Claim {
         duplicate: RuleId::DatabaseDuplicate,
         reserved: RuleId::DatabaseReservedName,
@@ -34,6 +35,7 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
     };
     taken(object, &claim, stored::tenant_uid(object), world, &mut findings);
     on_instance(&claim, world, &mut findings);
+
     if let Some(credential) = database.credential.filter(|credential| credential.path.is_some()) {
         let mount = credential.mount.unwrap_or_default();
         let path = credential.path.unwrap_or_default();
@@ -45,6 +47,7 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
             findings.push(finding);
         }
     }
+
     // If the Database is bound to a Tenant, downgrade all errors to warnings. After a restore from backup, that Tenant may
     // no longer exist. The Database must still be admitted, or it could never be unbound.
     if database.tenant.is_some() {
@@ -57,6 +60,7 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
 pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
+
     if let Some(instance) = tenant.instance() {
         let claim = Claim {
             duplicate: RuleId::TenantDuplicate,
@@ -71,6 +75,7 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
     } else if let Some(name) = tenant.source.database_ref() {
         database_ref(object, &tenant, name, world, &mut findings);
     }
+
     findings.extend(delivered_names(object, &tenant, world));
     if let Some(finding) = shared_database(&tenant, world) {
         findings.push(finding);
@@ -132,6 +137,7 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         !is_same(object, other) && !is_own(stored::tenant_uid(other)) && !is_own(made_for)
     };
     let is_other_tenant = |&other: &&Value| !is_same(object, other) && !is_own(stored::uid(other));
+
     let (_, instance) = claim.instance;
     for ((field, name), key, in_use_detail, terminating_detail) in [
         (claim.database, Key::Database as MakeKey, texts::DATABASE_IS_TAKEN, texts::DATABASE_IS_STILL_HELD),
@@ -141,11 +147,13 @@ fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findin
         let key = key(instance.to_owned(), name.to_owned());
         let databases = world.having(Kind::PostgreSQLDatabase, &key).filter(is_other_database);
         let holders: Vec<_> = databases.chain(unbound_tenants(&key, world).filter(is_other_tenant)).collect();
+
         let Some(mut finding) =
             duplicate(claim.duplicate, field, name, in_use_detail, holders.iter().copied())
         else {
             continue;
         };
+
         // Only warn if the conflict is probably with this Tenant's own Database. A restore from backup gives the Tenant a
         // new UID, while its Database may still refer to the old UID. So compare only the Tenant's namespace and name.
         if holders.iter().all(|holder| stored::names_tenant(holder, object)) {
@@ -223,6 +231,7 @@ fn database_ref(
             && !stored::is_deleting(database);
         is_own || is_available
     });
+
     if world.knows_absence() && !is_free {
         let finding = invalid(RuleId::TenantReferenceExists, field, name, texts::CANNOT_BE_BOUND);
         findings.push(finding.as_warning());
@@ -275,6 +284,7 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
         let holders = others.filter(|&other| !is_same(object, other) && has_it(other));
         duplicate(RuleId::TenantDuplicateDelivery, field, &name, detail, holders)
     };
+
     let source =
         if tenant.instance().is_some() { "spec.provision.instanceRef.name" } else { "spec.databaseRef.name" };
     let delivery = taken(external_secret_name, source, texts::DELIVERY_IS_TAKEN);
@@ -283,6 +293,7 @@ fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn Wor
     if delivery.is_some() && tenant.declared_secret_name.is_none() {
         return delivery.into_iter().collect();
     }
+
     let secret = taken(secret_name, "spec.secretName", texts::SECRET_IS_TAKEN);
     delivery.into_iter().chain(secret).collect()
 }

@@ -39,6 +39,7 @@ pub const ORDER: &[&str] = &[
 pub fn shape(object: &Value, installation: &Installation) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
+
     let rule = RuleId::DatabaseReferenceName;
     reference(rule, database.instance, "PostgreSQLInstance", "spec.instanceRef.name", &mut findings);
     for (purpose, name, field) in [
@@ -47,6 +48,7 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
     ] {
         identifier::check(RuleId::DatabaseReservedName, purpose, name, field, &mut findings);
     }
+
     credential(object, &database, &mut findings);
     credential_location(&database, installation, &mut findings);
     settings(&database, &mut findings);
@@ -93,6 +95,7 @@ fn credential_location(
     let Some(credential) = database.credential else { return };
     let rule = RuleId::DatabaseCredentialPath;
     let mut refuse = |field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
+
     let mut are_plain = true;
     let places =
         [("spec.credentialRef.mount", credential.mount), ("spec.credentialRef.path", credential.path)];
@@ -107,6 +110,7 @@ fn credential_location(
             are_plain = false;
         }
     }
+
     let Some(path) = credential.path else { return };
     if matches!(path.split('/').next(), Some("data" | "metadata")) {
         refuse("spec.credentialRef.path", path, texts::LOGICAL_PATH);

@@ -34,6 +34,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
     if let Some(path) = raw::text(delivery, "caPath").filter(|path| !path.is_empty()) {
         findings.extend(ca_path(path).into_iter().collect());
     }
+
     for (field, key, value) in entries(delivery, "keys") {
         if !secret_key(key).is_empty() {
             findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), texts::SECRET_KEY));
@@ -41,6 +42,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
             let detail = Message::new("is a standard key of the Secret", "choose another name");
             findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), detail));
         }
+
         // Leave the value out of the message, because a team may have put a credential in it.
         if let Some(detail) = segments(value).into_iter().find_map(placeholder_error) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
@@ -49,6 +51,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
         }
     }
+
     for (field, key, value) in entries(delivery, "labels") {
         metadata_key(&field, key, findings);
         for detail in label_value(value) {

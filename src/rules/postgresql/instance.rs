@@ -43,6 +43,7 @@ pub fn shape(object: &Value) -> Findings {
     endpoint(&instance, &mut findings);
     findings.extend(address_policy(object, &instance).into_iter().collect());
     transport(&instance, &mut findings);
+
     let rule = RuleId::InstanceAdminCredential;
     reference(rule, instance.credential_name, "Secret", "spec.adminCredentialRef.name", &mut findings);
     for (key, field) in [
@@ -55,6 +56,7 @@ pub fn shape(object: &Value) -> Findings {
             findings.push(invalid(rule, field, key, texts::SECRET_KEY));
         }
     }
+
     if let Some(role) = object.pointer("/spec/connectRole").and_then(Value::as_str)
         && (role.len() > 63 || role.contains('\0') || role.eq_ignore_ascii_case("public"))
     {
@@ -82,6 +84,7 @@ fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Fi
 fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     let mut refuse =
         |rule, field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
+
     if let Some(host) = instance.host.filter(|host| host.parse::<IpAddr>().is_ok()) {
         if instance.address_policy != AddressPolicy::Resolve {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_NOT_AN_ADDRESS);
@@ -95,6 +98,7 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_NOT_AN_ADDRESS);
         }
     }
+
     if let Some(address) = instance.hostaddr.filter(|address| !address.is_empty())
         && address.parse::<IpAddr>().is_err()
     {

@@ -54,6 +54,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
     if uid.is_empty() || stored::release(object).is_some() {
         return None;
     }
+
     let users: Vec<&str> = world
         .having(Kind::PostgreSQLTenant, &Key::RecordedDatabase(uid.to_owned()))
         .filter(|&tenant| !stored::is_deleting(tenant))
@@ -62,6 +63,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
     if users.is_empty() {
         return None;
     }
+
     // Tell the user which Tenants to delete first. Normally that is only the Tenant in `spec.tenantRef`. If other Tenants
     // also refer to this Database, show a kubectl command that lists them all.
     let is_named = users.iter().all(|user| *user == stored::tenant_uid(object));
@@ -73,6 +75,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
             Kind::PostgreSQLTenant.resource()
         )
     };
+
     Some(Refusal {
         rule: RuleId::DatabaseDeletion,
         message: format!(
@@ -107,6 +110,7 @@ pub(crate) fn kept_data_warning(object: &Value) -> Option<Finding> {
     if stored::is_deleting(object) || Effect::of_object(object)? == Effect::Drops {
         return None;
     }
+
     let status = match stored::status(object) {
         Some(status) => PostgreSQLDatabaseStatus::deserialize(status).ok()?,
         None => PostgreSQLDatabaseStatus::default(),
@@ -119,6 +123,7 @@ pub(crate) fn kept_data_warning(object: &Value) -> Option<Finding> {
     if status.was_released_unprovisioned() && !is_import && !has_stored_password {
         return None;
     }
+
     let password = if is_revoked(object, &status) { "" } else { ", and its password may still work" };
     let summary =
         format!("deleting this object does not drop the database {}{password}", quote(database.database?));
@@ -128,6 +133,7 @@ pub(crate) fn kept_data_warning(object: &Value) -> Option<Finding> {
     } else {
         "to use or drop it later, see covenant explain former-uid"
     };
+
     let detail = Message { summary: summary.into(), remedy: remedy.into() };
     let field = FieldPath::dotted("spec.database");
     Some(Finding::invalid(RuleId::DatabaseDeletion, field, Shown::omitted(), detail).as_warning())
@@ -152,6 +158,7 @@ fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
     if databases.is_empty() && tenants == 0 {
         return None;
     }
+
     let mut references = Vec::new();
     if !databases.is_empty() {
         let shown: Vec<String> =
@@ -166,6 +173,7 @@ fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
     if tenants > 0 {
         references.push(format!("{} without a database yet", counted(tenants, "PostgreSQLTenant")));
     }
+
     let message = format!(
         "PostgreSQLInstance {name:?} is still referred to by {}. {CHECK_POLICY}. Then delete them",
         references.join(" and ")

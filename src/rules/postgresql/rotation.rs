@@ -25,10 +25,12 @@ pub(super) fn validate(tenant: &Value, findings: &mut Findings) {
     ] {
         duration::validate(text(name).unwrap_or_default(), zero, RULE, || FieldPath::dotted(field), findings);
     }
+
     if duration_in(spec, "every").is_some_and(|every| every.is_positive() && every < SHORTEST_PERIOD) {
         let detail = "must be greater than or equal to 1h";
         findings.push(invalid(RULE, EVERY, text("every").unwrap_or_default(), detail));
     }
+
     let (min, detail) = match text("minOverlap") {
         Some(_) => (duration_in(spec, "minOverlap"), "must be greater than or equal to minOverlap"),
         None => {

@@ -50,6 +50,7 @@ pub fn shape(object: &Value) -> Findings {
     let mut findings = Findings::new();
     source(object, &tenant, &mut findings);
     names(&tenant, &mut findings);
+
     for (name, kind, field) in [
         (tenant.instance(), "PostgreSQLInstance", "spec.provision.instanceRef.name"),
         (tenant.source.database_ref(), "PostgreSQLDatabase", "spec.databaseRef.name"),
@@ -57,6 +58,7 @@ pub fn shape(object: &Value) -> Findings {
     ] {
         reference(RuleId::TenantReferenceName, name, kind, field, &mut findings);
     }
+
     extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
     if raw::object(object.get("spec"), "rotation").is_some() {
@@ -101,6 +103,7 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
             identifier::check_default(purpose, default, field, findings);
         }
     }
+
     locale(RuleId::TenantLocale, provision.locale, "spec.provision.locale", findings);
     delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
 }

@@ -43,6 +43,7 @@ pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
             findings.push(forbidden(RuleId::TenantTarget, "spec.secretName", texts::FROZEN_SECRET_NAME));
         }
     }
+
     let removed = removed_extensions(object, old);
     if !removed.is_empty() {
         let detail = format!("{}: [{}]", texts::EXTENSIONS_STAY, removed.join(", "));
@@ -80,6 +81,7 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let before = EffectiveDatabase::of_object(old);
     let after = EffectiveDatabase::of_object(object);
     let mut findings = Vec::new();
+
     if changes(object, old, "spec.instanceRef") {
         let rule = RuleId::DatabaseInstanceImmutable;
         findings.push(forbidden(rule, "spec.instanceRef", texts::INSTANCE_IS_IMMUTABLE));
@@ -96,6 +98,7 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
             findings.push(forbidden(RuleId::DatabaseFrozen, path, text));
         }
     }
+
     if after.reclaim_policy != before.reclaim_policy {
         findings.extend(policy(old, world).or_else(|| drop_warning(&before, &after)));
     }
@@ -114,6 +117,7 @@ fn policy(old: &Value, world: &dyn World) -> Option<Finding> {
     let bound_to = stored::tenant_uid(old);
     let orphaned =
         world.knows_absence() && !bound_to.is_empty() && stored::tenant_of(bound_to, world).is_none();
+
     let text = if stored::is_deleting(old) {
         Message::new("cannot be changed while the database is being deleted", texts::STOP_A_DROP)
     } else if stored::release(old).is_some() {
@@ -159,6 +163,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
             && raw::text(record, "name") == tenant.name
             && raw::text(record, "namespace") == tenant.namespace
     };
+
     // The status still records a binding that was never released, so `spec.tenantRef` was removed without admission. Any other
     // Tenant would get the data without a re-opening.
     let is_still_bound = stored::release(old).is_none() && !stored::recorded_uid(old, "tenantRef").is_empty();
@@ -170,6 +175,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
             released yet";
         return Some(refused_binding(text));
     }
+
     if stored::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
@@ -178,6 +184,7 @@ fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dy
     if !world.knows_absence() || is_recorded_in(stored::release(old)) || is_recorded_in(stored::status(old)) {
         return None;
     }
+
     let uid = tenant.uid?;
     let live = world.find(Kind::PostgreSQLTenant, tenant.namespace?, tenant.name?);
     match live.filter(|&live| stored::uid(live) == uid) {
@@ -213,6 +220,7 @@ fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
         raw::text(raw::object(stored::release(old), "tenantRef"), "uid").is_some_and(|record| record == uid);
+
     let text = if stored::is_deleting(old) {
         Message::new("cannot be removed while the database is being deleted", texts::STOP_A_DROP)
     } else if !released && !bypassed_admission(old, uid, world) {
@@ -244,6 +252,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
     if has("twinRole") || has("handBackPending") {
         return None;
     }
+
     let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
         "before another tenant binds, change the password on the server and in the secret that spec.credentialRef names"
     } else {
@@ -253,6 +262,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
         "removing this field is allowed, but keeps the password, so the former tenant may still log in",
         remedy,
     );
+
     let finding = Finding::invalid(
         RuleId::DatabaseBinding,
         FieldPath::dotted("spec.tenantRef"),

@@ -54,6 +54,7 @@ pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Vec<Contract> {
     let mut taken = facts.injection.defined.clone();
     let mut contracts = Vec::new();
     let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
+
     for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
         let specs = specs(facts, row);
         let is_alone = specs.len() == 1;
@@ -140,6 +141,7 @@ fn with_env_names(spec: SecretContractSpec, workloads: &[(&User, WorkloadRef)]) 
         let all = pod.init_containers.iter().chain(&pod.containers);
         containers.extend(all.filter(|container| reference.containers.contains(&container.name)));
     }
+
     let mut named = spec.clone();
     for key in named.required_keys.iter_mut().filter(|key| key.required != Some(false)) {
         let mut variables = containers.iter().map(|it| variable_of(it, &spec.secret_ref.name, &key.name));
@@ -148,6 +150,7 @@ fn with_env_names(spec: SecretContractSpec, workloads: &[(&User, WorkloadRef)]) 
             key.env_name = Some(first.to_owned());
         }
     }
+
     // A variable may have the name of another key, which a contract does not allow.
     if is_admitted(&SecretName::new("default", "candidate"), &named) { named } else { spec }
 }
@@ -172,6 +175,7 @@ fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a
             let pulls = used.way == Way::ImagePull && user.workload.is_some();
             used.container.is_some() || pulls || used.way == Way::Tls
         };
+
         for used in uses.iter().filter(is_taken) {
             let keys = containers.entry((used.container.as_deref(), used.way == Way::ImagePull)).or_default();
             let taken = match &used.key {
@@ -183,6 +187,7 @@ fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a
                 *keys.entry(key).or_default() |= is_certain && !used.optional;
             }
         }
+
         for ((container, pulls), keys) in containers {
             let same = consumers.entry((keys, pulls)).or_default();
             match same.last_mut() {
@@ -234,6 +239,7 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
             ..RequiredKey::default()
         }
     };
+
     let versions = Installation::default().external_secret_api_versions;
     let is_copy = row.makers.iter().any(|maker| maker.object.namespace != row.secret.namespace);
     let external = match row.made_by().as_slice() {
@@ -242,12 +248,14 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
         }
         _ => None,
     };
+
     let required_keys: Vec<_> = keys.iter().take(limits::KEYS).map(rule).collect();
     let policy = Policy {
         require_external_secret_ready: external.is_some().then_some(true),
         require_plausible_values: implausible_keys(row, &required_keys).is_empty().then_some(true),
         ..Policy::default()
     };
+
     SecretContractSpec {
         secret_ref: SecretRef { name: row.secret.name.clone(), ..SecretRef::default() },
         required_keys,
@@ -270,6 +278,7 @@ fn reference(
     if !kind.is_known() || kind.api_version() != object.api_version {
         return Err("contracts do not support its kind".to_owned());
     }
+
     let has_init = workload.pod.init_containers.iter().any(|it| containers.contains(&it.name.as_str()));
     let reference = WorkloadRef {
         api_version: object.api_version.clone(),
@@ -279,6 +288,7 @@ fn reference(
         include_init_containers: has_init.then_some(true),
         consumption: pulls.then(|| Consumption::ImagePull.as_str().to_owned()),
     };
+
     let spec = SecretContractSpec { workload_refs: vec![reference.clone()], ..base.clone() };
     let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
     facts.workloads.push(Lookup::Found(workload.clone()));
@@ -290,6 +300,7 @@ fn reference(
         &Settings::default(),
         Timestamp::UNIX_EPOCH,
     );
+
     match report.workload_findings.first() {
         Some(finding) => Err(format!("it would fail the contract now ({})", finding.reason.as_str())),
         None if is_admitted(&name, &spec) => Ok(reference),

@@ -39,6 +39,7 @@ impl FromStr for Declaration {
                 "must be one [NAMESPACE/]NAME of lower-case letters, digits, '-', '.' and '*'; repeat the flag for more",
             );
         }
+
         let keys: Option<BTreeSet<String>> =
             keys.map(|keys| keys.split(',').map(|key| key.trim().to_owned()).collect());
         if keys.iter().flatten().any(|key| key.is_empty() || !secret_key(key).is_empty()) {
@@ -46,6 +47,7 @@ impl FromStr for Declaration {
                 "must have keys of a Secret after the colon, separated by commas, as in 'token-*:user,password'",
             );
         }
+
         Ok(Self { namespace: namespace.to_owned(), name: name.to_owned(), keys })
     }
 }

@@ -84,6 +84,7 @@ impl<'a> Candidates<'a> {
         if candidate.is_byproduct && !is_unused {
             return;
         }
+
         let name = as_written(&secret.name);
         let mut features: Vec<_> = variants(name).into_iter().map(|(it, _)| Feature::Variant(it)).collect();
         features.extend(without_hash(&secret.name).map(Feature::Unhashed));
@@ -97,6 +98,7 @@ impl<'a> Candidates<'a> {
                 }
             }
         }
+
         for feature in features {
             let same = self.by_feature.entry((&secret.namespace, feature)).or_default();
             if same.len() < COMPARED {
@@ -121,6 +123,7 @@ impl<'a> Candidates<'a> {
             found.extend(same_name.iter().copied().cloned());
         }
         found.extend(self.with(secret, Feature::Part(name)));
+
         let is_unused =
             |other: &SecretName| self.all.get(other).is_some_and(|it| it.taken.is_none() && !it.is_byproduct);
         for part in parts(name) {
@@ -146,6 +149,7 @@ impl<'a> Candidates<'a> {
                 if candidate.is_byproduct && osa_distance(&secret.name, name) > 1 {
                     continue;
                 }
+
                 let is_mistyped = is_mistyped(&secret.name, name);
                 let is_alike = match &candidate.taken {
                     Some(taken) => shared >= 3 && !keys.is_empty() && taken == keys,
@@ -156,6 +160,7 @@ impl<'a> Candidates<'a> {
                 }
             }
         }
+
         found.sort_unstable();
         found.into_iter().map(|(.., other)| other)
     }

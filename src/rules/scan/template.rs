@@ -118,12 +118,14 @@ fn indexed_field(text: &str) -> Option<&str> {
 fn read_action<'a>(text: &'a str, fields: &mut BTreeSet<&'a str>) -> &'a str {
     let is_name = |letter: char| letter.is_alphanumeric() || letter == '_';
     let after = |text: &'a str, end| text.split_once::<&str>(end).map_or("", |(_, rest)| rest);
+
     let mut rest = text;
     let mut previous = ' ';
     loop {
         let mut letters = rest.chars();
         let Some(letter) = letters.next() else { return "" };
         rest = letters.as_str();
+
         match letter {
             '}' if rest.starts_with('}') => return rest,
             '/' if rest.starts_with('*') => rest = after(rest, "*/"),

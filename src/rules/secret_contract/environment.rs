@@ -38,12 +38,14 @@ fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
         let item = written.and_then(|keys| keys.get(key.index));
         item.and_then(|item| item.get("envName")).is_some_and(|name| !name.is_null())
     };
+
     let mut taken = HashSet::with_capacity(contract.keys.len());
     for key in contract.keys.iter().filter(|key| !has_own(key)) {
         if let Some(name) = key.name.filter(|name| env_name::is_portable(name)) {
             taken.insert(name);
         }
     }
+
     for key in &contract.keys {
         let Some(name) = key.env_name else { continue };
         if !taken.insert(name) {

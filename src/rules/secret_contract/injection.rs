@@ -26,6 +26,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
     if !contract.injects() {
         return;
     }
+
     for (list, field, detail) in [
         ("requiredKeys", "spec.requiredKeys", "injection.mode EnvVars needs the keys to inject"),
         ("workloadRefs", "spec.workloadRefs", "injection.mode EnvVars needs the workloads to inject into"),
@@ -34,6 +35,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
             findings.push(Finding::required(RULE, FieldPath::dotted(field), detail));
         }
     }
+
     let lacks = |list, index: usize, field: &str| {
         written(object, &[list]).and_then(|items| items.get(index)?.get(field)).is_none_or(Value::is_null)
     };
@@ -43,6 +45,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
             findings.push(Finding::required(RULE, keys::path(key).child("envName"), detail));
         }
     }
+
     for workload in &contract.workloads {
         let field = |name| references::path(workload).child(name);
         if lacks("workloadRefs", workload.index, "containers") {
@@ -50,6 +53,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
                 "injection.mode EnvVars needs a list of containers, so that no sidecar gets the Secret";
             findings.push(Finding::required(RULE, field("containers"), detail));
         }
+
         if matches!(workload.consumption, Consumption::Volume | Consumption::ImagePull) {
             let detail = Message::new(
                 "must be EnvVars or Any with injection.mode EnvVars",

@@ -72,6 +72,7 @@ fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
         let field = path(workload).child("apiVersion");
         findings.push(Finding::invalid(RuleId::ContractWorkloadVersion, field, Shown::text(version), detail));
     }
+
     if let Some(name) = workload.name {
         for detail in grammar(name, limits::NAME_CHARACTERS, dns_subdomain) {
             let field = path(workload).child("name");
@@ -97,6 +98,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
         let field = || FieldPath::dotted("spec.rotation.maxAge");
         duration::validate(age, duration::Zero::Refused, RuleId::ContractMaxAge, field, findings);
     }
+
     let Some(annotation) = contract.rotated_at_annotation else { return };
     let field = || FieldPath::dotted("spec.rotation.rotatedAtAnnotation");
     let rule = RuleId::ContractRotatedAtAnnotation;

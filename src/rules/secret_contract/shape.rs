@@ -92,6 +92,7 @@ fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
     if contract.restart_on_change {
         restarts(contract, has_workloads, findings);
     }
+
     let policy = &contract.policy;
     let mut require = |required: bool, configured: bool, field: &'static str, by: &str| {
         if required && !configured {
@@ -100,6 +101,7 @@ fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
             findings.push(Finding::required(RuleId::ContractPolicyConfig, field, detail));
         }
     };
+
     require(
         policy.require_external_secret_ready,
         written(object, &["externalSecretRef"]).is_some(),

@@ -35,6 +35,7 @@ impl Key {
         let mut keys = Vec::new();
         let mut add = |key: Option<Self>| keys.extend(key);
         add(text(metadata, "uid").map(Self::Uid));
+
         match kind {
             Kind::PostgreSQLDatabase => {
                 let database = EffectiveDatabase::of_object(object);

@@ -42,12 +42,14 @@ impl InjectionRequest {
         if kind == "Pod" && is_restored(metadata) {
             return Self::default();
         }
+
         let label = match raw::field(raw::object(metadata, "labels"), names::INJECT_LABEL).map(Value::as_str)
         {
             None | Some(Some("false")) => InjectLabel::Off,
             Some(Some("true")) => InjectLabel::On,
             Some(_) => InjectLabel::Invalid,
         };
+
         let annotation = raw::text(raw::object(metadata, "annotations"), names::CONTRACTS_ANNOTATION);
         let mut contracts: Vec<String> = Vec::new();
         for name in annotation.unwrap_or_default().split(',').flat_map(str::split_whitespace) {
@@ -55,6 +57,7 @@ impl InjectionRequest {
                 contracts.push(name.to_owned());
             }
         }
+
         Self { label, contracts }
     }
 

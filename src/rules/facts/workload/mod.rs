@@ -73,8 +73,10 @@ impl WorkloadFacts {
         let above = path.split_last().map_or(path, |(_, above)| above);
         let template = above.iter().try_fold(object, |parent, name| raw::object(Some(parent), name));
         let pod = raw::object(template, "spec");
+
         let injection = InjectionRequest::of_metadata(kind, raw::object(template, "metadata"));
         let is_labelled = injection.is_labelled();
+
         // A StatefulSet's volume claim template overrides a volume of the same name.
         let claims: HashSet<&str> = objects(spec, "volumeClaimTemplates")
             .filter_map(|claim| raw::text(raw::object(Some(claim), "metadata"), "name"))
@@ -84,6 +86,7 @@ impl WorkloadFacts {
         let containers = |list| {
             objects(pod, list).map(|container| Container::of_item(container, context, is_labelled)).collect()
         };
+
         Self {
             terminating: raw::text(metadata, "deletionTimestamp").is_some(),
             rollout: Rollout::of_object(object),

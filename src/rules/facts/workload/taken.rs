@@ -86,6 +86,7 @@ fn files<'a>(mount: &VolumeMount, volume: &'a VolumeSource) -> Vec<Taken<'a>> {
     let sub_path = mount.literal_sub_path().unwrap_or_default();
     let shown = components(&sub_path).unwrap_or_default();
     let is_shown = |path| shown.is_empty() || components(path).is_some_and(|path| path.starts_with(&shown));
+
     let mut taken = Vec::new();
     for SecretSource { name, items, optional, .. } in volume.secrets() {
         let mut add = |part| taken.push(Taken { secret: name, part, via, optional: *optional });

@@ -84,6 +84,7 @@ impl Volume {
         } else {
             VolumeSource::Other
         };
+
         Self { name: text(item, "name"), source }
     }
 }
@@ -128,6 +129,7 @@ impl ProjectedSource {
         if secret.is_some() {
             return Self::Secret(SecretSource::of_object(secret, "name", mode));
         }
+
         let config_map = raw::object(item, "configMap");
         let listed = [config_map, raw::object(item, "downwardAPI")];
         let mut paths: Vec<String> = listed
@@ -136,6 +138,7 @@ impl ProjectedSource {
             .map(|item| text(Some(item), "path"))
             .collect();
         let open = config_map.is_some() && paths.is_empty();
+
         let single = [
             ("serviceAccountToken", "path"),
             ("clusterTrustBundle", "path"),
@@ -145,6 +148,7 @@ impl ProjectedSource {
         ];
         let single = single.iter().filter_map(|(source, path)| raw::text(raw::object(item, source), path));
         paths.extend(single.map(str::to_owned));
+
         Self::Other { paths, open }
     }
 }

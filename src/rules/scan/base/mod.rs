@@ -42,6 +42,7 @@ impl<'a> Change<'a> {
         let current: HashMap<&str, &Root> = roots.iter().map(|root| (root.id.as_str(), root)).collect();
         let gone = baseline.roots.iter().filter(|(id, _)| !current.contains_key(id.as_str()));
         let gone: Vec<_> = gone.map(|(_, base)| base).collect();
+
         let mut bases = HashMap::new();
         let mut new_makers = HashMap::<_, Vec<_>>::new();
         for root in roots.iter() {
@@ -53,6 +54,7 @@ impl<'a> Change<'a> {
                 }
             }
         }
+
         let unknowns = UnknownsDiff::new(roots, &bases);
         let spellings = Spellings::new(&baseline.vocabulary, roots);
         Self { baseline, current, bases, new_makers, empty: BaseRoot::default(), unknowns, spellings }

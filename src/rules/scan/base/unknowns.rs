@@ -46,12 +46,14 @@ impl<'a> UnknownsDiff<'a> {
         let mut added = Vec::new();
         let mut resolved = HashMap::new();
         let mut new_makers = Vec::new();
+
         for root in roots.iter().filter(|root| !root.facts().is_literal()) {
             let base = bases.get(root.id.as_str()).copied().unwrap_or(&none);
             let new = root.unknowns.without(&base.unknowns);
             if !new.is_empty() {
                 added.push((root, new));
             }
+
             let unknowns = base.unknowns.without(&root.unknowns);
             let placed = root
                 .placed_names()
@@ -64,9 +66,11 @@ impl<'a> UnknownsDiff<'a> {
             if !unknowns.is_empty() || !texts.is_empty() {
                 resolved.insert(root.id.as_str(), Resolved { root, unknowns, texts });
             }
+
             let makers = root.makers_with_targets();
             new_makers.extend(makers.filter(|it| !base.targets.contains(&root.unhashed(&it.target))));
         }
+
         Self { added, resolved, new_makers: Index::new(new_makers.into_iter()) }
     }
 

@@ -49,6 +49,7 @@ impl<'a> Spellings<'a> {
                 root.facts().users.uses().filter(|used| used.origin.confidence <= Confidence::MaybeUnused);
             let mentioned: BTreeSet<_> =
                 made.chain(uses.map(|used| (used.secret.clone(), used.key.as_deref()))).collect();
+
             for (secret, key) in mentioned {
                 let Some((secret, taken)) = base.0.get_key_value(&root.unhashed(&secret)) else { continue };
                 names
@@ -62,6 +63,7 @@ impl<'a> Spellings<'a> {
                 }
             }
         }
+
         Self { base, names, keys }
     }
 

@@ -56,6 +56,7 @@ fn check_user(
     if !references.iter().any(blocks_pod) {
         return None;
     }
+
     let copies = scope.facts.order.temporary_copies(row.secret).iter();
     let copies = copies.filter(|copy| copy.role != Role::Merges && may_serve(copy, references));
     let mut pairs = Vec::new();
@@ -63,6 +64,7 @@ fn check_user(
         // One maker that nothing orders is enough to clear the workload.
         pairs.push(Pair::new(scope, user, maker)?);
     }
+
     if pairs.iter().all(Pair::is_too_late) {
         Some(pairs.first()?.too_late(row))
     } else if pairs.iter().all(Pair::is_deleted) {
@@ -143,6 +145,7 @@ impl<'a> Pair<'a> {
             "{} needs {}, but {tool} waits for that workload before it applies {what}. A first {run} cannot finish",
             self.user, row.secret
         );
+
         let later = if self.is_argo { "a Sync hook in a later wave" } else { "a post-install hook" };
         let remedy = if self.needed.phases.first() == self.made.phases.first() {
             format!("give {maker} a lower {rank} than {}", self.user)
@@ -159,6 +162,7 @@ impl<'a> Pair<'a> {
                 self.user
             )
         };
+
         Finding::warning(ScanReason::MakerTooLate, self.user, summary, &remedy)
     }
 

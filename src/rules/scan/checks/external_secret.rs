@@ -19,6 +19,7 @@ pub(super) fn misplaced_fields(manifest: &Manifest<'_>) -> Vec<Finding> {
     if !reference.is_external_secret() {
         return Vec::new();
     }
+
     let dotted = |pointer: &str| pointer.trim_start_matches('/').replace('/', ".");
     let mut findings = Vec::new();
     for (level, own) in LEVELS {
@@ -47,6 +48,7 @@ pub(super) fn repeated_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
     if !reference.is_external_secret() {
         return Vec::new();
     }
+
     let mut entries = HashMap::new();
     let mut findings = Vec::new();
     for (index, entry) in items_at(object, "/spec/data").enumerate() {

@@ -27,6 +27,7 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
         if files.iter().any(|name| may_be(name, file)) {
             return None;
         }
+
         let quote = |name: &str| quote_bounded(if listed.is_empty() { redact::key(name) } else { name });
         let present = first_of(files.iter().map(|name| quote(name)), MAX_LISTED);
         let present = if files.is_empty() { "is empty".to_owned() } else { format!("has only {present}") };
@@ -34,6 +35,7 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
             "in {user}, {origin} names the file {} in the mount of {secret}, which {present}",
             quote_bounded(file)
         );
+
         let remedy = match nearest(file, files.iter().take(256).map(String::as_str)) {
             Some(meant) => format!("did you mean {}?", quote(meant)),
             None if listed.is_empty() => {
@@ -44,6 +46,7 @@ pub(super) fn missing_files(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Findi
         let finding = Finding::warning(ScanReason::FileNotMounted, user, summary, &remedy);
         Some(finding.about(secret, Some(file)))
     };
+
     facts.users.pods.values().flat_map(|pod| &pod.mounted_paths).filter_map(missing).collect()
 }
 
@@ -61,6 +64,7 @@ pub(super) fn unmounted_volumes(
             let (variable, _) = literal_paths(manifest).find(|(_, path)| expects(volume, path, container))?;
             Some(origin(variable, container))
         })?;
+
         let secret = SecretName::new(&workload.namespace, &source.name);
         let summary = format!(
             "in {workload}, no container mounts the volume {} of {secret}, but {origin} seems to need it: \
@@ -71,6 +75,7 @@ pub(super) fn unmounted_volumes(
         let finding = Finding::warning(ScanReason::FileNotMounted, workload, summary, remedy);
         Some(finding.about(&secret, None))
     };
+
     pod.volumes.iter().filter_map(finding).collect()
 }
 

@@ -17,16 +17,19 @@ pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_
     let sources = pod.volumes.iter().flat_map(|volume| volume.source.secrets());
     let secrets: BTreeSet<_> =
         sources.map(|source| &source.name).filter(|name| dns_subdomain(name).is_empty()).collect();
+
     let spec = WorkloadFacts::pod_spec_path(&reference.kind).iter().try_fold(object, Value::get);
     // If the manifest leaves the user open, a platform such as OpenShift assigns one, and an fsGroup with it.
     let states_user =
         |parent: &Value| parent.pointer("/securityContext/runAsUser").is_some_and(Value::is_number);
+
     let finding = |name: &String| {
         let (container, volume) =
             containers(object, &reference.kind, pod).find_map(|(manifest, container)| {
                 let volume = unreadable_volume(container, pod, name)?;
                 (states_user(manifest) || spec.is_some_and(states_user)).then_some((container, volume))
             })?;
+
         let secret = SecretName::new(&reference.namespace, name);
         let summary = format!(
             "only root may read the files of {secret} in volume {}, and container {} of {reference} runs as another user",
@@ -36,5 +39,6 @@ pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_
         let remedy = "set securityContext.fsGroup of the Pod, or change the file mode of the volume";
         Some(Finding::warning(ScanReason::FileNotReadable, reference, summary, remedy).about(&secret, None))
     };
+
     secrets.into_iter().filter_map(finding).collect()
 }

@@ -17,6 +17,7 @@ pub(super) fn check(&Manifest { object, reference, deployment, .. }: &Manifest<'
     else {
         return Vec::new();
     };
+
     let finding = |name: &String| {
         let mut keys = secret_keys.keys().map(String::as_str);
         let meant = nearest(name, keys.clone())
@@ -25,6 +26,7 @@ pub(super) fn check(&Manifest { object, reference, deployment, .. }: &Manifest<'
         // The build leaves a variable in the text only if it has no default.
         let variable = format!("${{{name}}}");
         let (field, _) = find_strings(object, &|text| text.contains(&variable)).into_iter().next()?;
+
         let summary = format!(
             "{reference} uses the variable {}, which no substitution source of {by} defines",
             quote_bounded(name)
@@ -39,6 +41,7 @@ pub(super) fn check(&Manifest { object, reference, deployment, .. }: &Manifest<'
                 .at(&field),
         )
     };
+
     undefined.iter().take(MAX_VARIABLES).filter_map(finding).collect()
 }
 

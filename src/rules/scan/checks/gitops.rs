@@ -18,6 +18,7 @@ pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
     else {
         return Vec::new();
     };
+
     let (secret, effect) = match Kind::of(&reference.api_version, &reference.kind) {
         Some(Kind::PostgreSQLTenant) => {
             (manifest.secret(), "With reclaimPolicy Delete, that drops the database")
@@ -29,6 +30,7 @@ pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
         }
         _ => return Vec::new(),
     };
+
     let Some(remedy) = remedy_for_force(object, handling, by) else { return Vec::new() };
     let summary = format!(
         "{reference} is applied with force, so if an edit is refused as invalid, the GitOps tool deletes \
@@ -68,6 +70,7 @@ fn remedy_for_force(object: &Value, handling: Handling, by: &str) -> Option<Stri
     if sync_options.split(',').any(|option| option.trim() == "Force=true") {
         return Some(format!("remove Force=true from the annotation {ARGO_SYNC_OPTIONS}"));
     }
+
     let has = |name: &str, value: &str| {
         let maps = [annotations, object.pointer("/metadata/labels")];
         maps.into_iter().filter_map(|map| word(map, name)).any(|it| it.eq_ignore_ascii_case(value))

@@ -16,10 +16,12 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
     let stored = rows.iter().filter(|row| row.presence == Presence::Stored);
     let mut contents: BTreeMap<&SecretName, &Content> = facts.values.iter().collect();
     contents.extend(stored.filter_map(|row| Some((row.secret, row.content?))));
+
     let mut findings = Vec::new();
     for (secret, content) in contents.into_iter().filter(|(_, content)| !content.suspicions.is_empty()) {
         let row = row_of(rows, secret);
         let Some(object) = object_to_edit(facts, secret, row) else { continue };
+
         for (key, suspicion) in &content.suspicions {
             let Some((implausible, effect)) = confirm(facts, *suspicion, key, row) else { continue };
             let summary = format!(
@@ -41,6 +43,7 @@ pub(super) fn null_values(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
     if scope.root.chart.is_some() {
         return Vec::new();
     }
+
     let mut findings = Vec::new();
     for manifest in row.makers.iter().map(|maker| &maker.object) {
         let keys = scope.facts.definitions.null_keys.get(&manifest.id).into_iter().flatten();

@@ -42,6 +42,7 @@ pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<
     if !has_standard_pod(reference) {
         return Vec::new();
     }
+
     let mut findings = Vec::new();
     for Syntax { list, path, .. } in SYNTAXES {
         for (item, (wrong, value)) in
@@ -52,6 +53,7 @@ pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<
                 wrong.join(".")
             );
             let remedy = format!("write the Secret's name in {list}[].{}", path.join("."));
+
             let name = ["", "/name", "/secretName"].iter().find_map(|pointer| word_at(value, pointer));
             // The text in `secret: …` could be a password.
             let secret = name.filter(|name| {
@@ -72,6 +74,7 @@ pub(super) fn bare_names(&Manifest { object, reference, .. }: &Manifest<'_>) -> 
     if !has_standard_pod(reference) {
         return Vec::new();
     }
+
     let mut findings = Vec::new();
     for Syntax { list, path, .. } in SYNTAXES.into_iter().chain([PULL_SECRETS]) {
         let Some((_, to_map)) = path.split_last() else { continue };
@@ -79,6 +82,7 @@ pub(super) fn bare_names(&Manifest { object, reference, .. }: &Manifest<'_>) -> 
             // A placeholder may become a map.
             to_map.iter().try_fold(item, Value::get)?.as_str().filter(|text| dns_subdomain(text).is_empty())
         });
+
         for (mut field, name) in items {
             field.extend(to_map.iter().copied().map(step));
             let summary =
@@ -98,6 +102,7 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
     if !has_standard_pod(reference) {
         return Vec::new();
     }
+
     let mut findings = Vec::new();
     let path = WorkloadFacts::pod_spec_path(&reference.kind);
     for (container, parent) in pod_parts(path.iter().try_fold(object, Value::get)) {
@@ -105,6 +110,7 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
         for syntax in SYNTAXES.into_iter().chain([PULL_SECRETS]) {
             let list = syntax.list;
             let Some(value) = parent.get(list) else { continue };
+
             // Some deployers drop an unknown field, and the Pod may work without it.
             let (severity, flaw, remedy) = match (level, syntax.level) {
                 (Level::Pod, Level::Container) => {
@@ -116,10 +122,12 @@ pub(super) fn lists(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<F
                 _ if value.is_object() => (Severity::Error, "must be a list", "begin each item with a dash"),
                 _ => continue,
             };
+
             let below = container.map(|(group, index)| format!("/{group}/{index}")).unwrap_or_default();
             let field = format!("/{}{below}/{list}", path.join("/"));
             let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
             let names: BTreeSet<_> = items.iter().filter_map(|item| syntax.name_in(item)?.as_str()).collect();
+
             for name in names.into_iter().filter(|name| !name.is_empty()) {
                 let secret = SecretName::new(&reference.namespace, name);
                 let summary = format!("{reference} refers to {secret} in {list}, which {flaw}");
@@ -144,11 +152,13 @@ pub(super) fn beside_value(&Manifest { object, reference, .. }: &Manifest<'_>) -
     if !has_standard_pod(reference) {
         return Vec::new();
     }
+
     let variables = find_in_pod(object, &reference.kind, ENV.list, |variable| {
         // An empty value is allowed, and a placeholder may become one.
         word(Some(variable), "value").filter(|value| !is_unknown(value))?;
         ENV.name_in(variable)?.as_str()
     });
+
     let finding = |(variable, name): (String, &str)| {
         let secret = SecretName::new(&reference.namespace, name);
         let summary = format!(
@@ -167,6 +177,7 @@ pub(super) fn empty_names(scope: &Scope<'_>) -> Vec<Finding> {
     if scope.root.chart.is_some() {
         return Vec::new();
     }
+
     let mut findings = Vec::new();
     for (user, pod) in scope.facts.users.with_pod_details() {
         for field in &pod.empty_names {

@@ -30,12 +30,14 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
     let (_, worst) = missing.clone().min_by_key(|(_, worst)| (worst.severity(), worst.way))?;
     let missing: BTreeSet<&str> = missing.map(|(key, _)| key).collect();
     let first = *missing.first()?;
+
     let is_stored = row.presence == Presence::Stored;
     // The keys were read from the cluster, but applying the manifests may add the missing ones. In that case, only warn.
     let may_change = is_stored
         && !facts.settings.is_cluster
         && !row.makers.is_empty()
         && !facts.cluster.have_failed(&row.makers);
+
     let mut makers: Vec<_> = row.makers.iter().map(|maker| maker.object.to_string()).collect();
     if row.is_made_elsewhere {
         makers.push("--made-elsewhere".to_owned());
@@ -50,6 +52,7 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
             _ => format!("{} make", first_of(makers.iter().cloned(), MAX_LISTED)),
         }
     };
+
     let mut listed: Vec<&String> = keys.iter().collect();
     if listed.len() > MAX_LISTED {
         // The list is cut, so begin with the keys that may be meant.
@@ -59,6 +62,7 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
     }
     let present =
         if keys.is_empty() { "no keys".to_owned() } else { format!("only {}", quoted(listed.into_iter())) };
+
     let summary = format!(
         "{} takes {} of {}; {has} {present}{}",
         user.object,
@@ -66,6 +70,7 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
         row.secret,
         consequence(user, worst, true),
     );
+
     let remedy = remedy_for_keys(facts, row, keys, &missing);
     let severity = if worst.way == Way::SubPath || may_change { Severity::Warning } else { worst.severity() };
     let finding =
@@ -84,6 +89,7 @@ fn remedy_for_keys(
     let mut replaced =
         row.makers.iter().filter_map(|maker| facts.definitions.replaced_keys.get(&maker.object.id));
     let overruled = row.ineffective.iter().find(|maker| maker.keys.as_ref().is_some_and(has_one));
+
     if replaced.any(has_one) {
         "a template replaces the keys of spec.data: set spec.target.template.mergePolicy to Merge, or list \
          those keys in the template"

@@ -29,6 +29,7 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     let may_work = owners.iter().any(|owner| may_provide_all(owner, &others, &needed));
     let severity = if may_work { Severity::Warning } else { Severity::Error };
     let effect = if may_work { "" } else { ", and neither has all the keys that are needed" };
+
     let conflict = if first.role == Role::Owns && second.role == Role::Owns {
         format!("both own {}. Only one of them can write it", row.secret)
     } else {
@@ -79,6 +80,7 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         if facts.tenants.delivered.contains(&secret) {
             return None;
         }
+
         // Of two Tenants, report the later one.
         let is_other = |it: &&Maker| !it.object.is_tenant() || it.object.id < tenant.object.id;
         let mut others = facts.own_makers(&secret).into_iter().filter(is_other);
@@ -92,12 +94,14 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
             }
             None => return None,
         };
+
         let summary = format!("{} cannot deliver {secret}, because {cause}", tenant.object);
         let remedy = "give the Tenant another spec.secretName, or save any values that you need from the \
                       other Secret and then remove that Secret";
         let finding = Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy);
         Some(finding.about(&secret, None).related_to(other))
     };
+
     let tenants = facts.makers.iter().filter(|it| it.reach == Reach::Namespace && it.object.is_tenant());
     tenants.filter_map(finding).collect()
 }

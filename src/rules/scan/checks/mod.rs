@@ -188,6 +188,7 @@ pub(super) fn of_root<'a>(scope: &Scope<'a>) -> Vec<Draft<'a>> {
             Check::Object(_) | Check::Secret(_) => {}
         }
     }
+
     for row in scope.rows.iter().filter(|row| row.is_required()) {
         for check in CHECKS {
             if let Check::Secret(check) = check {

@@ -13,6 +13,7 @@ use crate::rules::scan::{Evaluation, Finding, Row, ScanReason, Use, redact};
 /// `KeyNotMade`: a new key of a Secret whose keys are unknown is one edit away from a key that is already taken from it.
 pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Vec<Finding> {
     let Some(change) = change else { return Vec::new() };
+
     let mut findings = Vec::new();
     for row in rows.iter().filter(|row| row.keys.is_none()) {
         let secret = root.unhashed(row.secret);
@@ -20,6 +21,7 @@ pub(super) fn mistyped_keys(&Scope { rows, root, change, .. }: &Scope<'_>) -> Ve
             let taken = uses.iter().filter(|used| !used.optional).filter_map(|used| used.key.as_deref());
             for key in taken.filter(|key| !row.lists(key)).collect::<BTreeSet<_>>() {
                 let Some(meant) = change.spellings.meant_key(root, &secret, key) else { continue };
+
                 let summary = format!(
                     "{} now refers to the key {} of {}, but the scan cannot see which keys that Secret has",
                     user.object,
@@ -51,6 +53,7 @@ pub(super) fn mistyped_texts(&Scope { facts, root, change, .. }: &Scope<'_>) -> 
             && !facts.context.config_maps.contains(&used.secret)
             && !facts.is_presumed(&used.secret)
     };
+
     let mut findings = Vec::new();
     for user in facts.users.iter() {
         let secrets: BTreeSet<_> = user.uses.iter().filter(is_near_miss).map(|used| &used.secret).collect();

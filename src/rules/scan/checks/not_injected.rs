@@ -35,11 +35,13 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
                     // fault.
                     continue;
                 }
+
                 let errors = injection::missing_opt_in(&user.injection, name);
                 findings.extend(errors.iter().map(|error| not_injected(&user.object, error)));
             }
         }
     }
+
     let own = facts
         .users
         .by_identity

@@ -21,6 +21,7 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_clust
     let pulls = references.iter().filter(|used| used.way == Way::ImagePull);
     let severity = pulls.map(|used| used.severity()).min()?;
     let type_ = row.type_()?;
+
     let flaw = if SecretFacts::PULL_TYPES.contains(&type_) {
         let key = format!(".{}", type_.rsplit('/').next()?);
         // In manifests, a Secret that the API server would refuse already has an error at its maker.
@@ -34,6 +35,7 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_clust
     } else {
         format!("the kubelet ignores the type {}", quote_bounded(type_))
     };
+
     let summary = format!("{} pulls images with {}, but {flaw}", user.object, row.secret);
     let remedy = "give the Secret the type kubernetes.io/dockerconfigjson and the key .dockerconfigjson";
     let finding = Finding::error(ScanReason::PullSecretIgnored, &user.object, summary, remedy);
@@ -55,6 +57,7 @@ pub(super) fn failed_pulls(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         if secrets.iter().any(may_have_login) {
             continue;
         }
+
         let cause = match secrets.as_slice() {
             [] => "it has no pull Secret".to_owned(),
             [secret] => format!("{secret} has no credentials for that image"),

@@ -45,6 +45,7 @@ pub(super) fn invalid_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
     if !reference.is_external_secret() {
         return Vec::new();
     }
+
     let finding = |key: &String| {
         let secret = manifest.secret()?;
         let field = match items_at(object, "/spec/data")
@@ -61,6 +62,7 @@ pub(super) fn invalid_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
                 .at(&field),
         )
     };
+
     let (keys, _) = written_keys(object);
     keys.iter().filter(|key| is_invalid_key(key)).filter_map(finding).collect()
 }
@@ -74,6 +76,7 @@ pub(super) fn refusal(maker: &Maker) -> Option<Finding> {
     if flaws.is_empty() {
         return None;
     }
+
     let (flaws, remedies): (Vec<_>, Vec<_>) = flaws.into_iter().unzip();
     let secret = maker.target();
     let subject = if maker.object.kind == "Secret" {

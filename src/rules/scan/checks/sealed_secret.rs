@@ -32,6 +32,7 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
     if has_scope("cluster-wide") {
         return None;
     }
+
     let (mismatch, remedy) = if let Some((own, sealed)) = differing(object, "namespace") {
         (
             format!("is in namespace {own}, but its template says {sealed}"),
@@ -44,6 +45,7 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
     } else {
         return None;
     };
+
     let summary = format!(
         "{reference} {mismatch}. If it was sealed for the name and namespace in the template, it cannot be decrypted"
     );

@@ -32,6 +32,7 @@ fn finding(
     if facts.context.config_maps.contains(&secret) || row_of(rows, &secret).is_some() {
         return None;
     }
+
     // An operator that makes a Secret as a side effect may make a ConfigMap of the same name too.
     let maker =
         facts.own_makers(&secret).into_iter().find(|maker| !maker.is_byproduct && !roots.is_lent(maker))?;
@@ -39,6 +40,7 @@ fn finding(
     if config_maps.any(|config_map| may_be(&config_map.name, &secret.name)) {
         return None;
     }
+
     let summary = format!(
         "{user} needs ConfigMap {}, which is not in the scanned manifests. {secret} has the same name, and nothing uses it",
         quote_bounded(redact::name(&secret.name))

@@ -23,6 +23,7 @@ pub(in crate::rules::scan) fn check(facts: &Facts, others: &[Finding]) -> Vec<Fi
             pods.insert(reader.pod);
             *latest = written.max(*latest);
         }
+
         let has_password = facts.cluster.database_passwords.are_in(secret);
         for (workload, (pods, written)) in stale {
             let remedy = match obstacle(facts, others, workload, secret) {
@@ -46,6 +47,7 @@ fn obstacle(
 ) -> Option<String> {
     let uses = facts.users.by_identity.get(&workload.identity()).into_iter().flat_map(|user| &user.uses);
     let secrets: BTreeSet<_> = uses.map(|used| &used.secret).chain([changed]).collect();
+
     for finding in findings.iter().filter(|finding| finding.severity != Severity::Note) {
         let reason = finding.reason.as_str();
         if let Some(secret) = finding.secret.as_ref().filter(|secret| secrets.contains(secret)) {
@@ -83,6 +85,7 @@ fn empty_variables(facts: &Facts, workload: &ObjectRef, secret: &SecretName) -> 
         let is_taken = |key: &&String| reader.key.as_ref().is_none_or(|taken| taken == *key);
         empty.extend(content.empty.iter().filter(is_taken).map(|key| redact::key(key)));
     }
+
     if empty.is_empty() {
         return None;
     }

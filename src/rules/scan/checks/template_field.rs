@@ -12,12 +12,14 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
         return Vec::new();
     }
     let Some(secret) = manifest.secret() else { return Vec::new() };
+
     let error = |key: &str, field: &str, flaw: &str, remedy: &str| {
         let quoted = quote_bounded(redact::key(key));
         let shown = quote_bounded(field);
         let summary = format!("the template of {reference} reads {shown} for the key {quoted}, but {flaw}");
         Finding::error(ScanReason::TemplateFieldMissing, reference, summary, remedy).about(&secret, Some(key))
     };
+
     let mut findings = Vec::new();
     for (key, field) in template::undotted_fields(object) {
         findings.push(error(
@@ -27,11 +29,13 @@ pub(super) fn check(manifest: &Manifest<'_>) -> Vec<Finding> {
             "write a dot before the name",
         ));
     }
+
     let hyphenated = template::hyphenated_fields(object);
     for (key, field) in &hyphenated {
         let remedy = format!("write {{{{ index . {} }}}}", quote_bounded(field));
         findings.push(error(key, &format!(".{field}"), "a field cannot have a hyphen", &remedy));
     }
+
     let fetched = template::fetched(object);
     for (key, field) in template::unknown_fields(object).into_iter().filter(|it| !hyphenated.contains(it)) {
         if fetched.iter().any(|name| facts.is_unknown_text(name) && may_be(name, field)) {

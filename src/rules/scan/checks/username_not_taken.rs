@@ -13,6 +13,7 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
     let facts =
         scope.roots.foreign_maker(scope.root, row.secret).map_or(scope.facts, |(_, lender)| lender.facts());
     let Some(delivery) = facts.tenants.rotating.get(&tenant.id) else { return Vec::new() };
+
     let finding = |(user, uses): &(&User, Vec<&Use>)| {
         let keys_of = |container| {
             uses.iter().filter(move |it| it.container.as_ref() == Some(container)).map(|it| it.key.as_deref())
@@ -20,6 +21,7 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
         let containers: BTreeSet<_> = uses.iter().filter_map(|used| used.container.as_ref()).collect();
         let container =
             containers.into_iter().find(|container| delivery.gives_only_password(keys_of(*container)))?;
+
         let summary = format!(
             "container {} of {} takes the password from {} without the user name, and each password rotation of \
              {tenant} changes both the password and the user name",
@@ -32,5 +34,6 @@ pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
         let finding = Finding::warning(ScanReason::UsernameNotTaken, &user.object, summary, remedy);
         Some(finding.about(row.secret, None).related_to(Some(tenant)))
     };
+
     row.users.iter().filter_map(finding).collect()
 }

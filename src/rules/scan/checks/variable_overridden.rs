@@ -56,6 +56,7 @@ fn overridden(scope: &Scope<'_>, user: &User, environment: &Environment, variabl
             (secret.to_string(), "remove the empty value, or list its Secret first in envFrom")
         }
     };
+
     let summary = format!(
         "in container {} of {}, an empty value in {place} replaces the variable {} from {}",
         quote_bounded(&environment.container),

@@ -53,11 +53,13 @@ impl Definitions {
         if !has_row(reference.group(), &reference.kind) || makers.of_object(reference).is_empty() {
             return;
         }
+
         let null_keys = null_keys(object);
         if !null_keys.is_empty() {
             self.null_keys.insert(reference.id, null_keys);
         }
         self.specs.insert(reference.identity(), fingerprints(object));
+
         let mut hasher = DefaultHasher::new();
         ["spec", "data", "stringData", "type"].map(|field| object.get(field)).hash(&mut hasher);
         let before = self.digests.insert(reference.identity(), hasher.finish());

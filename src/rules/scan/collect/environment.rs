@@ -46,11 +46,13 @@ impl Environment {
             raw::field(Some(entry), "value").is_none_or(|value| value == "")
                 && raw::field(Some(entry), "valueFrom").is_none()
         };
+
         let is_config_map = |from: &&EnvFrom| matches!(from.source, EnvFromSource::ConfigMap(_));
         let has_source_after_secret = container.env_from.iter().skip_while(is_config_map).count() > 1;
         if !has_source_after_secret && !entries().any(is_empty) {
             return None;
         }
+
         let mut variables = BTreeMap::<_, Vec<_>>::new();
         for (variable, entry) in container.env.iter().zip(entries()) {
             variables.entry(variable.name.clone()).or_default().push(match &variable.source {
@@ -72,6 +74,7 @@ impl ConfigMapReference {
             ("envFrom", &["configMapRef"]),
             ("volumes", &["configMap"]),
         ];
+
         let mut references = Vec::new();
         for (list, path) in PATHS {
             let required_name = |item| {

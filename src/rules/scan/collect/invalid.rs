@@ -34,6 +34,7 @@ pub(super) fn extract(object: &Value, references: &mut Vec<Use>) -> BTreeSet<Inv
             is_optional: used.optional,
         });
     }
+
     let has_invalid_key =
         |used: &mut Use| used.way != Way::SubPath && used.key.as_deref().is_some_and(is_invalid_key);
     let by_name_and_key: BTreeMap<_, _> = references
@@ -43,6 +44,7 @@ pub(super) fn extract(object: &Value, references: &mut Vec<Use>) -> BTreeSet<Inv
     if by_name_and_key.is_empty() {
         return invalid;
     }
+
     for (field, key) in find_strings(object, &is_invalid_key) {
         let source = source_of_key(object, &field);
         let Some(name) = word(source, "secretName").or_else(|| word(source, "name")) else { continue };

@@ -88,22 +88,26 @@ impl Facts {
         if Kind::of(&reference.api_version, &reference.kind) == Some(Kind::SecretContract) {
             self.injection.add_contract(object, reference);
         }
+
         let mut mentions = Mentions::of_object(object, reference);
         let mut makers = Maker::with_outputs(object, reference, std::mem::take(&mut mentions.outputs));
         if reference.is_external_secret() {
             invalid::remove_keys(&mut makers);
         }
         let is_maker = !makers.is_empty();
+
         self.order.add(object, reference);
         let earlier = self.makers.of_object(reference).first();
         if earlier.is_some_and(|earlier| self.order.is_temporary_copy(reference, &earlier.object)) {
             self.order.add_temporary_copies(makers);
             return Collected { is_relevant: true, ..Collected::default() };
         }
+
         let mut replaced = self.makers.insert(reference, makers);
         if replaced.first().is_some_and(|earlier| self.order.is_temporary_copy(&earlier.object, reference)) {
             self.order.add_temporary_copies(std::mem::take(&mut replaced));
         }
+
         self.context.add(object, reference);
         self.context.mounted_classes.extend(mentions.mounted_classes.drain(..));
         self.tenants.add(object, reference, &self.makers);
@@ -114,6 +118,7 @@ impl Facts {
             let sure = mentions.references.iter().filter(|it| it.confidence <= Confidence::MaybeUnused);
             self.presumptions.add(object, reference, &sure.map(|it| it.secret.name.as_str()).collect());
         }
+
         let mut collected = self.add_user(object, reference, mentions, Source::Input);
         collected.is_relevant |= is_maker;
         collected
@@ -202,6 +207,7 @@ impl Facts {
             secrets.retain(|secret| self.counts(it, secret) && !self.is_unknown(secret));
             used.extend(secrets);
         }
+
         let needs_read = |secret: &&SecretName| {
             self.settings.is_cluster
                 || self.expected_keys(secret).is_none()

@@ -47,6 +47,7 @@ impl Timing {
         if annotations.get(HELM_HOOK).is_none() {
             return Self::default();
         }
+
         let phases = list(annotations, HELM_HOOK).filter_map(|event| match event {
             "pre-install" => Some(Phase::Before),
             "post-install" => Some(Phase::After),
@@ -54,6 +55,7 @@ impl Timing {
             "post-upgrade" => Some(Phase::AfterUpgrade),
             _ => None,
         });
+
         let is_deleted_on_success =
             list(annotations, "helm.sh/hook-delete-policy").any(|it| it == "hook-succeeded");
         Self { phases: phases.collect(), rank: 0, is_hook: true, is_deleted_on_success }
@@ -76,6 +78,7 @@ impl Timing {
             timing.is_deleted_on_success |=
                 list(annotations, "argocd.argoproj.io/hook-delete-policy").any(|it| it == "HookSucceeded");
         }
+
         timing.ranked(annotations.get(ARGO_WAVE).or_else(|| annotations.get("helm.sh/hook-weight")))
     }
 
@@ -112,6 +115,7 @@ impl Schedule {
         let Some(annotations) = value_at(object, "/metadata/annotations") else {
             return is_idle.then(|| Self { is_idle, ..Self::default() });
         };
+
         let schedule = Self {
             helm: Timing::under_helm(annotations),
             argo: Timing::under_argo(annotations),

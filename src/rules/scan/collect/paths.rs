@@ -28,6 +28,7 @@ pub(crate) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     if !pod.volumes.iter().any(|volume| matches!(volume.source, VolumeSource::Secret(_))) {
         return Vec::new();
     }
+
     let mut paths = Vec::new();
     for (manifest, container) in containers(object, &user.object.kind, pod) {
         for (variable, path) in literal_paths(manifest) {
@@ -93,12 +94,14 @@ fn resolve<'a>(
     if path.iter().any(|name| !secret_key(name).is_empty()) {
         return None;
     }
+
     let around = container.volume_mounts.iter().filter_map(|mount| {
         let mount_path: Vec<&str> = segments(&mount.mount_path).collect();
         Some((mount, path.strip_prefix(mount_path.as_slice())?))
     });
     let (mount, below) = around.min_by_key(|(_, below)| below.len())?;
     let file = *below.first()?;
+
     // Check whether another volume is mounted at or below `file`. If so, the mount creates that path, and the Secret does
     // not need to provide it.
     let on_the_way = path.get(..=path.len() - below.len())?;
@@ -106,6 +109,7 @@ fn resolve<'a>(
         .volume_mounts
         .iter()
         .any(|other| segments(&other.mount_path).take(on_the_way.len()).eq(on_the_way.iter().copied()));
+
     let is_whole = mount.sub_path.is_none() && mount.sub_path_expr.is_none();
     match &pod.volume(&mount.name)?.source {
         VolumeSource::Secret(source) if is_whole && !is_folder && !source.optional => Some((source, file)),

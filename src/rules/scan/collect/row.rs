@@ -275,6 +275,7 @@ impl Facts {
                 }
             }
         }
+
         users.into_iter().map(|(secret, users)| self.row(secret, users)).collect()
     }
 
@@ -305,6 +306,7 @@ impl Facts {
             return wanted;
         }
         let Some(secrets) = by_name.get(wanted.name.as_str()) else { return wanted };
+
         let lacks_a_key = |secret: &SecretName| {
             let keys = match self.cluster.secrets.get(secret) {
                 Some(Lookup::Found(content)) => Some(content.keys.clone()),
@@ -314,6 +316,7 @@ impl Facts {
                 user.uses.iter().filter(|it| it.secret == *wanted).filter_map(|it| it.key.as_ref());
             keys.is_some_and(|keys| taken.any(|key| !keys.contains(key)))
         };
+
         let rank =
             |it: &&SecretName| (secrets.len() > 1 && lacks_a_key(it), it.namespace != user.object.namespace);
         secrets.iter().copied().min_by_key(rank).unwrap_or(wanted)
@@ -357,6 +360,7 @@ impl Facts {
         let (makers, ineffective) = self.makers_of(secret);
         let is_made_elsewhere = self.declarations(secret, &makers).next().is_some();
         let is_made = !self.settings.is_cluster && (is_made_elsewhere || any_creates(&makers));
+
         let (presence, content, keys) = match self.cluster.secrets.get(secret) {
             Some(Lookup::Found(content)) => (Presence::Stored, Some(content), Some(content.keys.clone())),
             Some(Lookup::Absent) if self.cluster.have_failed(&makers) => (Presence::Absent, None, None),
@@ -369,9 +373,11 @@ impl Facts {
             Some(_) => (Presence::Unread, None, None),
             None => (Presence::NoMaker, None, None),
         };
+
         let is_open = matches!(presence, Presence::NoMaker | Presence::Absent) && makers.is_empty();
         let presumed = if is_open && ineffective.is_empty() { self.presumed_maker(secret) } else { None };
         let unserved_user = self.unserved_user(secret, &users, &makers);
+
         Row {
             secret,
             users,

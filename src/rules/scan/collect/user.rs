@@ -119,6 +119,7 @@ impl User {
                 (of_pod(&workload.pod, &reference.namespace), Some(workload))
             }
         };
+
         let count = |pointer| object.pointer(pointer).and_then(Value::as_u64).unwrap_or_default();
         let is_running = count("/status/readyReplicas") + count("/status/numberReady") > 0
             || word_at(object, "/status/phase") == Some("Running");
@@ -149,6 +150,7 @@ impl User {
         let (known, new): (Vec<_>, Vec<_>) = references
             .into_iter()
             .partition(|it| it.path.starts_with(&section) && known.contains(&it.secret));
+
         let mut paths: HashMap<(&SecretName, Option<&str>), &str> = HashMap::new();
         // If a Secret is referenced several times, prefer a non-optional reference as the place where findings are reported.
         for it in known.iter().filter(|it| !it.is_optional).chain(&known) {
@@ -157,6 +159,7 @@ impl User {
                 paths.entry((&it.secret, Some(key))).or_insert(path);
             }
         }
+
         for used in &mut self.uses {
             let path = |key| paths.get(&(&used.secret, key)).map(|path| Box::from(*path));
             let name = path(None);
@@ -164,6 +167,7 @@ impl User {
             used.origin.name = name.unwrap_or_default();
             used.origin.key = key.unwrap_or_default();
         }
+
         for it in new.into_iter().filter(|it| dns_subdomain(&it.secret.name).is_empty()) {
             let whole = Use {
                 secret: it.secret,
@@ -240,16 +244,19 @@ impl Owners {
             return true;
         }
         let Some(uid) = word_at(object, "/metadata/uid") else { return true };
+
         let reference = |used: &Use| (used.secret.name.clone(), used.key.clone());
         let required = |user: &User| user.uses.iter().filter(|it| !it.optional).map(reference).collect();
         let Some(owner) = controller(object) else {
             self.seen.insert(uid.to_owned(), required(user));
             return true;
         };
+
         let root = self.roots.get(owner).map_or(owner, String::as_str).to_owned();
         if user.object.kind != "Pod" {
             self.roots.insert(uid.to_owned(), root.clone());
         }
+
         // Pods, ReplicaSets and Jobs copy their owner's pod template, so drop their duplicate references. Other owned
         // objects, such as an operator's Deployments, keep all their references.
         let is_copy = matches!(user.object.kind.as_str(), "Pod" | "ReplicaSet" | "Job");
@@ -286,8 +293,10 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         container: None,
         origin: Origin::default(),
     };
+
     let mut uses = Vec::new();
     let mut mounted = BTreeSet::new();
+
     for (container, taken) in pod.taken() {
         mounted.extend(container.volume_mounts.iter().map(|mount| mount.name.as_str()));
         for Taken { secret, part, via, optional } in taken {
@@ -301,6 +310,7 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
             uses.push(Use { key, container, ..whole(secret, way, optional) });
         }
     }
+
     // The kubelet skips a volume that no container mounts, so its Secrets are recorded as optional.
     for volume in pod.volumes.iter().filter(|volume| !mounted.contains(volume.name.as_str())) {
         uses.extend(volume.source.secrets().map(|source| whole(&source.name, Way::Volume, true)));

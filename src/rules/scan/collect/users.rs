@@ -51,6 +51,7 @@ impl PodDetails {
     fn of_user(object: &Value, user: &User) -> Option<Self> {
         let kind = &user.object.kind;
         let pod = &user.workload.as_ref()?.pod;
+
         let mut mounted_paths = mounted_paths(object, user);
         mounted_paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
         let environments = if user.uses.is_empty() {
@@ -62,6 +63,7 @@ impl PodDetails {
         };
         let config_maps = ConfigMapReference::of_workload(object, kind);
         let empty_names = empty_names(object, &user.object);
+
         let is_empty = mounted_paths.is_empty()
             && environments.is_empty()
             && config_maps.is_empty()
@@ -142,6 +144,7 @@ impl Facts {
     ) -> Collected {
         let identity = user_identity(object, reference);
         self.injection.pending.remove(&identity);
+
         let mut injection_errors = Vec::new();
         let inject = |pod: &mut _| injection_errors = self.injection.apply(object, reference, &identity, pod);
         let known = User::with_injection(object, reference, inject);
@@ -154,12 +157,14 @@ impl Facts {
             let made = self.makers.of_object(reference);
             mentions.references.retain(|it| made.iter().all(|maker| maker.target() != it.secret));
         }
+
         let unnamed = mentions
             .references
             .iter()
             .filter(|it| it.confidence <= Confidence::MaybeUnused && is_unknown(&it.secret.name));
         self.users.unnamed_references.extend(unnamed.map(|it| it.secret.clone()));
         user.add_references(mentions.references);
+
         if !is_known && user.uses.is_empty() {
             if source == Source::Input {
                 self.users.by_identity.remove(&identity);
@@ -204,6 +209,7 @@ impl Facts {
         if !self.users.owners.deduplicate(object, user) {
             return false;
         }
+
         if source == Source::Input {
             return true;
         }

@@ -49,6 +49,7 @@ pub(super) fn inspect(secret: &SecretFacts) -> Vec<(String, Suspicion)> {
             None => Suspicion::Implausible(Implausible::Unparsable),
         }),
     };
+
     let mut suspicions: Vec<_> =
         secret.data.iter().filter_map(|(key, it)| Some((key.clone(), of_value(key, it.expose())?))).collect();
     if let Some(key) = registry::key_with_malformed_login(secret) {

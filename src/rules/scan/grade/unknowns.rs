@@ -33,6 +33,7 @@ fn may_be_changed(&Scope { facts, root, roots, change, .. }: &Scope<'_>, finding
     if root.unknowns.may_change_secrets() {
         return true;
     }
+
     let Some(secret) = finding.secret.as_ref().filter(|it| facts.own_makers(it).is_empty()) else {
         return false;
     };
@@ -42,6 +43,7 @@ fn may_be_changed(&Scope { facts, root, roots, change, .. }: &Scope<'_>, finding
     {
         return true;
     }
+
     // The root does not define the Secret, unless it does so in a file that was not read.
     let lender = roots.foreign_maker(root, secret).filter(|(_, lender)| root.borrows_from(lender));
     root.unknowns.affect_findings() || lender.is_some_and(|(_, lender)| lender.unknowns.may_change_objects())

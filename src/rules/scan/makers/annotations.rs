@@ -89,6 +89,7 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
         let maps = maps.chain(template.as_ref().and_then(|template| template.get("annotations")));
         maps.flat_map(|map| names.iter().filter_map(|name| map.get(name))).any(|value| value != "false")
     };
+
     // On a plain Secret, the annotation announces a SealedSecret with other keys.
     let is_taken_over = has_any(&[TAKES_OVER]) && word(Some(object), "kind") == Some("Secret");
     if has_any(&FILLED_IN) || is_taken_over {
@@ -101,6 +102,7 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
             maker.role = Role::Creates;
         }
     }
+
     if has_any(&COPIED) {
         let copy = |maker: &Maker| Maker {
             reach: Reach::OtherNamespaces,

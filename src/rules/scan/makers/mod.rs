@@ -83,6 +83,7 @@ impl Maker {
     pub(super) fn with_outputs(object: &Value, reference: &ObjectRef, outputs: Vec<Self>) -> Vec<Self> {
         let mut makers = table::read(object, reference);
         makers.retain(|maker| !maker.secret.is_empty());
+
         let mut by_target: BTreeMap<SecretName, Self> = BTreeMap::new();
         for output in outputs {
             let listed = output.listed_keys.clone();
@@ -92,6 +93,7 @@ impl Maker {
             target.namespace != reference.namespace || makers.iter().all(|maker| maker.secret != target.name)
         });
         makers.extend(by_target.into_values());
+
         let written = word_at(object, "/metadata/namespace");
         for maker in &mut makers {
             maker.object = reference.clone();
@@ -99,6 +101,7 @@ impl Maker {
                 maker.namespace = written.map(str::to_owned);
             }
         }
+
         makers.shrink_to_fit();
         makers
     }
@@ -192,6 +195,7 @@ impl Makers {
             );
             insert_sorted(self.slots.entry(slot).or_insert_with(|| Vec::with_capacity(1)), &identity);
         }
+
         let earlier = if makers.is_empty() {
             self.definitions.remove(&identity)
         } else {

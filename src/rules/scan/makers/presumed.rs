@@ -81,6 +81,7 @@ impl Presumptions {
             }
             _ => return,
         };
+
         if !names.is_empty() {
             for name in names.difference(used) {
                 self.by_secret
@@ -130,6 +131,7 @@ fn named_by_job<'a>(job: &'a Value, kind: &str) -> BTreeSet<&'a str> {
             }
         }
     }
+
     if !texts.iter().any(|text| text.to_ascii_lowercase().contains("secret")) {
         return BTreeSet::new();
     }

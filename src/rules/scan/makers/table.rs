@@ -170,12 +170,14 @@ fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
     if facts.target_manifest || policy == Some("None") {
         return Vec::new();
     }
+
     let secret = facts.target_name.as_deref().unwrap_or(name);
     let role = match policy {
         None | Some("Owner") => Role::Owns,
         Some("Merge") => Role::Merges,
         Some(_) => Role::Creates,
     };
+
     let is_alone = matches!(policy, None | Some("Owner" | "Orphan"));
     let type_ = is_alone.then(|| type_at(object, "/spec/target/template/type"));
     let (listed_keys, is_complete) = written_keys(object);
@@ -203,6 +205,7 @@ fn certificate(object: &Value, _: &str) -> Vec<Maker> {
             _ => None,
         });
     }
+
     let secret = word_at(object, "/spec/secretName").unwrap_or_default();
     let is_built_in = word_at(object, "/spec/issuerRef/group").is_none_or(|group| group == "cert-manager.io");
     let issuer = match word_at(object, "/spec/issuerRef/name") {
@@ -278,6 +281,7 @@ fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
         .iter()
         .any(|method| has(&format!("/spec/bootstrap/{method}/secret/name")));
     let has_superuser = is_true(object, "/spec/enableSuperuserAccess") && !has("/spec/superuserSecret/name");
+
     let secrets = [
         // A replica cluster gets its roles from its source.
         ("app", LOGIN, !has_own_login && !is_true(object, "/spec/replica/enabled")),

@@ -214,6 +214,7 @@ impl Shape {
                 && (text("kind").is_none() || says_secret("kind"))
                 && !["value", "external", "secretName"].iter().any(|field| map.contains_key(*field))
         };
+
         match self {
             Self::Text => false,
             Self::Map => true,

@@ -26,6 +26,7 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
             && other.rule(|shape| shape == Shape::Text).is_some()
     };
     let is_alone = siblings.iter().filter(is_reference).count() == 1;
+
     let is_key = |name: &str| match name {
         // A field called `key` names a Secret key only next to `*secretName` or `*secretRef`. In Helm charts, a `key` next
         // to `existingSecret` holds the secret value itself.
@@ -38,6 +39,7 @@ pub(super) fn beside<'a>(field: Field<'_>, siblings: &'a Map<String, Value>, is_
         }
         _ => is_sure && KEY_FIELDS.contains(&name),
     };
+
     if is_alone { collect(siblings, is_key, is_sure) } else { Vec::new() }
 }
 
@@ -59,6 +61,7 @@ fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: 
             _ => {}
         }
     }
+
     keys.retain(|(key, _)| secret_key(key).is_empty());
     keys
 }

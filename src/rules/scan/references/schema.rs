@@ -55,10 +55,12 @@ impl Schema {
             return is_new
                 && components.get(name).is_none_or(|it| it.holds_reference(field, components, seen));
         }
+
         let rule = field.rule(|shape| self.allows(shape));
         if self.has_unnamed_fields(field) || rule.is_some_and(|(meaning, _)| meaning != Meaning::Output) {
             return true;
         }
+
         let mut parts = self.items.as_deref().into_iter().chain(&self.all_of);
         parts.any(|part| part.holds_reference(field, components, seen))
             || self.properties.iter().any(|(name, schema)| {

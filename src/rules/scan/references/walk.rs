@@ -22,6 +22,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
         return Mentions::default();
     }
     let Some(fields) = object.as_object() else { return Mentions::default() };
+
     // A missing namespace means "cluster-scoped" only for an object read from the cluster. A manifest may simply omit it.
     let is_stored = word_at(object, "/metadata/uid").is_some();
     let is_cluster_scoped = is_stored && word_at(object, "/metadata/namespace").is_none();
@@ -35,6 +36,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
         may_be_unused: kind.ends_with("Template") || controller(object).is_some(),
         ..Scope::default()
     };
+
     let mut walk = Walk {
         object,
         reference,
@@ -103,6 +105,7 @@ impl<'a> Walk<'a> {
                 (None, Some(namespace)) if values.kind == "HelmRelease" => format!("{namespace}-{name}"),
                 (None, _) => name.clone(),
             };
+
             let namespace = namespace.map_or(scope.namespace, |it| valid_namespace(it, scope));
             let scope = Scope { namespace, release: Some(&release), may_be_unused: true, ..scope };
             if !self.skips_values {
@@ -110,6 +113,7 @@ impl<'a> Walk<'a> {
             }
             return;
         }
+
         let below = if matches!(scope.below, Below::Output) {
             if field.name.contains("store") {
                 return;
@@ -147,6 +151,7 @@ impl<'a> Walk<'a> {
         if map.contains_key("apiVersion") && map.contains_key("kind") && map.contains_key("metadata") {
             return self.embedded_object(value, map, scope);
         }
+
         let fits = |shape: Shape| match (shape, scope.below) {
             (Shape::Selector, Below::ConfigMaps) | (Shape::OfType, Below::OtherStore) => false,
             _ => shape.fits(map),
@@ -159,6 +164,7 @@ impl<'a> Walk<'a> {
                 None => self.fields(map, field.name, Scope { below: Below::Output, ..scope }),
             };
         }
+
         if let (Some((meaning, shape)), Some(name)) = (rule, text(map, "name")) {
             let is_list_of_secrets = field.name == "secrets";
             // Treat the reference as uncertain if it may not need an existing Secret. With `create` or `data`, a chart may
@@ -167,6 +173,7 @@ impl<'a> Walk<'a> {
             let is_uncertain = ["create", "data"].iter().any(|field| map.contains_key(*field))
                 || (is_list_of_secrets && self.depth() > 2);
             let meaning = if is_uncertain { Meaning::Weak } else { meaning };
+
             let mut keys = if meaning == Meaning::Sure || shape == Shape::Selector {
                 keys::of_map(map)
             } else {
@@ -175,6 +182,7 @@ impl<'a> Walk<'a> {
             if field.is_any(&["spec>valuesfrom"]) && !map.contains_key("valuesKey") {
                 keys.push(("values.yaml", "/name".to_owned()));
             }
+
             // A Secret in a ServiceAccount's top-level `secrets` list need not exist, so that reference may have no effect.
             let may_be_unused = scope.may_be_unused || (is_list_of_secrets && self.depth() == 1);
             let scope = Scope { may_be_unused, ..scope };
@@ -183,6 +191,7 @@ impl<'a> Walk<'a> {
             let paths = (format!("{at}/name"), at.as_str());
             self.push(field, secret, (meaning, scope), map, paths, keys);
         }
+
         self.fields(map, field.name, scope);
     }
 
@@ -197,11 +206,13 @@ impl<'a> Walk<'a> {
                 .mounted_classes
                 .push(SecretName::new(scope.namespace, &expand_release_name(name, scope)));
         }
+
         let Some((meaning, _)) = field.rule(|shape| shape == Shape::Text) else { return };
         let is_volsync = self.reference.group() == "volsync.backube";
         if field.name.ends_with("key") || (field.name == "repository" && !is_volsync) {
             return;
         }
+
         let own_namespace = field.name.strip_suffix("name").map(|stem| format!("{stem}namespace"));
         let own_namespace = siblings.iter().find(|(it, _)| own_namespace == Some(normalize(it)));
         let namespace = match own_namespace.and_then(|(_, it)| it.as_str()).filter(|it| !it.is_empty()) {
@@ -211,11 +222,13 @@ impl<'a> Walk<'a> {
         if meaning == Meaning::Output || scope.below == Below::Output {
             return self.output(name, namespace, None, scope);
         }
+
         // Treat the reference as uncertain if the Secret may be created here rather than read. A chart may do that with
         // `create: true`. Some kinds also use `spec.secretName` to name a Secret that they create.
         let is_uncertain = siblings.get("create") == Some(&Value::Bool(true))
             || (field.is_any(&["spec>secretname"]) && self.depth() == 2);
         let meaning = if is_uncertain { Meaning::Weak } else { meaning };
+
         let (keys, parent) = match self.path.split_last() {
             Some((Step::Field(_), parent)) => {
                 (keys::beside(field, siblings, meaning == Meaning::Sure), pointer(parent))
@@ -276,10 +289,12 @@ impl<'a> Walk<'a> {
             name if name.ends_with("annotations") => (Some(value), siblings.get("tls")),
             _ => return,
         };
+
         let Some(annotations) = annotations else { return };
         for maker in makers::of_annotations(annotations, tls) {
             self.add_output(maker, scope.namespace, scope);
         }
+
         if self.reference.kind != "Ingress" && scope.release.is_none() {
             return;
         }
@@ -313,6 +328,7 @@ impl<'a> Walk<'a> {
             scope.namespace
         };
         let scope = Scope { namespace, may_be_unused: true, below: Below::Other, ..scope };
+
         for maker in makers::of_embedded(value, &inner) {
             self.add_output(maker, namespace, scope);
         }

@@ -34,12 +34,14 @@ pub(super) fn assign(roots: &mut [Root]) {
     let entries: Vec<_> = roots.iter().enumerate().filter(|(_, root)| ids.contains(&root.id)).collect();
     let have_alternatives = Inventory::have_alternatives(entries.iter().map(|(_, root)| &root.inventory));
     let rivals: Vec<_> = entries.iter().zip(have_alternatives).filter(|(_, has)| *has).collect();
+
     let mut environments = BTreeMap::new();
     let mut unread = Unknowns::default();
     for (entry, root) in &entries {
         if root.unknowns.has(&[Unknown::File]) {
             unread.extend(&root.unknowns.inherited());
         }
+
         let others = rivals.iter().map(|(rival, _)| *rival).filter(|(other, _)| other != entry);
         let alternatives = others.filter(|(_, other)| root.inventory.is_alternative_to(&other.inventory));
         let environment = Environment {
@@ -49,6 +51,7 @@ pub(super) fn assign(roots: &mut [Root]) {
         };
         environments.insert(root.id.clone(), Rc::new(environment));
     }
+
     for root in roots {
         root.environments = root.entries.iter().filter_map(|id| environments.get(id)).cloned().collect();
         if root.entries.is_empty() && root.role != Role::Named && !unread.is_empty() {

@@ -14,6 +14,7 @@ pub(super) fn lend(roots: &mut [Root]) {
             definitions.entry(issuer).or_default().push((root, *is_acme));
         }
     }
+
     let acme_issuers_for = |root: &Root| -> Vec<SecretName> {
         let is_acme = |issuer: &&SecretName| {
             let all = definitions.get(issuer).into_iter().flatten();
@@ -26,6 +27,7 @@ pub(super) fn lend(roots: &mut [Root]) {
         foreign.filter(is_acme).cloned().collect()
     };
     let borrowed: Vec<_> = roots.iter().map(acme_issuers_for).collect();
+
     for (root, issuers) in roots.iter_mut().zip(borrowed) {
         root.estate.facts.context.issuers.extend(issuers.into_iter().map(|issuer| (issuer, true)));
     }

@@ -64,6 +64,7 @@ impl<'a> Lenders<'a> {
         // A placeholder may stand for another text in each root.
         let is_known =
             |secret: &&SecretName| !root.facts().is_unknown(secret) && !root.may_be_deployed_unseen;
+
         for secret in root.facts().users.referenced().into_iter().filter(is_known) {
             let mut borrowed =
                 Borrowed { makers: Vec::new(), keys: Some(BTreeSet::new()), is_partial: false };
@@ -71,6 +72,7 @@ impl<'a> Lenders<'a> {
                 foreign
                     .extend(self.creators(root, secret, &mut borrowed).map(|maker| (secret.clone(), maker)));
             }
+
             for (_, holder) in self.holders(&self.merging, secret).filter(|(_, it)| root.borrows_from(it)) {
                 let makers = holder.facts().makers.of_secret(&secret.namespace, &secret.name).into_iter();
                 for maker in makers.filter(|maker| maker.role == Role::Merges) {
@@ -80,6 +82,7 @@ impl<'a> Lenders<'a> {
                     }
                 }
             }
+
             if !borrowed.makers.is_empty() {
                 all.insert(secret.clone(), borrowed);
             }
@@ -99,6 +102,7 @@ impl<'a> Lenders<'a> {
             if !is_lender && out_of_reach.is_some() {
                 continue;
             }
+
             let makers = holder.facts().own_makers(secret);
             let Some(first) = makers.first() else { continue };
             let found = if is_lender { &mut in_reach } else { &mut out_of_reach };
@@ -107,12 +111,14 @@ impl<'a> Lenders<'a> {
                 object: first.object.clone(),
                 unserved: None,
             });
+
             if is_lender {
                 unserved.retain(|environment| !environment.admits(holder));
                 add_keys(borrowed, holder.facts().own_keys(secret));
                 borrowed.makers.extend(makers.into_iter().cloned());
             }
         }
+
         let unserved = unserved.first().map(|environment| environment.name.clone());
         borrowed.is_partial = in_reach.is_some() && unserved.is_some();
         in_reach.map(|maker| ForeignMaker { unserved, ..maker }).or(out_of_reach)
@@ -148,6 +154,7 @@ pub(super) fn lend_contracts(roots: &mut [Root]) {
             by_namespace.entry(namespace).or_default().push((root, contracts));
         }
     }
+
     let in_reach = |root: &Root| {
         let mut found = Vec::new();
         for namespace in root.facts().users.namespaces() {
@@ -158,6 +165,7 @@ pub(super) fn lend_contracts(roots: &mut [Root]) {
         found
     };
     let borrowed: Vec<_> = roots.iter().map(in_reach).collect();
+
     for (root, borrowed) in roots.iter_mut().zip(borrowed) {
         for (namespace, contracts) in borrowed {
             root.estate.facts.injection.borrow_contracts(&namespace, contracts);

@@ -160,6 +160,7 @@ impl Roots {
         issuers::lend(&mut roots);
         rivals::assign(&mut roots);
         issuers::pass_to_listener_sets(&mut roots);
+
         let lenders = Lenders::new(&roots);
         let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
@@ -168,6 +169,7 @@ impl Roots {
             root.estate.facts.links.borrowed = borrowed;
             root.foreign_makers = foreign;
         }
+
         lent.extend(possible::assign(&mut roots));
         unused::offer(&mut roots, &lent);
         let unread = roots.iter().enumerate().filter(|(_, root)| root.unknowns.has(&[Unknown::File]));

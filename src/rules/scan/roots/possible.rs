@@ -77,6 +77,7 @@ impl<'a> Index<'a> {
             lists.extend(self.unplaced.get(name));
         }
         lists.extend(self.unnamed.iter().filter(|(other, _)| may_be(name, other)).map(|(_, list)| list));
+
         let (writing, ineffective) = root.facts().makers_of(secret);
         let certain: HashSet<usize> = writing.iter().chain(&ineffective).map(|it| it.object.id).collect();
         lists.into_iter().flatten().filter(move |entry| {
@@ -153,6 +154,7 @@ pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
         || roots.iter().filter(|root| !root.facts().is_literal()).flat_map(Root::makers_with_targets);
     let all = Index::new(makers());
     let merging = Index::new(makers().filter(|entry| entry.maker.role == Role::Merges));
+
     let mut assigned = Vec::new();
     let mut used = HashSet::new();
     for root in roots.iter() {
@@ -170,6 +172,7 @@ pub(crate) fn assign(roots: &mut [Root]) -> HashSet<(usize, String)> {
         }
         assigned.push(possible);
     }
+
     let used = used.into_iter().map(|(id, name)| (id, name.to_owned())).collect();
     for (root, possible) in roots.iter_mut().zip(assigned) {
         root.estate.facts.links.possible = possible;

@@ -15,6 +15,7 @@ pub(super) fn assign(roots: &mut [Root]) {
     let remote: HashSet<_> = remote.flat_map(|root| &root.entries).collect();
     let stray: HashSet<_> =
         roots.iter().filter(|root| root.role == Role::Stray).map(|root| &root.id).collect();
+
     let mut first_makers = HashMap::new();
     let mut assigned = Vec::new();
     for root in roots.iter() {
@@ -25,6 +26,7 @@ pub(super) fn assign(roots: &mut [Root]) {
                 if !maker.is_exclusive() || maker.namespace.is_none() || target.is_unknown() {
                     continue;
                 }
+
                 let first = *first_makers.entry((entry, target.clone())).or_insert((root, &maker.object));
                 if compete(first, (root, &maker.object), stray.contains(entry)) {
                     let rival = Rival {
@@ -39,6 +41,7 @@ pub(super) fn assign(roots: &mut [Root]) {
         }
         assigned.push(rivals.into_values().collect());
     }
+
     for (root, rivals) in roots.iter_mut().zip(assigned) {
         root.estate.facts.links.rivals = rivals;
     }

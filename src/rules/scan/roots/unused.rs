@@ -13,11 +13,13 @@ use crate::rules::scan::similar::{Candidate, Candidates};
 pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
     let unused = unused(roots, lent);
     let missing: Vec<_> = roots.iter().map(missing).collect();
+
     // All roots share one index. Giving each root all unused Secrets of its namespaces would take quadratic memory.
     let mut candidates = Candidates::for_secrets(missing.iter().flatten().copied());
     for secret in unused.keys() {
         candidates.insert(secret, Candidate { has_namespace: true, ..Candidate::default() });
     }
+
     let suggestions = |(root, missing): (&Root, &Vec<&SecretName>)| -> BTreeMap<_, _> {
         let similar = missing.iter().flat_map(|secret| candidates.similar(secret, &BTreeSet::new(), true));
         let in_reach = |secret: SecretName| {
@@ -27,6 +29,7 @@ pub(super) fn offer(roots: &mut [Root], lent: &HashSet<(usize, String)>) {
         similar.filter_map(in_reach).collect()
     };
     let offered: Vec<_> = roots.iter().zip(&missing).map(suggestions).collect();
+
     for (root, suggestions) in roots.iter_mut().zip(offered) {
         root.estate.facts.links.unused = suggestions;
     }

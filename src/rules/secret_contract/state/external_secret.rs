@@ -47,6 +47,7 @@ fn check(
         let message = format!("ExternalSecret \"{name}\" is being deleted");
         return Err(Verdict::no(ContractReason::ExternalSecretTerminating, message));
     }
+
     let problem = other_target(name, secret_name, producer)
         .or_else(|| super::secret::awaiting_sync(facts))
         .or_else(|| not_ready(name, producer))
@@ -97,6 +98,7 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
         if target == secret_name {
             return None;
         }
+
         // `status.binding` can contain arbitrary text, so only print the target if it is a valid Secret name.
         let other = if dns_subdomain(target).is_empty() {
             format!("Secret \"{target}\"")
@@ -187,6 +189,7 @@ fn not_owned(
     if !matches!(producer.creation_policy.as_deref(), None | Some("Owner")) {
         return None;
     }
+
     let mut owners = secret.owner_references.iter();
     let owned = match producer.uid.as_deref() {
         Some(uid) => owners.any(|owner| owner.uid == uid),
@@ -194,6 +197,7 @@ fn not_owned(
         // not own the Secret. Finding one proves nothing, because names can be reused.
         None => owners.any(|owner| owner.kind == "ExternalSecret" && owner.name == name),
     };
+
     match (owned, &producer.uid) {
         (true, Some(_)) => None,
         (true, None) => {

@@ -115,6 +115,7 @@ impl Evaluator {
         let content = secret::content(contract, facts).ok();
         let permitted = content.filter(|secret| !self.is_denied(secret));
         let future = secret::future_keys(facts).map(|(keys, _)| keys);
+
         let workloads = workloads::evaluate(
             contract,
             permitted,
@@ -125,6 +126,7 @@ impl Evaluator {
         );
         let (keys_valid, keys) = keys::evaluate(contract, facts, &workloads.variables, self, now);
         let rotation = rotation::evaluate(contract, facts, &self.settings, now);
+
         let mut conditions = vec![
             (ContractCondition::SecretExists, secret::exists(contract, facts)),
             (ContractCondition::KeysValid, keys_valid.noting(&keys.notes)),
@@ -133,6 +135,7 @@ impl Evaluator {
             (ContractCondition::RotationPolicySatisfied, rotation.verdict),
         ];
         conditions.push((ContractCondition::Ready, ready::evaluate(contract.policy, &conditions)));
+
         let of = |condition, notes: Vec<String>| notes.into_iter().map(move |note| (condition, note));
         let changes = [rotation.next_change, external_secret.next_change, keys.next_change];
         let report = Report {
@@ -341,6 +344,7 @@ impl Report {
         if !findings.has_errors() {
             return None;
         }
+
         let errors: Vec<&Finding> = findings.errors().collect();
         let summary = errors.iter().map(|finding| finding.line()).collect::<Vec<_>>().join("; ");
         let later = errors.iter().all(|finding| is_of_a_later_version(finding));
@@ -351,6 +355,7 @@ impl Report {
             let rest = "Not evaluated: the spec is invalid";
             (Verdict::no(ContractReason::InvalidSpec, summary), rest)
         };
+
         let rest = Verdict::unknown(ready.reason, rest).advising("see Ready");
         let mut conditions: Vec<_> =
             ContractCondition::CHECKS.iter().map(|check| (*check, rest.clone())).collect();

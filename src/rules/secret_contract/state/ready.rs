@@ -29,6 +29,7 @@ pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Ve
         1 => " 1 optional check is not configured.".to_owned(),
         more => format!(" {more} optional checks are not configured."),
     };
+
     for status in [ConditionStatus::False, ConditionStatus::Unknown] {
         if let Some((_, first)) = with(status).next() {
             let failing: Vec<_> = with(status).collect();
@@ -36,6 +37,7 @@ pub(super) fn evaluate(policy: EffectivePolicy, checks: &[(ContractCondition, Ve
             return Verdict::new(status, first.reason, summary).advising("");
         }
     }
+
     let all = counted(counted_checks().count(), "check");
     Verdict::yes(ContractReason::ContractSatisfied, format!("The contract is satisfied: {all} passed.{rest}"))
 }

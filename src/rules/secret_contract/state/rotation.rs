@@ -30,6 +30,7 @@ pub(super) fn evaluate(
         Ok(secret) => secret,
         Err(verdict) => return verdict.into(),
     };
+
     let annotation = contract.rotated_at();
     let Some(declared) = secret.annotations.get(annotation) else {
         let remedy = format!("annotate it with {annotation}, an RFC 3339 time such as 2026-10-10T08:30:00Z");
@@ -37,12 +38,14 @@ pub(super) fn evaluate(
             Verdict::no(ContractReason::RotationTimeMissing, "The Secret declares no rotation time");
         return verdict.advising(remedy).into();
     };
+
     let rotated = std::str::from_utf8(declared.expose()).ok().and_then(rfc3339::parse);
     let Some(rotated) = rotated else {
         let message =
             format!("The rotation time declared in the annotation {annotation} is not an RFC 3339 time");
         return Verdict::no(ContractReason::RotationTimeInvalid, message).into();
     };
+
     let max_age = SignedDuration::from_nanos(max_age.nanoseconds());
     let age = now.duration_since(rotated);
     if age < -settings.clock_skew {
@@ -53,6 +56,7 @@ pub(super) fn evaluate(
         let verdict = Verdict::no(ContractReason::RotationTimeInFuture, message);
         return Timed { verdict, next_change: rotated.checked_sub(settings.clock_skew).ok() };
     }
+
     if age > max_age {
         let message = format!(
             "The Secret was last rotated, as declared in the annotation {annotation}, longer ago than \
@@ -60,6 +64,7 @@ pub(super) fn evaluate(
         );
         return Verdict::no(ContractReason::MaxAgeExceeded, message).into();
     }
+
     let message = format!(
         "The rotation time declared in the annotation {annotation} is within spec.rotation.maxAge ({text})"
     );

@@ -104,11 +104,13 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
     if let Some(verdict) = awaiting_sync(facts) {
         return verdict;
     }
+
     let name = contract.secret_name.unwrap_or_default();
     let made = format!(
         "managed by {} in the checked manifests",
         facts.made_by.as_deref().unwrap_or("an ExternalSecret")
     );
+
     let Some((keys, _)) = future_keys(facts) else {
         if facts.made_by.is_some() && matches!(secret, Lookup::NotInInput) {
             let summary = format!("Secret \"{name}\" is {made}. That object does not list the Secret's keys");
@@ -117,6 +119,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         }
         return Verdict::unread(&format!("Secret \"{name}\""), secret);
     };
+
     let has_all = contract.keys.iter().any(|key| key.required) && missing_from(contract, keys).is_empty();
     if has_all
         && facts.may_lack_ca
@@ -129,6 +132,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("use an issuer that returns a CA certificate, or do not require the key");
     }
+
     if has_all && facts.may_keep_old_keys && matches!(secret, Lookup::NotInInput) {
         let summary = format!(
             "Secret \"{name}\" is {made}. That object syncs only once, so it might never write this Secret"
@@ -144,6 +148,7 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
         return Verdict::unknown(ContractReason::NotInInput, summary)
             .advising("check with an account that may get the Secret");
     }
+
     let keys = if has_all { "and include every required key" } else { "but not their values" };
     let form = if facts.sealed_keys.is_some() { "part of the input only in encrypted form" } else { &made };
     Verdict::unknown(

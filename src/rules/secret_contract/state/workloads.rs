@@ -110,6 +110,7 @@ pub(super) fn evaluate(
         return outcome
             .with(Verdict::yes(ContractReason::NotConfigured, "The contract declares no workloads"));
     }
+
     let read = content.map(|secret| secret.data.keys().map(String::as_str).collect());
     let declared = Declared {
         secret: contract.secret_name.unwrap_or_default(),
@@ -118,6 +119,7 @@ pub(super) fn evaluate(
         content,
         type_,
     };
+
     let injector = Injector::new(contract, injection);
     for (index, reference) in contract.workloads.iter().enumerate() {
         match workloads.get(index).unwrap_or(&Lookup::NotInInput) {
@@ -131,6 +133,7 @@ pub(super) fn evaluate(
             other => outcome.add_verdict(not_found(reference, other)),
         }
     }
+
     let verdict = outcome.verdict(contract, &declared);
     outcome.with(verdict)
 }
@@ -192,6 +195,7 @@ impl Outcome {
                 error.remedy(),
             );
         }
+
         if !injected.errors.is_empty() && !injected.pod.injection.is_labelled() {
             // Report unknown container names now, although the pod template has no `inject` label yet. Once the user adds
             // the label, the webhook would reject the Pods because of these names.
@@ -199,6 +203,7 @@ impl Outcome {
                 self.finding(reference, container, finding);
             }
         }
+
         for verdict in &injected.unread {
             self.add_verdict(verdict.clone());
         }
@@ -223,6 +228,7 @@ impl Outcome {
             let verdict = Verdict::unknown(ContractReason::EvaluationLimitExceeded, summary);
             return self.add_verdict(verdict.advising("select fewer containers or shorten it"));
         }
+
         let note_on = |container: &Container, note: String| {
             format!("{workload}, container {}: {note}", quote_bounded(&container.name))
         };
@@ -235,6 +241,7 @@ impl Outcome {
                 let note = declared.content.and_then(|secret| notes::not_utf_8(&variables, secret));
                 self.notes.extend(note.map(|note| note_on(container, note)));
             }
+
             for (variable, key) in variables.set {
                 let Some(key) = key else { continue };
                 let longest = self.variables.entry(key.to_owned()).or_default();
@@ -243,15 +250,18 @@ impl Outcome {
                 }
             }
         }
+
         if terminating {
             // Skip the remaining checks for a terminating workload. Its variables were still collected above: its containers
             // may restart, so the Secret's values must remain usable as variables.
             let summary = format!("{workload} is being deleted");
             return self.add_verdict(Verdict::no(ContractReason::WorkloadTerminating, summary));
         }
+
         for (container, finding) in selection::faults(reference, pod) {
             self.finding(reference, container, finding);
         }
+
         if reference.consumption == Consumption::ImagePull {
             for (finding, remedy) in pull::evaluate(pod, declared) {
                 self.advise(reference, "", finding, remedy);
@@ -273,6 +283,7 @@ impl Outcome {
                 self.notes.extend(evaluated.notes.into_iter().map(|note| note_on(container, note)));
             }
         }
+
         for (container, finding) in start::volumes(pod, declared) {
             self.finding(reference, &container.name, finding);
         }
@@ -310,6 +321,7 @@ impl Outcome {
     fn verdict(&self, contract: &EffectiveContract<'_>, declared: &Declared<'_>) -> Verdict {
         let findings = self.findings.iter().map(WorkloadFinding::message);
         let mut text = message::of_findings(findings, self.findings.len() + self.more_findings);
+
         // If there are container findings, the condition's reason is ReferenceMissing. Otherwise it is the first matching
         // entry of `REASONS`.
         let mut first = self.findings.first().map(|_| (False, ContractReason::ReferenceMissing));
@@ -324,12 +336,14 @@ impl Outcome {
                 contract.workloads.iter().filter(|workload| !self.deleted_jobs.contains(&workload.index));
             text = configured(&checked.collect::<Vec<_>>(), declared);
         }
+
         message::append(
             &mut text,
             "note",
             self.notes.iter().map(|note| message::note(note)),
             self.notes.len(),
         );
+
         let (status, reason) = first.unwrap_or((True, ContractReason::WorkloadsReferenceSecret));
         // Drop the default remedy, because each sentence of the message already has its own.
         Verdict::new(status, reason, text).advising("")
@@ -375,6 +389,7 @@ fn configured(checked: &[&EffectiveWorkload<'_>], declared: &Declared<'_>) -> St
         [only] => (name(only), "s"),
         several => (counted(several.len(), "workload"), ""),
     };
+
     if pulling == checked.len() {
         format!("{subject} list{s} Secret \"{secret}\" in imagePullSecrets.")
     } else if pulling > 0 {

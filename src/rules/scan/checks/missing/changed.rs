@@ -12,6 +12,7 @@ pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     let change = scope.change?;
     let (maker, _) = change.base_maker(root, row.secret)?;
     let secret = root.unhashed(row.secret);
+
     if scope.facts.presumptions.of_secret(row.secret).is_some()
         && !change.base_of(root).presumed.contains(&secret)
     {
@@ -22,6 +23,7 @@ pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         // The generator is still there, and the reference lacked its hash in the base revision too.
         return None;
     }
+
     let remedy = "restore the object that made the Secret, or remove the reference; if something else makes the Secret \
         now, declare it with --made-elsewhere";
     let explanation = Explanation::new(ScanReason::MakerRemoved, remedy.to_owned());
@@ -37,6 +39,7 @@ pub(super) fn new_unused_maker(&Case { scope, row, .. }: &Case<'_>) -> Option<Ex
         (std::ptr::eq(root, *holder) || is_in_reach)
             && row.is_served_by(maker.keys.as_ref(), maker.type_.as_deref())
     })?;
+
     let made = if maker.secret == row.secret.name {
         format!("a Secret of this name in namespace {}", quote_bounded(&maker.target().namespace))
     } else {

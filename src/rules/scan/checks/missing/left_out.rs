@@ -29,6 +29,7 @@ pub(super) fn not_listed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanat
     if scope.facts.is_unknown(row.secret) || scope.facts.possible_creator(row.secret).is_some() {
         return None;
     }
+
     let mut unlisted = scope
         .root
         .unlisted
@@ -42,6 +43,7 @@ pub(super) fn not_listed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanat
                 .as_ref()
                 .is_none_or(|it| *it == row.secret.namespace || row.secret.is_anywhere())
     })?;
+
     let remedy = format!(
         "{} would make the Secret, but no kustomization lists {file}: add that file to a kustomization, or declare the \
          Secret with --made-elsewhere",
@@ -58,6 +60,7 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     if may_be_made(facts, row.secret) {
         return None;
     }
+
     let place = match holder.role {
         roots::Role::Stray if root.shares_environment_with(holder) => {
             "a folder that no kustomization, Flux or Argo CD includes"
@@ -69,6 +72,7 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
          --made-elsewhere",
         foreign.object, holder.name
     );
+
     let is_applied_by_script = holder.role == roots::Role::Stray && is_only_for_flux(row);
     let is_doubtful = is_applied_by_script
         || may_create_instead(root, holder, row.secret)

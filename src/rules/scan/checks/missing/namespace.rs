@@ -15,6 +15,7 @@ pub(super) fn assumed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation
     if root.role != Role::Named || !root.assumes_namespace || !row.lacks_maker() {
         return None;
     }
+
     let (user, _) = row.most_affected().filter(|(user, _)| user.object.namespace == row.secret.namespace)?;
     let mut makers = scope.facts.makers.of_secret(SecretName::ANY_NAMESPACE, &row.secret.name);
     makers.retain(|maker| maker.reach == Reach::Namespace && maker.namespace.is_some() != user.has_namespace);
@@ -22,6 +23,7 @@ pub(super) fn assumed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation
     let stated: BTreeSet<_> =
         makers.iter().map(|it| it.namespace.as_ref().unwrap_or(&user.object.namespace)).collect();
     let namespace = stated.first().filter(|it| stated.len() == 1 && dns_label(it).is_empty())?;
+
     let unplaced = if user.has_namespace { &maker.object } else { &user.object };
     let remedy = format!(
         "{unplaced} states no namespace; if you apply it to namespace {namespace}, scan again with -n {}",

@@ -35,6 +35,7 @@ pub(super) fn why_not_made(facts: &Facts, maker: &Maker) -> String {
             );
         }
     }
+
     match maker.role {
         Role::Merges => {
             format!("{object} only writes into a Secret that exists; configure it to create the Secret")

@@ -16,6 +16,7 @@ pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Expl
     if has_maker || facts.is_unknown_text(&secret.name) {
         return None;
     }
+
     let (user, reference) = row.most_affected()?;
     let maker_of =
         |other: &SecretName| facts.own_makers(other).first().copied().or(facts.links.unused.get(other));
@@ -29,10 +30,12 @@ pub(super) fn secret(&Case { scope, row, candidates }: &Case<'_>) -> Option<Expl
         };
         row.is_served_by(keys.as_ref(), type_) && !facts.is_unknown_text(&other.name)
     };
+
     let has_namespace = (user.has_namespace && !reference.origin.assumes_namespace)
         || secret.namespace != user.object.namespace;
     let meant = candidates.similar(secret, &row.required_keys(), has_namespace).into_iter().find(fits)?;
     let maker = maker_of(&meant);
+
     let explanation = Explanation::new(
         ScanReason::SimilarSecret,
         suggestion(secret, &meant, maker, candidates.is_used(&meant)),
@@ -53,11 +56,13 @@ pub(super) fn candidates<'a>(
     if missing.is_empty() {
         return candidates;
     }
+
     let used: BTreeMap<&SecretName, &Row<'_>> = rows.iter().map(|row| (row.secret, row)).collect();
     let is_reserved = |secret: &SecretName| {
         facts.cluster.reserved.contains(secret)
             || facts.cluster.reserved.contains(&SecretName::new(SecretName::ANY_NAMESPACE, &secret.name))
     };
+
     // Suggest a Secret from the cluster only if nothing else owns or uses it. Otherwise the suggestion would give the
     // workload someone else's credentials.
     if !facts.cluster.has_unread_users {
@@ -67,6 +72,7 @@ pub(super) fn candidates<'a>(
             }
         }
     }
+
     let made: BTreeSet<_> =
         facts.makers.iter().filter(|it| it.reach == Reach::Namespace).map(Maker::slot).collect();
     for secret in made
@@ -76,6 +82,7 @@ pub(super) fn candidates<'a>(
         let Some(secret) = facts.makers.slots_named(&secret.name).find(|slot| *slot == secret) else {
             continue;
         };
+
         let makers = if candidates.concerns(secret) { facts.own_makers(secret) } else { Vec::new() };
         if !makers.is_empty() {
             let candidate = Candidate {
@@ -87,6 +94,7 @@ pub(super) fn candidates<'a>(
             candidates.insert(secret, candidate);
         }
     }
+
     // Also suggest Secrets from other parts of the repository, but only for a similar name. Their keys are not compared:
     // in a large repository, unrelated Secrets often have the same keys.
     for secret in facts.links.unused.keys().filter(|it| !made.contains(it) && !used.contains_key(it)) {

@@ -7,6 +7,7 @@ pub(super) fn named_instead(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     if !row.makers.is_empty() || row.presumed.is_some() || tenant.secret == row.secret.name {
         return None;
     }
+
     // An application often gives its own Secret the name that its Tenant has too. Then none of the keys fits.
     let keys = tenant.keys.as_ref()?;
     let wanted = row.required_keys();
@@ -18,5 +19,6 @@ pub(super) fn named_instead(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     if !fits {
         return None;
     }
+
     Some(Explanation::advice(format!("{} makes {}: did you mean that?", tenant.object, tenant.target())))
 }

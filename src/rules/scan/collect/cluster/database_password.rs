@@ -59,6 +59,7 @@ fn passwords(container: &Value) -> Vec<(&str, Option<&str>)> {
             found.push((name, word_at(variable, "/valueFrom/secretKeyRef/key")));
         }
     }
+
     // `envFrom` does not show the names of the variables, so the image has to tell.
     let image = word_at(container, "/image").and_then(|image| image.rsplit('/').next()).unwrap_or_default();
     if IMAGES.iter().any(|database| image.starts_with(database)) {

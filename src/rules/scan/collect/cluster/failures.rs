@@ -39,18 +39,21 @@ impl Failures {
         if !reports_on_its_secret(reference) && !is_source(reference) {
             return;
         }
+
         let conditions = || items_at(object, "/status/conditions");
         if conditions().next().is_none()
             && (reference.group(), reference.kind.as_str()) == ("cert-manager.io", "Certificate")
         {
             self.unhandled.insert(reference.identity());
         }
+
         let issuing = conditions()
             .find(|it| word_at(it, "/type") == Some("Issuing") && word_at(it, "/status") == Some("True"));
         let stuck = issuing.filter(|condition| {
             let since = word_at(condition, "/lastTransitionTime").and_then(|time| time.parse().ok());
             now.zip(since).is_some_and(|(now, since)| now.duration_since(since) > MAX_ISSUING)
         });
+
         // With server-side apply, cert-manager reports success as `Issuing=False` with the reason `Issued`.
         let is_failure = |condition: &&Value| {
             word_at(condition, "/type").is_some_and(|type_| CONDITIONS.contains(&type_))
@@ -58,6 +61,7 @@ impl Failures {
                 && word_at(condition, "/reason") != Some("Issued")
         };
         let Some(condition) = conditions().find(is_failure).or(stuck) else { return };
+
         let reason = word_at(condition, "/reason").filter(|reason| is_reason(reason));
         let failure = Failure {
             reason: reason.map(str::to_owned),
@@ -80,6 +84,7 @@ impl Failures {
         let failure = self.reported.get(&maker.identity())?;
         let failing_source =
             failure.source.as_ref().and_then(|source| Some((source, self.reported.get(&source.identity())?)));
+
         let advice = match failing_source {
             Some((source, Failure { reason: Some(reason), .. })) => {
                 format!("{source} is not Ready ({reason}); repair that first")
@@ -92,6 +97,7 @@ impl Failures {
             }
             None => "its status has the details".to_owned(),
         };
+
         Some(match &failure.reason {
             Some(reason) => format!("the reason is {reason}; {advice}"),
             None => advice,
@@ -124,6 +130,7 @@ fn source_of(object: &Value, maker: &ObjectRef) -> Option<ObjectRef> {
     let source = object.pointer(field)?;
     let kind = word_at(source, "/kind").unwrap_or(default_kind);
     let namespace = if kind.starts_with("Cluster") { "" } else { &maker.namespace };
+
     Some(ObjectRef {
         namespace: namespace.to_owned(),
         kind: kind.to_owned(),

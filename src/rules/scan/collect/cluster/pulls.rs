@@ -22,6 +22,7 @@ impl FailedPulls {
         if (reference.group(), reference.kind.as_str()) != ("", "Pod") {
             return;
         }
+
         let owner = controller(pod).or(word_at(pod, "/metadata/uid")).unwrap_or_default();
         let statuses =
             items_at(pod, "/status/initContainerStatuses").chain(items_at(pod, "/status/containerStatuses"));
@@ -30,11 +31,13 @@ impl FailedPulls {
             {
                 continue;
             }
+
             // After an edit of the Pod, the status still has the image that ran before.
             let mut containers =
                 items_at(pod, "/spec/initContainers").chain(items_at(pod, "/spec/containers"));
             let container = containers.find(|container| container.get("name") == status.get("name"));
             let Some(image) = container.and_then(|container| word_at(container, "/image")) else { continue };
+
             let names = items_at(pod, "/spec/imagePullSecrets").filter_map(|secret| word_at(secret, "/name"));
             let secrets = names.map(|name| SecretName::new(&reference.namespace, name)).collect();
             let pull = FailedPull { pod: reference.clone(), secrets };

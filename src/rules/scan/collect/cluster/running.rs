@@ -60,6 +60,7 @@ impl RunningPods {
         if !user.uses.iter().any(|used| used.way == Way::Variable) && user.object.kind == "Pod" {
             return;
         }
+
         let owner = controller(object).and_then(|owner| self.workloads.get(owner)).cloned();
         if owner.is_none() {
             self.managers.extend(Manager::of(object).map(|manager| (user.object.id, manager)));
@@ -69,6 +70,7 @@ impl RunningPods {
             self.workloads.insert(uid.to_owned(), workload);
             return;
         }
+
         for used in user.uses.iter().filter(|used| used.way == Way::Variable) {
             let Some(started) = used.container.as_ref().and_then(|name| started_at(object, name)) else {
                 continue;

@@ -24,6 +24,7 @@ pub(super) fn evaluate(
     // Treat an unknown `refreshPolicy` as Periodic, which has the strictest checks.
     let is_periodic = !matches!(facts.refresh_policy.as_deref(), Some("CreatedOnce" | "OnChange"));
     let interval = interval(facts);
+
     // With CreatedOnce or a zero interval, the operator syncs only once and ignores later spec changes. So skip the check
     // that it has synced the current generation.
     let syncs_once = facts.single_sync_setting().is_some();
@@ -35,10 +36,12 @@ pub(super) fn evaluate(
              status.syncedResourceVersion is missing or malformed"
         }));
     }
+
     // `refreshTime` is required under every refresh policy, because the operator sets it on each sync.
     let Some(refreshed) = facts.refresh_time.as_deref().and_then(rfc3339::parse) else {
         return Err(report("does not say when it was refreshed: status.refreshTime is missing or malformed"));
     };
+
     if !is_periodic {
         return Ok(None);
     }
@@ -53,6 +56,7 @@ pub(super) fn evaluate(
     if syncs_once || facts.sync_windows {
         return Ok(None);
     }
+
     let grace = MIN_GRACE.max(interval / 10);
     match refreshed.checked_add(interval.saturating_add(grace)) {
         Ok(latest) if now > latest => Err(stale(format!(

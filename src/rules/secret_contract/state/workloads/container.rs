@@ -28,6 +28,7 @@ pub(super) fn evaluate(
     let secret = declared.secret;
     let environment = Environment::of_container(container, declared);
     let files = Files::of_container(container, pod, declared);
+
     let mut evaluated = Evaluated::default();
     let mut uncertain = Vec::new();
     for key in keys {
@@ -44,11 +45,13 @@ pub(super) fn evaluate(
         } else {
             mandatory(&environment, &files, name)
         };
+
         let found = found.map(|(reason, problem)| {
             (Some(name.to_owned()), reason, format!("of Secret \"{secret}\" {problem}"))
         });
         evaluated.findings.extend(found);
     }
+
     if !uncertain.is_empty() {
         let keys = listed(uncertain.into_iter(), message::NAMES);
         evaluated.notes.push(format!(
@@ -58,6 +61,7 @@ pub(super) fn evaluate(
     if consumption != Consumption::EnvVars && files.has_sub_path() {
         evaluated.notes.push("files mounted with subPath do not change while the pod runs".to_owned());
     }
+
     evaluated.notes.extend(notes::unreadable_files(container, pod, declared));
     evaluated.notes.extend(notes::literals(container, declared));
     evaluated

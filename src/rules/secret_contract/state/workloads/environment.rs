@@ -88,6 +88,7 @@ impl<'a> Environment<'a> {
             };
             variable.write(write);
         }
+
         for source in self.entries.get(variable.name.as_str()).into_iter().flatten() {
             let write = match source {
                 EnvSource::SecretKey { name, key: from, optional } if name == self.declared.secret => {

@@ -119,6 +119,7 @@ impl<'a> Files<'a> {
             }
             VolumeSource::Other => {}
         }
+
         if files.is_empty() {
             files.push(File::none(Miss::NotListed, volume));
         }
@@ -184,6 +185,7 @@ impl<'a> Files<'a> {
         if replaced == Replaced::Surely {
             return none(Miss::Replaced);
         }
+
         let Some(part) = mount.literal_sub_path() else { return none(Miss::NotLiteral) };
         // The kubelet rejects an absolute subPath.
         if part.starts_with('/') {
@@ -195,6 +197,7 @@ impl<'a> Files<'a> {
         if self.is_covered(mount, rest) || self.is_a_folder(mount, &path) {
             return none(Miss::Covered);
         }
+
         let arrival = if optional { Arrival::Optional } else { Arrival::Demanded };
         File { arrival, certain: replaced == Replaced::No, miss: None }
     }

@@ -48,6 +48,7 @@ impl<'a> Injector<'a> {
         } else if !pod.injection.is_labelled() {
             return injected;
         }
+
         match &self.facts.coverage {
             Lookup::Found(coverage) => injected.errors.extend(coverage.error()),
             Lookup::NotInInput => {}
@@ -56,12 +57,14 @@ impl<'a> Injector<'a> {
                 injected.unread.push(Self::unread(&object, unread));
             }
         }
+
         let kind = reference.kind.map_or("", WorkloadKind::as_str);
         let plan =
             injection::plan(pod, Some(Owner::new(kind, reference.name.unwrap_or_default())), &self.contracts);
         if !plan.variables.is_empty() {
             plan.apply(injected.pod.to_mut());
         }
+
         for error in plan.errors {
             if let Error::UnknownContract(name) = &error
                 && Some(name.as_str()) != self.contract.name

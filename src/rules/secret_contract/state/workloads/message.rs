@@ -44,6 +44,7 @@ fn near(ways: &Ways<'_>) -> Option<String> {
     if ways.consumption == Consumption::EnvVars {
         return (ways.file.arrival > Arrival::Never).then(|| "it is in a mounted file only".to_owned());
     }
+
     let (miss, volume) = ways.file.miss?;
     let volume = format!("volume {}", quote_bounded(volume));
     Some(match miss {

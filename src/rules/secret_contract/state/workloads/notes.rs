@@ -75,11 +75,13 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
             of_secret.insert(&variable.name, (index, key));
         }
     }
+
     let mut notes = Vec::new();
     for (index, variable) in container.env.iter().enumerate() {
         let uses = variable.uses.iter().filter_map(|used| Some((used, *of_secret.get(used.name.as_str())?)));
         let mut early = Vec::new();
         let mut raw = Vec::new();
+
         for (used, (set, key)) in uses {
             let name = used.name.as_str();
             let is_set = first.get(name).is_some_and(|first| *first < index);
@@ -92,6 +94,7 @@ pub(super) fn literals(container: &Container, declared: &Declared<'_>) -> Vec<St
                 raw.push(key);
             }
         }
+
         let name = quote_bounded(&variable.name);
         if !early.is_empty() {
             let names = listed(early.into_iter(), NAMES);

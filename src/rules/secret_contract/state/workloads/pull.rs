@@ -18,6 +18,7 @@ pub(super) fn evaluate(pod: &PodTemplate, declared: &Declared<'_>) -> Vec<(Findi
         let error = format!("does not list Secret \"{secret}\" in imagePullSecrets");
         findings.push(((None, ReferenceMissing, error), LIST_IT));
     }
+
     if let Some(type_) = declared.type_.filter(|type_| !SecretFacts::PULL_TYPES.contains(type_)) {
         let type_ = quote_bounded(type_);
         let error = format!(

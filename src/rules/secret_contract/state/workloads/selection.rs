@@ -38,6 +38,7 @@ pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -
     if candidates.is_empty() && reference.containers.is_empty() {
         return vec![("", (None, ContainerNotFound, "has no containers in its pod template".to_owned()))];
     }
+
     let finding = |name: &str| {
         let quoted = quote_bounded(name);
         if pod.init_containers.iter().any(|container| container.name == name) {
@@ -47,6 +48,7 @@ pub(super) fn faults<'a>(reference: &EffectiveWorkload<'a>, pod: &PodTemplate) -
         let names = if names.is_empty() { "none" } else { &names };
         (None, ContainerNotFound, format!("has no container {quoted}: it has {names}"))
     };
+
     let listed = reference.containers.iter().map(|listed| listed.value);
     let unknown = listed.filter(|name| candidates.iter().all(|container| container.name != *name));
     unknown.map(|name| (name, finding(name))).collect()

@@ -33,6 +33,7 @@ impl<'a> Variables<'a> {
                 _ => variables.unread.push(&source.prefix),
             }
         }
+
         for variable in &container.env {
             let name = variable.name.clone();
             match &variable.source {
@@ -95,6 +96,7 @@ pub(super) fn evaluate(
     let absent = absent.into_iter().filter_map(|(key, variable)| {
         declared.absent(key, &format!("environment variable {}", quote_bounded(variable)))
     });
+
     let mounts: Vec<Mount<'_>> =
         container.volume_mounts.iter().filter_map(|spec| Mount::resolve(spec, pod)).collect();
     let problem =
@@ -111,6 +113,7 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
             users.entry(&mount.name).or_insert(container);
         }
     }
+
     let mut findings = Vec::new();
     for volume in &pod.volumes {
         let Some(container) = users.get(volume.name.as_str()) else { continue };
@@ -119,6 +122,7 @@ pub(super) fn volumes<'a>(pod: &'a PodTemplate, declared: &Declared<'_>) -> Vec<
         let keys: BTreeSet<&str> =
             listed.flat_map(|source| &source.items).map(|item| item.key.as_str()).collect();
         let absent = keys.into_iter().filter_map(|key| declared.absent(key, &format!("volume {name}")));
+
         let both = file_and_folder(&volume.source, declared).map(|path| {
             let problem =
                 format!("{} in volume {name} would be both a file and a folder", quote_bounded(&path));
@@ -202,16 +206,19 @@ fn fails_inside(inner: &Mount<'_>, outer: &Mount<'_>, rest: &[&str], declared: &
     if outer.spec.has_sub_path() {
         return lacks_mount_point(outer.volume, &part_of(outer.spec), rest, declared);
     }
+
     // Other kinds of volumes are not known to be read-only.
     if matches!(outer.volume, VolumeSource::Other) {
         return false;
     }
+
     // If a file is mounted onto itself, the kubelet replaces it with a directory first, so the mount succeeds.
     let is_mounted_onto_itself = outer.spec.name == inner.spec.name
         && part_of(inner.spec).first().map(String::as_str) == rest.first().copied();
     if is_mounted_onto_itself {
         return false;
     }
+
     // The kubelet creates the mount point as a directory, and a single file cannot be mounted on a directory.
     mounts_single_file(inner.spec, inner.volume, declared)
 }
@@ -249,6 +256,7 @@ fn mounts_single_file(mount: &VolumeMount, source: &VolumeSource, declared: &Dec
         [] => is_key(secret),
         items => items.iter().any(|item| is_it(&item.path)),
     };
+
     match source {
         VolumeSource::Secret(secret) => has(secret),
         VolumeSource::Projected(sources) => sources.iter().any(|source| match source {
