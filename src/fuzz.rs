@@ -29,6 +29,7 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
             let other = random.pick(samples);
             mutate(&mut input, other, &mut random);
         }
+
         let Ok(is_accepted) = catch_unwind(AssertUnwindSafe(|| read(&input))) else {
             panic!(
                 "the input was b\"{}\"\nto replay it: {VARIABLE}={case} cargo test --lib -- {}",
@@ -38,6 +39,7 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
         };
         accepted += u64::from(is_accepted);
     }
+
     // Inputs that are all refused at once would test little.
     assert!(
         chosen.is_some() || (cases / 50..cases).contains(&accepted),
@@ -74,10 +76,12 @@ fn mutate(input: &mut Vec<u8>, other: &[u8], random: &mut Random) {
     const WORD: &[u8] = b" \n,:/[]{}\"";
     const VALUE: &[u8] = b" \n,:[]{}";
     const LINE: &[u8] = b"\n";
+
     let at = random.below(input.len() + 1);
     let byte = at..input.len().min(at + 1);
     let delimiters = *random.pick(&[WORD, VALUE, LINE]);
     let part = random.part(input, delimiters);
+
     let (range, new) = match random.below(12) {
         0 => (byte, vec![random.number().to_le_bytes()[0]]),
         1 => (byte.clone(), input[byte].iter().map(|old| old ^ (1_u8 << random.below(8))).collect()),
