@@ -209,6 +209,19 @@ fn a_change_that_is_always_refused_is_reported_once_and_hides_no_warning() {
     assert_eq!(severities_and_fields(&results[0].2), ["error spec.instanceRef", "warning spec.database"]);
 }
 
+#[test]
+fn a_rotating_tenant_with_a_fixed_user_in_a_url_is_valid_and_gets_a_warning() {
+    let keys = json!({"URL": "postgres://shop:${password-encoded}@${host}/shop", "DB_USER": "${username}"});
+    let mut rotating = tenant("shop", "orders");
+    rotating["spec"]["rotation"] = json!({});
+    rotating["spec"]["delivery"] = json!({"keys": keys});
+
+    let (code, results) = check(&[rotating], None);
+
+    assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
+    assert_eq!(severities_and_fields(&results[0].2), ["warning spec.delivery.keys[URL]"]);
+}
+
 fn severities_and_fields(findings: &[String]) -> Vec<&str> {
     findings.iter().map(|line| line.split_once(':').unwrap().0).collect()
 }

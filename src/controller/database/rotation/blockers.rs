@@ -28,10 +28,21 @@ pub fn name_blocker(owner: &str) -> Option<String> {
 /// `logins` holds the settings of both login roles. Pass `None` if the second role cannot be created because its name is
 /// taken.
 pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer]) -> Vec<String> {
+    switch_blockers_and_advice(owner, logins, pods, None)
+}
+
+/// Like [`switch_blockers`], but keeps room for `advice`. It comes last, because it ends in a command.
+pub(crate) fn switch_blockers_and_advice(
+    owner: &str,
+    logins: Option<Logins<'_>>,
+    pods: &[Consumer],
+    advice: Option<String>,
+) -> Vec<String> {
     let mut blockers = Vec::from_iter(username_blocker(pods));
     if let Some(logins) = logins {
         blockers.extend(replication_blocker(&logins));
-        blockers.extend(logins.blocker(Waiting::room_after(&blockers)));
+        let reserved = advice.as_ref().map_or(0, |advice| advice.len() + 1);
+        blockers.extend(logins.blocker(Waiting::room_after(&blockers).saturating_sub(reserved)));
     } else {
         let twin = twin_name(owner);
         let renamed = identifier(&format!("old{twin}"));
@@ -41,6 +52,8 @@ pub fn switch_blockers(owner: &str, logins: Option<Logins<'_>>, pods: &[Consumer
              PostgreSQL server to drop or rename it: ALTER ROLE {twin} RENAME TO {renamed};"
         ));
     }
+
+    blockers.extend(advice);
     blockers
 }
 
@@ -65,8 +78,8 @@ pub(crate) fn way_back(owner: &str, current: &str, tenant: &Metadata, pods: &[Co
         return None;
     }
     Some(format!(
-        "If those Pods always log in as {owner:?}, you can instead go back to that role with this command, which ends all \
-         sessions, and then restart all clients for the new password: {}",
+        "If the Pods always log in as {owner:?}, you can instead go back to that role. Remove spec.rotation if it is set, \
+         run this command, which ends all sessions, and then restart all clients for the new password: {}",
         Request::Revoke.on_tenant(&tenant.namespace, &tenant.name)
     ))
 }

@@ -338,6 +338,23 @@ mod tests {
     }
 
     #[test]
+    fn many_differences_leave_room_for_the_advice_after_them() {
+        let names: Vec<_> = (0..40).map(|number| format!("app.setting{number}")).collect();
+        let settings: Vec<_> = names.iter().map(|name| (name.as_str(), "on", false, Some("user"))).collect();
+        let current = &role("_shop", &settings);
+        let next = &role("shop", &[]);
+        let logins = Logins { database: "db", is_shared: false, owner: "shop", current, next };
+        let advice = "a".repeat(300);
+
+        let causes =
+            super::super::switch_blockers_and_advice("shop", Some(logins), &[], Some(advice.clone()));
+
+        let message = super::super::Waiting::blocked(&causes, jiff::Timestamp::UNIX_EPOCH).message;
+        assert!(message.contains("More SQL will follow.") && message.ends_with(&advice), "{message}");
+        assert!(message.len() <= crate::api::conditions::MAX_MESSAGE_BYTES, "{message}");
+    }
+
+    #[test]
     fn an_expiry_is_removed_and_never_copied() {
         let expiring = |name, date: Option<&str>| RoleSettings {
             valid_until: date.map(str::to_owned),

@@ -31,7 +31,7 @@ mod state;
 mod waiting;
 
 pub use blockers::{name_blocker, switch_blockers};
-pub(super) use blockers::{username_blocker, way_back};
+pub(super) use blockers::{switch_blockers_and_advice, username_blocker, way_back};
 pub use consumers::Consumer;
 pub use differences::{Logins, Parameter, RoleSettings};
 pub use requests::RotationPlanner;

@@ -17,7 +17,9 @@ use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Durability, Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::rotation::{Logins, Rotation, switch_blockers, way_back};
+use crate::controller::database::rotation::{
+    Logins, Rotation, switch_blockers, switch_blockers_and_advice, way_back,
+};
 use crate::controller::database::server::{CatalogRole, marker, other_login, twin_name};
 use crate::process::clock;
 
@@ -60,11 +62,9 @@ impl Worker<'_> {
         let current = &session.role_settings(&credential.username, database).await?;
         let next = &session.role_settings(&self.other_login(credential), database).await?;
         let logins = Logins { database, is_shared: shared.is_some(), owner, current, next };
-        let mut blockers = switch_blockers(owner, Some(logins), &pods);
-        if let Some(tenant) = self.tenant {
-            blockers.extend(way_back(owner, &credential.username, &tenant.metadata, &pods));
-        }
-        Ok(blockers)
+        let advice =
+            self.tenant.and_then(|tenant| way_back(owner, &credential.username, &tenant.metadata, &pods));
+        Ok(switch_blockers_and_advice(owner, Some(logins), &pods, advice))
     }
 
     /// Rotates to the login role that is not in use: enables it with the stored new password, tests it, and stores it as the
