@@ -36,6 +36,9 @@ pub(crate) const DROP_PENDING: &str = "The data will be dropped; if the deletion
 /// Is in the Ready message of a Database that a drop has marked. Controllers before 0.1.2 ignore the mark, so only this phrase
 /// shows that the data is closed. The manual's drop with `kubectl` looks for it too.
 pub(crate) const DROP_UNFINISHED: &str = "No tenant can bind the database, because its drop is unfinished.";
+/// Opens the message of an unbound Database that only waits for its first check. Other messages of that reason name an obstacle.
+pub(crate) const UNVERIFIED: &str = "The database has not been verified and cannot be bound: its server has not been \
+    contacted yet. Covenant connects automatically.";
 /// Follows the Tenant's name in the message of a Released Database that has never been ready.
 pub(crate) const NEVER_READY: &str =
     "was deleted before its database was ready, so it cannot be handed back.";
@@ -87,6 +90,11 @@ mod tests {
              docs/postgresql-change.md#undo-a-deletion at once."
         );
         assert_eq!(DROP_UNFINISHED, "No tenant can bind the database, because its drop is unfinished.");
+        assert_eq!(
+            UNVERIFIED,
+            "The database has not been verified and cannot be bound: its server has not been contacted yet. Covenant \
+             connects automatically."
+        );
         assert_eq!(NEVER_READY, "was deleted before its database was ready, so it cannot be handed back.");
         assert_eq!(LAST_SEEN, "When last seen,");
         assert_eq!(OTHER_ROLES, "At the last check, other roles could connect:");

@@ -134,7 +134,7 @@ pub enum Command {
     /// Asks for confirmation, then waits until the Database is Available, or with --for until it is bound. You need the
     /// RBAC verb reopen, and with --for the permission to list the Tenants of all namespaces.
     ///
-    /// This also cancels an unfinished covenant drop, and then sets the reclaimPolicy to Retain.
+    /// This also cancels an unfinished covenant drop, and takes back the reclaimPolicy Delete that it may have left.
     ///
     /// Example: covenant reopen pgdb/NAME --for sales/orders
     #[command(after_long_help = REQUEST_EXIT_CODES)]

@@ -201,7 +201,7 @@ fn an_old_mark_changes_nothing_and_the_steps_with_kubectl_handle_the_mark() {
     admin.run(&format!("reopen pgdb/{database} --yes"), 0, "it is Available");
     binds("second");
     mark();
-    follow_manual(world, "To re-open a Database", &database);
+    follow_manual(world, "To re-open a Released Database", &database);
     binds("third");
 
     let _gate = kill_before_deletion(&setup, &database);

@@ -5,7 +5,7 @@ use super::view::DatabaseView;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::{Release, ServerIdentity};
-use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::api::stored_phrases::{AWAITS_LOGINS, UNVERIFIED};
 use crate::cli::request::plan::objects::with_cause;
 use crate::cli::request::plan::request::Progress;
 
@@ -116,10 +116,11 @@ fn waiting(awaited: &str, database: &DatabaseView) -> Progress {
         return Progress::Pending(format!("{awaited}. {AWAITS_LOGINS}"));
     }
 
-    let is_passing = matches!(
-        DatabaseReason::from_word(&ready.reason),
-        Some(DatabaseReason::Available | DatabaseReason::ServerNotObserved | DatabaseReason::Dropping)
-    );
+    let is_passing = match DatabaseReason::from_word(&ready.reason) {
+        Some(DatabaseReason::Available | DatabaseReason::Dropping) => true,
+        Some(DatabaseReason::ServerNotObserved) => ready.message.starts_with(UNVERIFIED),
+        _ => false,
+    };
     if is_passing && database.condition(DatabaseCondition::PasswordChangePending).is_none() {
         return Progress::Pending(awaited.to_owned());
     }

@@ -10,7 +10,7 @@ use super::steps::{Agreement, deletion_progress};
 use super::view::DatabaseView;
 use crate::api::Kind;
 use crate::api::names::DATABASE_FINALIZER;
-use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_UNFINISHED};
+use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_UNFINISHED, UNVERIFIED};
 use crate::cli::request::plan::tests::objects;
 
 const RELEASE: &str = r#"{"policy":"Retain","releasedAt":"noon","completed":true,"tenantRef":{"namespace":"team","name":"shop","uid":"t"}}"#;
@@ -210,14 +210,16 @@ fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
 #[test]
 fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
     let awaits_logins = format!("Alarm. {AWAITS_LOGINS}");
+    let unverified = format!("{UNVERIFIED} Alarm.");
     let revoking = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"ServerNotObserved"},{"type":"PasswordChangePending","status":"True"}]"#;
     for (edits, message, is_quoted) in [
-        ("pgdb.ready=ServerNotObserved", "Alarm.", false),
+        ("pgdb.ready=ServerNotObserved", unverified.as_str(), false),
+        ("pgdb.ready=ServerNotObserved", "Alarm.", true),
         ("pgdb.ready=Dropping", "Alarm.", false),
         ("pgdb.ready=Dropping", &awaits_logins, false),
         ("pgdb.ready=ServerUnreachable", "Alarm.", true),
         ("pgdb.ready=DropBlocked", "Alarm.", true),
-        (revoking, "Alarm.", true),
+        (revoking, &unverified, true),
     ] {
         let database = DatabaseView::of(saying(message, "Deleting", edits));
         let progress = format!("{:?}", deletion_progress("d", &database));
