@@ -3,7 +3,6 @@
 
 use super::{Consumer, Logins, MAX_LISTED, Waiting};
 use crate::api::postgresql_tenant::requests::Request;
-use crate::controller::database::objects::Metadata;
 use crate::controller::database::server::twin_name;
 use crate::format::sql::identifier;
 use crate::rules::text::listed;
@@ -73,14 +72,20 @@ pub(crate) fn username_blocker(pods: &[Consumer]) -> Option<String> {
 
 /// The other way out of [`username_blocker`], for a Tenant that is on its twin. Pods with the name of `owner` are locked out
 /// then, and a revocation goes back to that role. The switch itself stays blocked, because Pods may have the twin's name.
-pub(crate) fn way_back(owner: &str, current: &str, tenant: &Metadata, pods: &[Consumer]) -> Option<String> {
+pub(crate) fn way_back(
+    owner: &str,
+    current: &str,
+    namespace: &str,
+    tenant: &str,
+    pods: &[Consumer],
+) -> Option<String> {
     if current == owner || !pods.iter().any(|pod| pod.lacks_username) {
         return None;
     }
     Some(format!(
         "If the Pods always log in as {owner:?}, you can instead go back to that role. Remove spec.rotation if it is set, \
          run this command, which ends all sessions, and then restart all clients for the new password: {}",
-        Request::Revoke.on_tenant(&tenant.namespace, &tenant.name)
+        Request::Revoke.on_tenant(namespace, tenant)
     ))
 }
 

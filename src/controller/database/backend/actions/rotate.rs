@@ -62,8 +62,9 @@ impl Worker<'_> {
         let current = &session.role_settings(&credential.username, database).await?;
         let next = &session.role_settings(&self.other_login(credential), database).await?;
         let logins = Logins { database, is_shared: shared.is_some(), owner, current, next };
-        let advice =
-            self.tenant.and_then(|tenant| way_back(owner, &credential.username, &tenant.metadata, &pods));
+        let advice = self.tenant.and_then(|tenant| {
+            way_back(owner, &credential.username, &tenant.metadata.namespace, &tenant.metadata.name, &pods)
+        });
         Ok(switch_blockers_and_advice(owner, Some(logins), &pods, advice))
     }
 
