@@ -215,6 +215,7 @@ fn quoted(text: &str) -> String {
             quoted.push('…');
             break;
         }
+
         match character {
             '"' | '\\' => {
                 quoted.push('\\');
@@ -229,6 +230,7 @@ fn quoted(text: &str) -> String {
             }
         }
     }
+
     quoted.push('"');
     quoted
 }

@@ -132,6 +132,7 @@ impl FieldPath {
                         dotted.push('.');
                     }
                     dotted.push_str(name);
+
                     position.push(match order.0.iter().position(|field| *field == dotted) {
                         Some(rank) => (rank, 0, String::new()),
                         None => (order.0.len(), 0, name.to_string()),

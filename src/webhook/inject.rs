@@ -74,10 +74,12 @@ fn describe(errors: &[Error]) -> String {
 fn patch(pod: &Value, plan: &Plan<'_>) -> Patch {
     let mut operations = Vec::new();
     let mut add = |path, value| operations.push(PatchOperation::Add(AddOperation { path, value }));
+
     for list in ["initContainers", "containers"] {
         for container in raw::items(raw::object(Some(pod), "spec"), list) {
             let name = raw::text(Some(container.value), "name").unwrap_or_default();
             let Some(variables) = plan.variables.get(name) else { continue };
+
             let env = PointerBuf::from_tokens(["spec", list, &container.index.to_string(), "env"]);
             if raw::field(Some(container.value), "env").is_none() {
                 add(env.clone(), json!([]));
@@ -87,6 +89,7 @@ fn patch(pod: &Value, plan: &Plan<'_>) -> Patch {
             }
         }
     }
+
     Patch(operations)
 }
 

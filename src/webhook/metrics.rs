@@ -107,6 +107,7 @@ impl Metrics {
             ),
             spans: add(registry, "covenant_trace_spans", "Spans of reviews, by result"),
         };
+
         metrics.initialize();
         metrics
     }

@@ -229,6 +229,7 @@ impl<'a> SideReader<'a> {
                     secret::encode_placeholders(&mut object);
                 }
                 inventory.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
+
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {

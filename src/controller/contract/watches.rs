@@ -259,6 +259,7 @@ impl EventHandler {
         let key = key(object);
         let mut contracts =
             self.references.contracts(&key.namespace, Referent::new(self.watched.kind, &key.name));
+
         if self.watched.by_generation {
             if gone || contracts.is_empty() {
                 self.versions.remove(&key);

@@ -50,6 +50,7 @@ pub(super) async fn objects(shared: &Shared, resource: Resource, check: Check) {
             Event::InitApply(object) | Event::Apply(object) => {
                 unlisted.remove(raw::text(object.get("metadata"), "uid").unwrap_or_default());
                 apply_and_enqueue(shared, resource, &object, is_first_list);
+
                 let text = |field| raw::text(object.get("metadata"), field);
                 shared.track(|activity| {
                     activity.record_version(text("uid").unwrap_or_default(), text("resourceVersion"));
@@ -131,6 +132,7 @@ pub(super) async fn delivered_secrets(shared: Arc<Shared>, scope: Option<String>
             Event::InitDone => shared.update(Store::invalidate_all_deliveries),
             Event::Init | Event::InitApply(_) => {}
         }
+
         shared.track(|activity| track_secret(activity, &event));
     }
 }

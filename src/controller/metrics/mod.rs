@@ -128,6 +128,7 @@ impl Metrics {
                  and tenant_uid",
             ),
         };
+
         metrics.start_at_zero();
         metrics
     }

@@ -75,6 +75,7 @@ pub(crate) async fn run<R: Reconciler>(
         // Start low-priority reconciles only while fewer than a quarter of the workers are busy. More would load the API
         // server and delay urgent reconciles.
         let is_busy = working >= R::CONCURRENCY.div_ceil(4);
+
         tokio::select! {
             // Drain the triggers before dequeuing, so that several changes of one object cause one reconcile.
             biased;
@@ -91,6 +92,7 @@ pub(crate) async fn run<R: Reconciler>(
                         reconciler.retry_after(&object).or(pause).map_or(Next::Change, Next::After)
                     }
                 };
+
                 match next {
                     Next::Change => {}
                     Next::After(pause) => queue.add(object, Instant::now() + pause, Priority::Urgent),

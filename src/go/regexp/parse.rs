@@ -298,6 +298,7 @@ impl Parser<'_> {
             }
             seen = true;
         }
+
         Err(self.error(PatternCode::UnsupportedPerlSyntax, start))
     }
 

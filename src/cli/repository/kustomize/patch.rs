@@ -211,6 +211,7 @@ fn apply_merge(
         }
         kept.push(object);
     }
+
     build.resources = kept;
 
     if let Some((part, message)) = failure {

@@ -58,6 +58,7 @@ impl<'a> Pace<'a> {
             Progress::Pending(awaited) => self.announcer.announce(self.target, &awaited),
             _ => {}
         }
+
         if is_late {
             self.announcer.print_awaited(self.target);
             return Err("timed out".to_owned());

@@ -68,6 +68,7 @@ pub(super) async fn report(client: &Client, target: &Target, uid: &str) -> Resul
             break found;
         }
     };
+
     let cause = match found {
         Ok(Evidence::Dropped { message, time, remains }) => {
             say(&format!("{target}: the data was dropped at {time}. {message}"))?;

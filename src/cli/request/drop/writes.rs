@@ -109,6 +109,7 @@ impl<'a> Writer<'a> {
         if let Some(result) = result {
             return result;
         }
+
         // The message below covers a failure, and a cancelled write that lands afterwards.
         let _ = tokio::time::timeout(LAST_RESTORE_WAIT, self.restore_policy()).await;
         Err(self.failure("interrupted again", &self.unknown_state()))

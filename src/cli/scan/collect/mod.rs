@@ -109,6 +109,7 @@ impl Scan {
             changed_not_read: not_read.len(),
             ignored_by_git: self.side.ignored,
         };
+
         let findings = shared::findings(&entries).map(JsonFinding::new).collect();
         if self.roots.iter().len() == 1 {
             // There is only one overlay, so remove its name from the entries instead of printing it with every finding. The
@@ -117,6 +118,7 @@ impl Scan {
                 entry.roots.clear();
             }
         }
+
         let all_gaps = gaps.iter().map(|(_, problem, roots)| Gap::new(problem, roots)).chain(not_read);
         ScanReport {
             api_version: API_VERSION,

@@ -80,6 +80,7 @@ fn plan_deletion(
     }
 
     let in_use = texts::instance::instance_in_use(&databases, &waiting);
+
     // Report the deletion before inspecting, which may take long. But if the endpoint leads to a different server than the
     // recorded one, inspect first: reporting DeletionBlocked would erase the reason InstanceIdentityChanged.
     let must_report_first = !instance.reports_deletion() && !instance.is_another_server();

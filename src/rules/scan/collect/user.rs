@@ -182,6 +182,7 @@ impl User {
                     key: Box::default(),
                 },
             };
+
             let with_key = |(key, path): &(String, String)| Use {
                 key: Some(key.clone()),
                 origin: Origin { key: path.as_str().into(), ..whole.origin.clone() },

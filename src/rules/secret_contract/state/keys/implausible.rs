@@ -22,12 +22,14 @@ impl Keys<'_> {
 
         let rule_for = |name: &str| contract.keys.iter().find(|key| key.name == Some(name));
         let is_covered = |name: &str| contract.keys.is_empty() || rule_for(name).is_some();
+
         // In a Secret of another type, only the contract shows that the application uses these keys as a pair.
         let is_tls = frame::is_tls(secret);
         let is_pair = is_tls || (is_covered("tls.crt") && is_covered("tls.key"));
         if is_pair && !is_tls && tls::has_mismatched_key(secret) {
             found.insert("tls.key", Implausible::Mismatched);
         }
+
         for (name, value) in secret.data.iter().filter(|(name, _)| is_covered(name)) {
             let rule = rule_for(name);
             if is_pair && let Some(defect) = frame::defect(secret, name) {
@@ -42,6 +44,7 @@ impl Keys<'_> {
                 noted.insert(name, wrapping);
             }
         }
+
         if contract.policy.require_plausible_values {
             noted.retain(|name, _| !found.contains_key(name));
             for (name, implausible) in found {
