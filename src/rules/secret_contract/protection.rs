@@ -43,11 +43,11 @@ impl Protection {
 }
 
 fn probed_containers(pod: Option<&Value>, list: &str) -> Vec<String> {
-    let has_probe = |container: &Option<&Value>| {
-        ["readinessProbe", "startupProbe"].iter().any(|probe| raw::object(*container, probe).is_some())
+    let has_probe = |container: &Value| {
+        ["readinessProbe", "startupProbe"].iter().any(|probe| raw::object(Some(container), probe).is_some())
     };
-    let probed = raw::items(pod, list).map(|item| Some(item.value)).filter(has_probe);
-    probed.filter_map(|container| raw::text(container, "name")).map(str::to_owned).collect()
+    let probed = raw::items(pod, list).filter(|item| has_probe(item.value));
+    probed.filter_map(|item| raw::text(Some(item.value), "name")).map(str::to_owned).collect()
 }
 
 #[cfg(test)]
