@@ -23,7 +23,7 @@ pub fn save(block: &str) -> Option<(&str, String)> {
     let file = found.get(2)?.as_str();
 
     if found.get(1).is_some() {
-        let rest = &block[found[0].len()..];
+        let rest = block.strip_prefix(&found[0])?;
         let fields = rest.strip_prefix("spec:\n").expect("fields of spec");
         return Some((file, format!("cat >>{file} <<'EOF'\n{fields}EOF\n")));
     }

@@ -48,7 +48,7 @@ impl Case {
     }
 
     /// Whether the contract may restart a workload that has a Pod from before the Secret.
-    fn is_usable(self) -> bool {
+    fn evaluates_as_usable(self) -> bool {
         let count = Count { oldest: Some(at(10)), ..Count::default() };
         self.observe(|observed, content| {
             observed.is_secret_usable(&observed.contract.workloads[0], Some((&content, &count)))
@@ -184,7 +184,7 @@ fn an_invalid_value_of_a_late_secret_blocks_its_revocation_but_a_missing_key_doe
             revoked_at: Some("1970-01-01T00:01:50Z"),
             ..holding(password, user)
         };
-        assert_eq!(revocation.is_usable(), is_usable, "{name}");
+        assert_eq!(revocation.evaluates_as_usable(), is_usable, "{name}");
     }
 }
 

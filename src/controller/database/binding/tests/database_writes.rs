@@ -95,6 +95,8 @@ fn reopening_archives_the_release_and_keeps_the_instance_uid() {
 fn released_message_has_the_reopen_command() {
     let mut database = made().released("Retain", true);
     database.metadata.name = format!("tenant-{}", "0".repeat(36));
+    // Without any sign of data, the advice would be to delete the object.
+    database.credential_uid = Some("d0".into());
     let step = plan_database(&alone(database), now());
     assert_eq!(write(&step).event.as_ref().unwrap().reason.as_str(), "Released");
     let text = message(&step);
