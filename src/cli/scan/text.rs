@@ -127,12 +127,12 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
         Outcome::Ignored => "ignored",
         Outcome::Ok => "fine",
     };
-
     let namespace = if secret.namespace == SecretName::ANY_NAMESPACE {
         "(any)".to_owned()
     } else {
         name(&secret.namespace)
     };
+
     [namespace, name(&secret.name), made_by, list(&secret.used_by), result.to_owned()]
 }
 

@@ -55,6 +55,7 @@ fn correct_tenant(server: &Server, tenant: &mut Subject) {
         return;
     }
     let Some(mut warning) = advice::pending_drop(&tenant.object) else { return };
+
     match bound_database(server, &tenant.object) {
         Ok(Some(database)) if advice::database_may_drop(&database) => {}
         Ok(_) => return,

@@ -119,6 +119,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
     if !spec.field(&["install", "disableHooks"]).is_some_and(Node::is_true) {
         reader.deployment.installer = Installer::Helm;
     }
+
     let common_metadata = spec.get("commonMetadata").cloned().unwrap_or_default();
     reader
         .deployment
