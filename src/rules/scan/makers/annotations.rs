@@ -54,7 +54,7 @@ pub(super) fn asks_cert_manager(annotations: &Value) -> bool {
         || annotations.get(DEFAULT_ISSUER).is_some_and(|value| !is_false(value))
 }
 
-/// The names of the listeners of a Gateway or a ListenerSet that cert-manager is told to skip.
+/// The names of the listeners of a Gateway or a ListenerSet that cert-manager skips.
 pub(super) fn ignored_listeners(object: &Value) -> BTreeSet<&str> {
     let names = word(value_at(object, "/metadata/annotations"), IGNORED_LISTENERS);
     names.into_iter().flat_map(|names| names.split(',')).map(str::trim).collect()

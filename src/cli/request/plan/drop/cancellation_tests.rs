@@ -23,7 +23,8 @@ fn marked(stage: &str, edits: &str) -> Objects {
 
 #[test]
 fn reopen_removes_the_mark_and_undoes_the_policy_of_a_drop() {
-    let (reopens, retains) = (&json!({"tenantRef": null}), &json!({"reclaimPolicy": "Retain"}));
+    let reopens = &json!({"tenantRef": null});
+    let retains = &json!({"reclaimPolicy": "Retain"});
     let frozen = format!("{DELETE} pgdb.spec.tenantRef=null");
     for (stage, edits, spec, effect) in [
         ("Available", "", reopens, "this cancels the unfinished drop, and lets any Tenant bind"),
