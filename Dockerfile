@@ -11,8 +11,9 @@ FROM rust:1.95-bookworm AS builder
 ARG PROFILE=dist
 WORKDIR /source
 COPY . .
-RUN .ci/static-binaries "${PROFILE}" /binaries
+# The licences come first, so that a missing tool or licence stops the build before the long compilation.
 RUN .ci/licenses image /licenses
+RUN .ci/static-binaries "${PROFILE}" /binaries
 
 # The archive of the tool for Linux, which is no part of the image: docker build --target tool --output dist .
 FROM builder AS tool-builder

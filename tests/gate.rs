@@ -123,3 +123,42 @@ fn a_program_without_its_libraries_does_not_enter_the_cache_of_the_tests() {
     assert!(Path::new(String::from_utf8(output.stdout).unwrap().trim()).is_dir());
     assert!(!work.folder().join("covenant/postgresql-18").exists());
 }
+
+/// Fills `folder` with the programs that the build scripts need, and with no Cargo command that has to be installed.
+fn link_bare_programs(folder: &Path) {
+    let path = env::var_os("PATH").unwrap();
+    // The `cargo` on the PATH may be rustup's proxy, which would add the user's own commands again.
+    let toolchain = Path::new(env!("CARGO")).parent().unwrap().to_owned();
+    let folders: Vec<PathBuf> = [toolchain].into_iter().chain(env::split_paths(&path)).collect();
+
+    for name in ["cargo", "rustc", "dirname", "grep", "head", "mkdir", "mktemp", "rm", "sed", "tr", "uname"] {
+        let program = folders.iter().map(|folder| folder.join(name)).find(|file| file.is_file());
+        std::os::unix::fs::symlink(program.unwrap(), folder.join(name)).unwrap();
+    }
+}
+
+#[test]
+fn a_build_script_stops_at_once_if_it_cannot_install_a_missing_tool() {
+    for (name, argument, missing, present) in [
+        ("licenses", "image", "about", "auditable"),
+        ("static-binaries", "dist", "auditable", "about"),
+        ("tool", "dist", "about", "auditable"),
+        ("tool", "dist", "auditable", "about"),
+    ] {
+        let work = Processes::new().unwrap();
+        let programs = work.folder().join("bin");
+        let fake_tool_that_does_no_work = r#"[ "$2" = --version ]"#;
+        script(&programs.join(format!("cargo-{present}")), fake_tool_that_does_no_work);
+        link_bare_programs(&programs);
+
+        let mut command = Command::new(repository().join(".ci").join(name));
+        command.arg(argument).arg(work.folder().join("output"));
+        command.env("PATH", &programs).env("CARGO_HOME", work.folder().join("cargo"));
+        let output = command.env("CARGO_NET_OFFLINE", "true").output().unwrap();
+
+        let errors = String::from_utf8(output.stderr).unwrap();
+        let expected = format!("cargo-tools: cargo-{missing} cannot be installed");
+        assert_eq!(output.status.code(), Some(1), "{name}: {errors}");
+        assert!(errors.lines().last().unwrap().starts_with(&expected), "{name}: {errors}");
+    }
+}

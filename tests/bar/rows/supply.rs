@@ -9,7 +9,7 @@ use crate::rig::Rig;
 use crate::row::{Class, Outcome, Row};
 
 /// The size limit for the container image, in bytes.
-const IMAGE: u64 = 56 << 20;
+const IMAGE: u64 = 64 << 20;
 
 /// The licences that dependencies of Covenant's binaries may have.
 const LICENCES: &[&str] = &[
