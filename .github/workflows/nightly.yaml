@@ -1,4 +1,4 @@
-# Runs the parts of `.ci/run nightly` and `cargo deny` side by side, every night.
+# Runs the parts of `.ci/run nightly`, `docker build` and `cargo deny` side by side, every night.
 name: nightly
 on:
   schedule:
@@ -30,6 +30,24 @@ jobs:
       - name: Give root's files back, so that they can be cached
         if: always()
         run: sudo chown -R "$USER" . ~/.cargo
+
+  # The manual's first command, and a release's builds. Only here does the Dockerfile get its real base image.
+  docker:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with: {persist-credentials: false}
+      - run: docker build --tag covenant:nightly .
+      - run: |
+          for binary in covenant covenant-controller covenant-webhook; do
+            docker run --rm --entrypoint "/$binary" covenant:nightly --version
+          done
+      - run: docker build --target tool --output dist .
 
   # A new advisory can concern a lock file that has not changed.
   dependencies:

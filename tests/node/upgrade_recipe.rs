@@ -1,5 +1,7 @@
 //! Runs the manual's Helm commands as they are written: those that enable optional parts, and then the upgrade.
 
+use harness::wait_until;
+
 use crate::steps::{on_node, sh, wait_for_rollout};
 
 /// There is no Docker engine and no registry, so a push gives the node's image the pushed name.
@@ -38,8 +40,11 @@ fn the_upgrade_replaces_all_pods_and_keeps_the_enabled_parts() {
         let new_tag = format!(":{}-{}", env!("CARGO_PKG_VERSION"), sh("git rev-parse --short HEAD"));
         let deployments = sh(commands(steps)[0]);
         assert_eq!(deployments.matches(&new_tag).count(), 2, "{deployments}");
-        let images = sh("kubectl -n covenant-system get pods -o 'jsonpath={..spec.containers[*].image}'");
-        assert!(images.split(' ').all(|image| image.ends_with(&new_tag)), "{images}");
+        // A rollout is complete while an old Pod is still terminating.
+        wait_until("only Pods with the new image are left", || {
+            let images = sh("kubectl -n covenant-system get pods -o 'jsonpath={..spec.containers[*].image}'");
+            images.split(' ').all(|image| image.ends_with(&new_tag))
+        });
         let values = sh("helm -n covenant-system get values covenant");
         assert_eq!(values.matches("enabled: true").count(), 4, "{values}");
     });
