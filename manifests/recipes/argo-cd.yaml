@@ -9,6 +9,9 @@ metadata:
     app.kubernetes.io/part-of: argocd
 data:
   resource.customizations.health.secrets.codepop.tech_SecretContract: |
+    -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
+    local os = require("os")
+    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
     local degraded = {
       InvalidSpec = true, NotSupported = true, AccessDenied = true, KeysInvalid = true,
       EvaluationLimitExceeded = true, TypeNotPermitted = true, TypeMismatch = true, TargetMismatch = true,
@@ -30,11 +33,14 @@ data:
     local status = "Progressing"
     if ready.status == "True" then
       status = "Healthy"
-    elseif degraded[ready.reason] then
+    elseif degraded[ready.reason] or (ready.lastTransitionTime or long_ago) < long_ago then
       status = "Degraded"
     end
     return {status = status, message = ready.reason .. ": " .. ready.message}
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLInstance: |
+    -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
+    local os = require("os")
+    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
     local degraded = {
       CredentialRefused = true, ConnectionNotSecure = true, RightsMissing = true, ServerReadOnly = true,
       VersionNotSupported = true, InstanceIdentityChanged = true, DeletionBlocked = true, InvalidSpec = true
@@ -51,11 +57,14 @@ data:
     local status = "Progressing"
     if ready.status == "True" then
       status = "Healthy"
-    elseif degraded[ready.reason] then
+    elseif degraded[ready.reason] or (ready.lastTransitionTime or long_ago) < long_ago then
       status = "Degraded"
     end
     return {status = status, message = ready.reason .. ": " .. ready.message}
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLDatabase: |
+    -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
+    local os = require("os")
+    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
     local degraded = {
       DatabaseLost = true, CredentialLost = true, CredentialRefused = true, CredentialStoreFailed = true,
       ImportRefused = true, Released = true, Conflict = true, ConflictOnDelete = true,
@@ -74,11 +83,14 @@ data:
     local status = "Progressing"
     if ready.status == "True" then
       status = "Healthy"
-    elseif degraded[ready.reason] then
+    elseif degraded[ready.reason] or (ready.lastTransitionTime or long_ago) < long_ago then
       status = "Degraded"
     end
     return {status = status, message = ready.reason .. ": " .. ready.message}
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLTenant: |
+    -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
+    local os = require("os")
+    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
     local degraded = {
       InstanceDeleting = true, Conflict = true, DatabaseDeleting = true, DatabaseLost = true,
       ProvisioningFailed = true, CredentialRefused = true, ConnectionNotSecure = true, ExtensionNotAvailable = true,
@@ -97,7 +109,7 @@ data:
     local status = "Progressing"
     if ready.status == "True" then
       status = "Healthy"
-    elseif degraded[ready.reason] then
+    elseif degraded[ready.reason] or (ready.lastTransitionTime or long_ago) < long_ago then
       status = "Degraded"
     end
     return {status = status, message = ready.reason .. ": " .. ready.message}

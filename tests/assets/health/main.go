@@ -3,7 +3,7 @@
 //
 // Flux's expressions run in the CEL that it is built with, under the same options and in the order that it documents. Argo CD's
 // checks run in the Lua that it is built with, opened as it opens it for checks from its ConfigMap: the libraries package, base
-// and table (of its os there are two harmless functions, which no check here uses), and one second. What either does around
+// and table, a module os that has only time and date, and one second. What either does around
 // that, such as asking again, is not here.
 package main
 
@@ -149,6 +149,7 @@ func argo(object map[string]any, script string) (answer, error) {
 			return answer{}, err
 		}
 	}
+	state.PreloadModule(lua.OsLibName, loadClock)
 	limit, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	state.SetContext(limit)
@@ -166,6 +167,21 @@ func argo(object map[string]any, script string) (answer, error) {
 	}
 	message, _ := health.RawGetString("message").(lua.LString)
 	return answer{Status: string(status), Message: string(message)}, nil
+}
+
+// loadClock makes the module os of a check. As in Argo CD, it is no global, so a check has to require it.
+func loadClock(state *lua.LState) int {
+	other := lua.NewState()
+	defer other.Close()
+	whole := other.GetGlobal(lua.OsLibName)
+
+	clock := state.NewTable()
+	for _, name := range []string{"time", "date"} {
+		function := other.GetField(whole, name).(*lua.LFunction)
+		clock.RawSetString(name, state.NewFunction(function.GFunction))
+	}
+	state.Push(clock)
+	return 1
 }
 
 // luaValue is a JSON value as Argo CD hands it over.

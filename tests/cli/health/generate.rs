@@ -92,6 +92,9 @@ fn argo_cd() -> String {
         let _ = write!(
             text,
             r#"  resource.customizations.health.{group}_{kind}: |
+    -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
+    local os = require("os")
+    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
     local degraded = {{
       {degraded}
     }}
@@ -107,7 +110,7 @@ fn argo_cd() -> String {
     local status = "Progressing"
     if ready.status == "True" then
       status = "Healthy"
-    elseif degraded[ready.reason] then
+    elseif degraded[ready.reason] or (ready.lastTransitionTime or long_ago) < long_ago then
       status = "Degraded"
     end
     return {{status = status, message = ready.reason .. ": " .. ready.message}}

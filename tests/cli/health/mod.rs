@@ -13,6 +13,7 @@ use covenant::api::conditions::Health::{self, Degraded, Healthy, Progressing};
 use covenant::cli::input::yaml;
 use harness::environment::Command;
 use harness::go;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 fn recipe(name: &str) -> Value {
@@ -112,10 +113,26 @@ fn cases() -> Vec<Case> {
     cases
 }
 
+/// The same cases, with conditions that last changed `minutes` ago. With `None`, they do not say when.
+fn cases_aged(minutes: Option<i64>) -> Vec<Case> {
+    let time = minutes.map(|minutes| Timestamp::now() - SignedDuration::from_mins(minutes));
+    let time = time.map(|time| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
+
+    let mut cases = cases();
+    for conditions in cases.iter_mut().filter_map(|case| case.status.get_mut("conditions")) {
+        for condition in conditions.as_array_mut().unwrap() {
+            match &time {
+                Some(time) => condition["lastTransitionTime"] = json!(time),
+                None => _ = condition.as_object_mut().unwrap().remove("lastTransitionTime"),
+            }
+        }
+    }
+    cases
+}
+
 /// Asserts that one tool, Argo CD or Flux, reports the expected health for every case. `words` are that tool's terms for
 /// healthy, progressing and degraded.
-fn assert_health(words: [&str; 3], question: impl Fn(&Case) -> Value) {
-    let cases = cases();
+fn assert_health(cases: &[Case], words: [&str; 3], question: impl Fn(&Case) -> Value) {
     let answers = ask(&cases.iter().map(question).collect::<Vec<_>>());
     for (Case { kind, status, health }, answer) in cases.iter().zip(&answers) {
         let expected = match health {
@@ -138,7 +155,21 @@ mod nightly {
             let key = format!("resource.customizations.health.{}_{}", case.kind.group(), case.kind);
             json!({"object": case.object(), "lua": recipe["data"][key]})
         };
-        assert_health(["Healthy", "Progressing", "Degraded"], question);
+        let words = ["Healthy", "Progressing", "Degraded"];
+
+        // This call also builds the Go program, which could make the later cases a minute older.
+        assert_health(&cases_aged(None), words, question);
+        assert_health(&cases_aged(Some(0)), words, question);
+        assert_health(&cases_aged(Some(4)), words, question);
+
+        let mut overdue = cases_aged(Some(6));
+        for case in &mut overdue {
+            let is_current = case.status["conditions"][0]["observedGeneration"] == 2;
+            if is_current && case.health == Progressing {
+                case.health = Degraded;
+            }
+        }
+        assert_health(&overdue, words, question);
 
         let tenant = |status| question(&Case { kind: Kind::PostgreSQLTenant, status, health: Progressing });
         let answers = ask(&[tenant(status(&[["Ready", "False", "Binding"]])), tenant(Value::Null)]);
@@ -150,7 +181,7 @@ mod nightly {
     #[ignore = "slow"]
     fn flux_waits_or_fails_for_every_reason() {
         let recipe = recipe("flux.yaml");
-        assert_health(["Current", "InProgress", "Failed"], |case| {
+        assert_health(&cases(), ["Current", "InProgress", "Failed"], |case| {
             let mut checks = recipe["spec"]["healthCheckExprs"].as_array().unwrap().iter();
             let check = checks.find(|check| {
                 check["apiVersion"] == case.kind.api_version() && check["kind"] == case.kind.as_str()
