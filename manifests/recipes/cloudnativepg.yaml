@@ -4,6 +4,9 @@ apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata: {name: shared, namespace: db}
 spec:
+  # The operator's default is newer than Covenant supports. An existing Cluster must keep its own image, because another major
+  # version here starts an offline upgrade.
+  imageName: ghcr.io/cloudnative-pg/postgresql:18.6-system-trixie
   instances: 2
   storage: {size: 1Gi}
   # Otherwise idle sessions, such as Covenant's, delay a restart of the primary while nobody can log in.
