@@ -34,6 +34,8 @@ pub mod retry;
 #[cfg(feature = "controller")]
 pub(crate) mod slow;
 pub mod stored_secret;
+#[cfg(any(feature = "controller", feature = "cli"))]
+pub(crate) mod tenant_secret;
 pub mod view;
 pub mod watch;
 pub mod workloads;

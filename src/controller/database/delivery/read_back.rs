@@ -4,12 +4,12 @@
 use jiff::Timestamp;
 use kube::Client;
 
-use super::secret::is_owned;
 use super::write::read_secret;
 use super::{Delivery, DeliveryError};
 use crate::api::names;
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::cluster::stored_secret::StoredSecret;
+use crate::cluster::tenant_secret::is_owned;
 use crate::controller::database::credentials::secrets::Metadata;
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::rotation::Rotation;

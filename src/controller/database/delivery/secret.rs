@@ -10,6 +10,7 @@ use super::content::Data;
 use crate::api::postgresql_tenant::delivery::DeliverySpec;
 use crate::api::{Kind, names};
 use crate::cluster::stored_secret::StoredSecret;
+use crate::cluster::tenant_secret;
 use crate::controller::database::credentials::Credential;
 use crate::controller::database::credentials::secrets::Metadata;
 use crate::controller::database::server::Endpoint;
@@ -175,16 +176,11 @@ impl Delivery<'_> {
     /// Decides the next action by comparing the existing Secret, `found`, with the desired `data` and metadata.
     pub(super) fn step(&self, found: Option<&StoredSecret>, data: &Data<'_>) -> SecretStep {
         let Some(found) = found else { return SecretStep::Create };
-        let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
-        let label = |name| metadata.labels.get(name).map(String::as_str);
-        let is_labelled = label(names::MANAGED_BY_LABEL) == Some(names::MANAGED_BY);
-        let delivered_to = if is_labelled { label(names::TENANT_UID_LABEL) } else { None };
-        // Either an owner reference or the labels make the Secret this Tenant's.
-        let is_ours = is_owned(found, self.tenant_uid) || self.is_recipient(delivered_to);
-        if found.type_ != TYPE || !is_ours {
-            return SecretStep::Leave(self.name_taken_message(delivered_to.is_some()));
+        if !tenant_secret::belongs_to(found, self.tenant_uid, self.former_tenant_uid) {
+            return SecretStep::Leave(self.name_taken_message(tenant_secret::delivered_to(found).is_some()));
         }
 
+        let metadata: Metadata<'_> = found.metadata().unwrap_or_default();
         if metadata.deletion_timestamp.is_some() {
             return SecretStep::Wait;
         }
@@ -246,12 +242,6 @@ fn removable_keys(found: &Metadata<'_>) -> DeliveredMetadata {
         keys.annotations.push(names::REVOKED_AT_ANNOTATION.to_owned());
     }
     keys
-}
-
-/// Whether `secret` has an owner reference with this UID.
-pub(super) fn is_owned(secret: &StoredSecret, uid: &str) -> bool {
-    let metadata: Metadata<'_> = secret.metadata().unwrap_or_default();
-    metadata.owner_references.iter().any(|owner| owner["uid"] == uid)
 }
 
 #[cfg(test)]
