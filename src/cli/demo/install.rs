@@ -44,6 +44,7 @@ fn write(folder: &std::path::Path, port: u16) -> std::io::Result<()> {
         fs::create_dir_all(folder.join(name))?;
         manifests.extract(folder.join(name))?;
     }
+    fs::write(folder.join("takeover.sql"), include_str!("../../../manifests/takeover.sql"))?;
     let script = folder.join("check-version.sh");
     fs::write(&script, include_str!("../../../manifests/check-version.sh"))?;
     fs::set_permissions(script, Permissions::from_mode(0o755))?;

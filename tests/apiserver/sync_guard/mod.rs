@@ -124,8 +124,9 @@ fn only_a_sync_that_spoils_a_good_value_is_refused_and_status_names_the_key() {
     cluster().patch("externalsecret", &team.namespace, "web/status", &failed);
     until(&["sctr", &team.namespace, "web"], "Ready", "False", "ExternalSecretNotReady");
     let page = include_str!("../../../docs/secrets/sync-guard.md");
-    let (_, example) = page.split_once("$ covenant status sctr/web\n").unwrap();
-    let documented = example.split_once("```").unwrap().0.replace("shop", &team.namespace);
+    let (_, example) = page.split_once("$ covenant status sctr/search\n").unwrap();
+    let documented =
+        example.split_once("```").unwrap().0.replace("search", "web").replace("shop", &team.namespace);
     for (day, message, is_named) in [(1, refusal.as_str(), true), (2, "the vault is sealed", false)] {
         let event = json!({"type": "Warning", "message": message, "lastTimestamp": format!("2026-01-0{day}T00:00:00Z"),
             "involvedObject": {"kind": "ExternalSecret", "namespace": team.namespace, "name": "web"}});
