@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ContextValue};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches as _, Parser, Subcommand};
 
 pub use super::flags::{ClusterFlags, input_paths, namespace};
-use super::{check, crds, request, scan, status};
+use super::{check, connect, crds, request, scan, status};
 
 /// The output of `--version`. Besides Covenant's version, it lists the supported Kubernetes releases, and the Go release
 /// whose regular expression syntax SecretContract patterns use.
@@ -43,6 +43,25 @@ pub(super) enum AnyCommand {
     // The help lists it after `hand-back`.
     #[command(after_long_help = REQUEST_EXIT_CODES, display_order = 7)]
     Drop(request::DropFlags),
+    /// Run psql, or another program, logged in to a Tenant's database.
+    ///
+    /// Reads the Tenant and its Secret with your own permissions; the role edit is enough. The program gets the login in
+    /// PGHOST, PGPORT, PGDATABASE, PGUSER, PGPASSWORD, PGSSLMODE and PGSSLROOTCERT, and without the password in
+    /// DATABASE_URL. It runs on your machine, so the server must be reachable from there, or through --address.
+    ///
+    /// Examples:
+    ///
+    /// covenant connect pgt/orders
+    ///
+    /// covenant connect pgt/orders -- psql -c 'SELECT count(*) FROM items'
+    ///
+    /// covenant connect pgt/orders --address localhost:15432 -- pg_dump --format=custom >orders.dump
+    ///
+    /// Exit code: that of the program, 127 when it is not found, 2 when a flag is wrong, the Secret cannot be used or the
+    /// server cannot be reached.
+    // The help lists it before `rotate`.
+    #[command(display_order = 3)]
+    Connect(connect::Flags),
 }
 
 /// A command line with a [`Command`]. `Arguments::command()` describes all subcommands, for help and completions.
@@ -204,8 +223,10 @@ fn matches(arguments: impl IntoIterator<Item = OsString>) -> Result<ArgMatches, 
     let name = command_name(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
     let is_status = arguments.get(1).is_some_and(|command| command == "status");
+    let is_connect = arguments.get(1).is_some_and(|command| command == "connect");
     match command.try_get_matches_from(arguments) {
         Err(error) if is_status => Err(suggest_wait(error)),
+        Err(error) if is_connect => Err(connect::suggest_separator(error)),
         result => result,
     }
 }

@@ -50,6 +50,17 @@ pub fn kind(text: &str) -> Result<Kind, String> {
         .ok_or_else(|| format!("must be one of {}", Kind::ALL.map(Kind::as_str).join(", ")))
 }
 
+/// Parses `KIND/NAME` or `KIND NAME`, for one of `kinds`. If there is only one possible kind, the name is enough.
+pub(super) fn parse_object<'a>(words: &'a [String], kinds: &[Kind]) -> Option<(Kind, &'a str)> {
+    let parts: Vec<&str> = words.iter().flat_map(|word| word.split('/')).collect();
+    let parsed = match (parts.as_slice(), kinds) {
+        ([kind_name, name], _) => kind(kind_name).ok().zip(Some(*name)),
+        ([name], [only]) => Some((*only, *name)),
+        _ => None,
+    };
+    parsed.filter(|(kind, name)| kinds.contains(kind) && !name.is_empty())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

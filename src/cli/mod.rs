@@ -7,6 +7,7 @@
 pub mod args;
 pub mod check;
 mod config;
+mod connect;
 pub mod crds;
 #[cfg(feature = "demo")]
 pub mod demo;
@@ -48,6 +49,7 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let done = match args::read_any(arguments) {
         Ok(AnyCommand::Public(command)) => run(command),
         Ok(AnyCommand::Drop(flags)) => request::drop_database(&flags),
+        Ok(AnyCommand::Connect(flags)) => return connect::run(&flags),
         Err(error) => match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => print(&error.to_string()),
             ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {

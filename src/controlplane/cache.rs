@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use super::machine::{self, Missing, Remedy, variable};
+use super::machine::{self, Missing, Remedy};
 use super::{Error, Processes};
 use crate::format::shell;
 
@@ -50,22 +50,9 @@ fn programs_in(
 }
 
 /// Returns Covenant's cache folder.
-///
-/// For root, the default is under `/var/cache` instead of the home folder. Root runs PostgreSQL as `nobody`, and that user
-/// cannot read binaries in root's home.
 fn folder() -> Result<PathBuf, Error> {
     let missing = "no folder to cache programs in: set XDG_CACHE_HOME or HOME";
-    let home = || variable("HOME").ok_or_else(|| Error::Missing(missing.to_owned()));
-    let cache = if let Some(cache) = variable("XDG_CACHE_HOME") {
-        cache
-    } else if machine::runs_as_root() {
-        "/var/cache".into()
-    } else if cfg!(target_os = "macos") {
-        home()?.join("Library/Caches")
-    } else {
-        home()?.join(".cache")
-    };
-    Ok(cache.join("covenant"))
+    crate::process::cache::folder().ok_or_else(|| Error::Missing(missing.to_owned()))
 }
 
 /// Whether the cache entry `name` is complete.

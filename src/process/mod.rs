@@ -7,6 +7,8 @@
 //!
 //! Nothing here is specific to a validation rule or a resource kind.
 
+#[cfg(feature = "cli")]
+pub(crate) mod cache;
 pub mod clock;
 pub mod exit;
 pub mod flags;

@@ -153,7 +153,9 @@ fn every_command_and_flag_exists() {
             for found in call.captures_iter(&code) {
                 count += 1;
                 let command = commands.get(&found[1]);
-                let mut flags = found[2].split(' ').filter_map(|word| flag.find(word));
+                // The words after `--` belong to the program that `covenant connect` runs.
+                let own_words = found[2].split(' ').take_while(|word| *word != "--");
+                let mut flags = own_words.filter_map(|word| flag.find(word));
                 exists &= command.is_some_and(|known| flags.all(|flag| known.contains(flag.as_str())));
             }
             if !exists {
@@ -163,6 +165,26 @@ fn every_command_and_flag_exists() {
     }
     assert!(count > 20, "only {count} commands found");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// A reader who follows these pages in a row applies all their contracts to one cluster.
+#[test]
+fn the_contracts_of_the_first_pages_have_distinct_names() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let contract = Regex::new(r"kind: SecretContract\nmetadata:\s+\{?name: ([\w-]+)").unwrap();
+    // The tutorial generates this contract.
+    let mut names = BTreeSet::from(["mail".to_owned()]);
+
+    for page in pages() {
+        if page != root.join("README.md") && !page.starts_with(root.join("docs/secrets")) {
+            continue;
+        }
+        for found in contract.captures_iter(&std::fs::read_to_string(&page).unwrap()) {
+            assert!(names.insert(found[1].to_owned()), "{}: {}", page.display(), &found[1]);
+        }
+    }
+
+    assert!(names.len() > 5, "only {names:?} found");
 }
 
 #[test]

@@ -6,9 +6,10 @@ use std::process::Output;
 use harness::environment::Command;
 use serde_json::Value;
 
-const COMMANDS: [&str; 12] = [
+const COMMANDS: [&str; 13] = [
     "check",
     "completions",
+    "connect",
     "crds",
     "drop",
     "explain",

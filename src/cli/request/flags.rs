@@ -6,7 +6,7 @@ use super::plan::objects::Target;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::flags::{ClusterFlags, namespace};
-use crate::cli::kinds::kind;
+use crate::cli::kinds::parse_object;
 use crate::format::{dns_label, dns_subdomain};
 use crate::process::flags::duration_between;
 
@@ -119,15 +119,9 @@ pub(super) fn words(first: Option<&String>, rest: &[String]) -> Vec<String> {
     first.into_iter().chain(rest).cloned().collect()
 }
 
-/// Parses `KIND/NAME` or `KIND NAME`. If there is only one possible kind, the name is enough.
+/// Parses the object of a request, which has one of `kinds`.
 pub(super) fn target<'a>(words: &'a [String], kinds: &[Kind]) -> Result<(Kind, &'a str), Failure> {
-    let parts: Vec<&str> = words.iter().flat_map(|word| word.split('/')).collect();
-    let parsed = match (parts.as_slice(), kinds) {
-        ([kind_name, name], _) => kind(kind_name).ok().zip(Some(*name)),
-        ([name], [only]) => Some((*only, *name)),
-        _ => None,
-    };
-    parsed.filter(|(kind, name)| kinds.contains(kind) && !name.is_empty()).ok_or_else(|| {
+    parse_object(words, kinds).ok_or_else(|| {
         let remedy = if kinds.contains(&Kind::PostgreSQLTenant) {
             "name one Tenant as pgt/NAME, or one Database as pgdb/NAME"
         } else {

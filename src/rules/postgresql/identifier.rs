@@ -26,7 +26,7 @@ impl Purpose {
 }
 
 /// Whether `name` matches `^[a-z][a-z0-9_]{0,62}$`.
-pub(super) fn fits(name: &str) -> bool {
+pub(crate) fn fits(name: &str) -> bool {
     name.len() <= 63
         && name.starts_with(|first: char| first.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')

@@ -21,6 +21,7 @@ mod transition;
 mod world_tests;
 
 pub use among::reserved_by;
+pub(crate) use identifier::fits as is_identifier;
 
 use serde_json::Value;
 

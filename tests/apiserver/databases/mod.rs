@@ -5,6 +5,7 @@
 
 mod advice;
 mod commands;
+mod connect;
 mod drops;
 mod duplicates;
 mod exposure;

@@ -175,6 +175,16 @@ fn steps_of_the_readme() -> Vec<(String, Option<&'static str>)> {
     steps
 }
 
+/// Returns the commands that the README gives in a sentence.
+fn steps_in_the_prose_of_the_readme() -> Vec<(String, Option<&'static str>)> {
+    let readme = include_str!("../../../README.md");
+    let command = |pattern: &str| Regex::new(pattern).unwrap().captures(readme).expect(pattern)[1].to_owned();
+    vec![
+        (format!("echo 'TABLE items' | {}", command("`(covenant connect .*?)`")), Some("(0 rows)")),
+        (command("`(covenant scan [^`]*--contracts)`"), Some("kind: SecretContract")),
+    ]
+}
+
 /// Returns the manual's commands that turn on an optional part.
 fn steps_for_optional_parts() -> Vec<(String, Option<&'static str>)> {
     let command = Regex::new(r"(?m)^.*kubectl apply -k manifests/.*$").unwrap();
@@ -196,8 +206,9 @@ fn readme_and_tutorial_work_as_written() {
     const END: &str = "end of step, exit code ";
     let tutorial = steps(include_str!("../../../docs/tutorial.md"));
     let samples = "kubectl apply --dry-run=server -f manifests/samples/accepted";
-    let mut steps = vec![(samples.to_owned(), None)];
+    let mut steps = vec![(samples.to_owned(), None), ("test -s manifests/takeover.sql".to_owned(), None)];
     steps.extend(steps_of_the_readme());
+    steps.extend(steps_in_the_prose_of_the_readme());
     steps.extend(tutorial.into_iter().map(|(commands, output)| (commands.to_owned(), output)));
     steps.extend(steps_for_optional_parts());
     let commands: Vec<_> =

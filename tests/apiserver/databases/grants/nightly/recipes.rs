@@ -13,6 +13,7 @@ use harness::world::team::rotating_database;
 use harness::world::{World, on_each, server};
 use serde_json::{Value, json};
 
+use crate::databases::connect::Team;
 use crate::databases::grants::blocks;
 
 /// What an owner runs to let `reports` read without `spec.grants`.
@@ -271,10 +272,8 @@ fn a_copy_for_a_preview_is_independent_of_its_source() {
             rotate(world, tenant, "1");
         }
 
-        let authorities = format!("{}{}", world.server.authority, previews.authority);
-        let uris = [("SOURCE", &*key(world, "orders", "uri")), ("COPY", &key(world, &preview, "uri"))];
-        let copied = shell(world, &authorities, copy, &uris);
-        assert!(copied.status.success(), "{}", String::from_utf8_lossy(&copied.stderr));
+        let copied = Team::new(world).shell(copy);
+        assert_eq!(copied.code, 0, "{}", copied.err);
         rotate(world, &preview, "2");
         lab.until_gone(DATABASE, &world.drop_tenant("orders"));
         assert_nothing_is_left(world, "administrator analyst");

@@ -1,0 +1,136 @@
+//! `covenant connect`: runs `psql` or another program, logged in to a Tenant's database.
+//!
+//! `tenant` reads the Tenant's Secret, and `login` validates its keys. `address` finds the way to the server, and `trust`
+//! the CA file. `environment` turns all that into libpq's variables. Then this process becomes the program, so signals and
+//! the exit code are the program's.
+
+mod address;
+mod environment;
+mod login;
+mod tenant;
+mod trust;
+
+use std::ffi::{OsStr, OsString};
+use std::io::{self, IsTerminal as _};
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, ExitCode};
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+use self::address::Address;
+use self::login::Login;
+use self::trust::Trust;
+use super::exit::{Code, Failure, tell};
+use super::flags::{ClusterFlags, namespace};
+use super::kinds::parse_object;
+use super::server::Server;
+use crate::api::Kind;
+
+/// The exit code of a shell for a program that it does not find.
+const PROGRAM_NOT_FOUND: u8 = 127;
+
+/// Flags of `covenant connect`.
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct Flags {
+    /// The Tenant whose Secret has the login.
+    #[arg(value_name = "pgt/NAME")]
+    target: String,
+
+    /// The rest of `KIND NAME`. As part of `target`, it would make the help suggest that several objects are allowed.
+    #[arg(hide = true)]
+    rest: Vec<String>,
+
+    /// The program to run and its arguments, after --. By default psql.
+    #[arg(value_name = "PROGRAM", last = true)]
+    program: Vec<OsString>,
+
+    /// Namespace of the Tenant. Defaults to the namespace of the kubeconfig context.
+    #[arg(short, long, value_name = "NAME", value_parser = namespace)]
+    namespace: Option<String>,
+
+    /// Reach the server at this address, such as the local end of kubectl port-forward. TLS still verifies the server's
+    /// real name. The program must use libpq, as psql and pg_dump do.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Address::parse)]
+    address: Option<Address>,
+
+    #[command(flatten)]
+    cluster: ClusterFlags,
+}
+
+/// Adds a tip to the error for an unknown flag, which is probably one of `psql`, unless Clap knows a similar one.
+pub(super) fn suggest_separator(mut error: clap::Error) -> clap::Error {
+    if error.kind() == ErrorKind::UnknownArgument && error.get(ContextKind::SuggestedArg).is_none() {
+        let tip = "a program and its flags go after --, as in: covenant connect pgt/NAME -- psql -l";
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+    error
+}
+
+/// Runs `covenant connect`. Returns only if the program could not be started.
+pub(super) fn run(flags: &Flags) -> ExitCode {
+    let mut command = match prepare(flags) {
+        Ok(command) => command,
+        Err(failure) => {
+            tell(&failure);
+            return failure.code().into();
+        }
+    };
+
+    let error = command.exec();
+    let program = command.get_program();
+    if error.kind() == io::ErrorKind::NotFound {
+        tell(not_found(program));
+        return PROGRAM_NOT_FOUND.into();
+    }
+    tell(format!("cannot run \"{}\": {error}; name a program that you may execute", program.display()));
+    Code::Unusable.into()
+}
+
+/// Builds the program's command. Its environment has the password, so never print it with `Debug`.
+fn prepare(flags: &Flags) -> Result<Command, Failure> {
+    let name = tenant_name(flags)?;
+    let server = Server::connect(&flags.cluster)?;
+    let namespace = flags.namespace.as_deref().unwrap_or_else(|| server.namespace());
+    let login = tenant::read_login(&server, namespace, &name)?;
+
+    // A tunnel is not probed, because `kubectl port-forward` can end when a connection closes.
+    let tunnel = flags.address.as_ref().map(Address::resolve).transpose()?;
+    if tunnel.is_none() {
+        login.address.probe()?;
+    }
+    let trust = Trust::of(&login)?;
+
+    let mut words = flags.program.iter();
+    let mut command = Command::new(words.next().map_or(OsStr::new("psql"), OsString::as_os_str));
+    command.args(words);
+    environment::set(&mut command, &login, tunnel, &trust);
+
+    if io::stderr().is_terminal() {
+        let Login { database, address, username, .. } = &login;
+        let route = tunnel.map(|tunnel| format!(" through {tunnel}")).unwrap_or_default();
+        tell(format!("connecting to the database {database} on {address}{route} as {username}"));
+    }
+    Ok(command)
+}
+
+fn tenant_name(flags: &Flags) -> Result<String, Failure> {
+    let words = [std::slice::from_ref(&flags.target), &flags.rest].concat();
+    let Some((_, name)) = parse_object(&words, &[Kind::PostgreSQLTenant]) else {
+        return Err(Failure::new(
+            format!("this command cannot take {:?}", words.join(" ")),
+            "name one Tenant, and put any program after --, as in: covenant connect pgt/NAME -- psql",
+        ));
+    };
+    Ok(name.to_owned())
+}
+
+fn not_found(program: &OsStr) -> String {
+    let remedy = if program == "psql" {
+        "install PostgreSQL's client programs, or name another program after --"
+    } else if program.as_encoded_bytes().starts_with(b"-") {
+        "after --, name the program before its flags, as in: covenant connect pgt/NAME -- psql -l"
+    } else {
+        "install it, or correct its name. The first word after -- is the program, and no shell reads it"
+    };
+    format!("the program \"{}\" was not found; {remedy}", program.display())
+}

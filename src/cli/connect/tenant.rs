@@ -1,0 +1,80 @@
+//! Reads a Tenant and its Secret from the cluster.
+
+use serde_json::Value;
+
+use super::login::{BadKey, Login};
+use crate::api::Kind;
+use crate::api::conditions::{ConditionStatus, READY};
+use crate::cli::exit::{Failure, tell};
+use crate::cli::json::{conditions, text_at};
+use crate::cli::read_errors::{not_found, unreadable};
+use crate::cli::server::{Server, failed_read};
+use crate::cluster::stored_secret::{self, StoredSecret};
+use crate::cluster::tenant_secret;
+use crate::format::shell::quote;
+use crate::rules::facts::Lookup;
+
+const KIND: Kind = Kind::PostgreSQLTenant;
+
+/// Reads the login from the Tenant's Secret. A Tenant that is not Ready only gets a warning, because its login may work, and
+/// may be needed for the repair.
+pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result<Login, Failure> {
+    let tenant = server
+        .get(KIND, Some(namespace), name)
+        .map_err(|failure| unreadable(KIND, "get", Some(namespace), failure))?
+        .ok_or_else(|| not_found(KIND, Some(namespace), name))?;
+    let title = format!("{KIND} {namespace}/{name}");
+    let status = format!("covenant status pgt/{} --namespace {}", quote(name), quote(namespace));
+    let not_ready = why_not_ready(&tenant);
+
+    let secret_name = text_at(&tenant, "/status/secretName");
+    if secret_name.is_empty() {
+        let reason = not_ready.map(|reason| format!(" ({reason})")).unwrap_or_default();
+        return Err(Failure::new(
+            format!("{title} has no Secret yet{reason}"),
+            format!("to see what it waits for, run: {status}"),
+        ));
+    }
+    if let Some(reason) = not_ready {
+        tell(format!("{title} is not Ready ({reason}), so the login may fail; for the cause, run: {status}"));
+    }
+
+    let remedy = format!("if the controller does not repair that in a moment, run: {status}");
+    let secret_title = format!("Secret {namespace}/{secret_name}");
+    let Some(secret) = read_secret(server, namespace, secret_name)? else {
+        return Err(Failure::new(format!("{secret_title} of {title} does not exist"), remedy));
+    };
+    if !tenant_secret::belongs_to(&secret, text_at(&tenant, "/metadata/uid"), None) {
+        return Err(Failure::new(
+            format!("{secret_title} does not belong to {title}, so its login is not used"),
+            format!("to see what to do, run: {status}"),
+        ));
+    }
+
+    Login::of(&secret).map_err(|BadKey { key, expected }| {
+        Failure::new(format!("the key {key:?} of {secret_title} does not hold {expected}"), remedy)
+    })
+}
+
+/// The reason of the condition Ready, unless that is True.
+fn why_not_ready(tenant: &Value) -> Option<String> {
+    let Some(ready) = conditions(tenant).into_iter().find(|condition| condition.type_ == READY) else {
+        return Some("it has no status".to_owned());
+    };
+    (ready.status != ConditionStatus::True).then_some(ready.reason)
+}
+
+/// Returns `None` if the Secret does not exist.
+fn read_secret(server: &Server, namespace: &str, name: &str) -> Result<Option<StoredSecret>, Failure> {
+    match server.wait(stored_secret::read(server.client(), namespace, name)) {
+        Lookup::Found(secret) => Ok(Some(secret)),
+        Lookup::Absent | Lookup::NotInInput | Lookup::NotServed => Ok(None),
+        Lookup::Forbidden => Err(Failure::new(
+            format!("you may not get Secret {namespace}/{name}, which has the login"),
+            "ask a cluster administrator for the role edit in that namespace, or for the permission to get this Secret",
+        )),
+        Lookup::Failed(failure) => {
+            Err(failed_read(&format!("Secret {namespace}/{name} cannot be read"), failure))
+        }
+    }
+}
