@@ -9,9 +9,7 @@ use super::config::Config;
 use super::exit::Failure;
 use super::helm::Helm;
 use super::input::{source, yaml};
-use super::repository::{
-    self, Exclude, Files, GuessedReferences, Location, Renderer, Repository, WorkTree, git,
-};
+use super::repository::{self, Exclude, Files, Location, Purpose, Renderer, Repository, WorkTree, git};
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::roots::Inventory;
 use crate::rules::text::first_of;
@@ -163,7 +161,7 @@ pub fn renderer(
     is_wanted: bool,
     paths: &[PathBuf],
     namespace: &str,
-    guessed_references: GuessedReferences,
+    purpose: Purpose,
 ) -> Result<Option<Rc<Renderer>>, Failure> {
     if !is_wanted || !paths.iter().any(|path| path.is_dir()) {
         return Ok(None);
@@ -172,7 +170,7 @@ pub fn renderer(
         helm: Helm::find()?,
         namespace: namespace.to_owned(),
         api_versions: repository::assumed_apis(),
-        guessed_references,
+        purpose,
     })))
 }
 

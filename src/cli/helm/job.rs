@@ -20,13 +20,18 @@ pub struct Job {
     /// What `.Capabilities.APIVersions` has in addition to Kubernetes' own.
     pub api_versions: Vec<String>,
     pub kube_version: Option<String>,
+    /// Whether the templates see an upgrade instead of an install.
+    pub is_upgrade: bool,
+    /// How many renders of the release precede this one. Jobs that differ in it never share a result, so each has its own
+    /// random values.
+    pub repetition: u8,
 }
 
 impl Job {
     pub(super) fn digest(&self) -> [u8; 32] {
         let flags = self.flags();
         let parts = [&self.chart.0, &self.release, &self.values].into_iter().chain(&flags);
-        digest(parts.map(String::as_bytes))
+        digest(parts.map(String::as_bytes).chain([std::slice::from_ref(&self.repetition)]))
     }
 
     /// Text from the repository appears only after `=` or after `--`, so Helm cannot take it for a flag.
@@ -48,6 +53,9 @@ impl Job {
         flags.extend(self.integers.iter().map(|(name, number)| format!("--set={name}={number}")));
         flags.extend(self.api_versions.iter().map(|version| format!("--api-versions={version}")));
         flags.extend(self.kube_version.iter().map(|version| format!("--kube-version={version}")));
+        if self.is_upgrade {
+            flags.push("--is-upgrade".to_owned());
+        }
         flags
     }
 }

@@ -42,7 +42,7 @@ mod unlisted;
 use std::rc::Rc;
 
 pub(crate) use chart::assumed_apis;
-pub(crate) use chart::state::{GuessedReferences, Renderer};
+pub(crate) use chart::state::{Purpose, Renderer};
 pub(crate) use checkout::Checkout;
 pub use files::{FileKind, Files, WorkTree};
 pub use glob::Exclude;

@@ -51,7 +51,8 @@ pub enum ProblemKind {
     ChartInput,
     /// A deployed release fails to render, or a chart has a syntax error.
     Render,
-    /// Some keys in a rendered template depend on an input that Covenant lacks. They are marked as unknown.
+    /// Some keys in a rendered template depend on an input that Covenant lacks. They are marked as unknown. Or the values of a
+    /// release's Secrets could not be compared between renders.
     GuessedKeys,
     /// It depends on such an input which Secrets a rendered template makes or uses.
     GuessedSecrets,

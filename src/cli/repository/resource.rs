@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{Node, RepeatedKey, Tree};
 use crate::rules::scan::handling::{Handling, Substitution};
+use crate::rules::scan::redraw::Redrawn;
 
 /// The built-in kinds that are cluster-scoped. Like kustomize, we assume that every custom kind is namespaced.
 const CLUSTER_SCOPED: [&str; 23] = [
@@ -63,6 +64,8 @@ pub struct Resource {
     pub repeated: Vec<RepeatedKey>,
     pub handling: Handling,
     pub substitution: Option<Rc<Substitution>>,
+    /// Set for a chart's Secret whose values the deployer would replace at each update.
+    pub redrawn: Option<Rc<Redrawn>>,
     /// Whether the object has passed through a kustomization with `replacements`, which are not applied.
     pub is_replaceable: bool,
 }
@@ -77,6 +80,7 @@ impl Resource {
             repeated,
             handling: Handling::default(),
             substitution: None,
+            redrawn: None,
             is_replaceable: false,
         }
     }

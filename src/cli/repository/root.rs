@@ -9,7 +9,7 @@ use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use crate::cli::exit::Failure;
 use crate::cli::input::object::Object;
-use crate::rules::scan::handling::{Handling, Installer, Substitution};
+use crate::rules::scan::handling::{Deployment, Installer};
 use crate::rules::scan::roots::Deployer;
 use crate::rules::scan::unknown::Unknowns;
 
@@ -102,11 +102,21 @@ impl Root {
         self.resources.iter().map(Resource::to_object)
     }
 
-    /// Returns how Flux treats each of [`Self::objects`]. Nothing is known if a skipped step may change its Kustomization.
-    pub(crate) fn handling(&self) -> impl Iterator<Item = (Handling, Option<&Substitution>)> + '_ {
+    /// Returns how the deployer `by` treats each of [`Self::objects`]. Nothing is known if a skipped step may change the objects
+    /// or the deployer.
+    pub(crate) fn deployments<'a>(&'a self, by: &'a str) -> impl Iterator<Item = Deployment<'a>> {
         let is_known = !self.unknowns.may_change_objects();
         self.resources.iter().map(move |it| {
-            if is_known { (it.handling, it.substitution.as_deref()) } else { (Handling::default(), None) }
+            let unknown = Deployment { by, ..Deployment::default() };
+            if !is_known {
+                return unknown;
+            }
+            Deployment {
+                handling: it.handling,
+                substitution: it.substitution.as_deref(),
+                redrawn: it.redrawn.as_deref(),
+                ..unknown
+            }
         })
     }
 

@@ -36,7 +36,7 @@ use super::flags::{ClusterFlags, input_paths, namespace};
 use super::layout::Style;
 use super::paths::{Named, renderer};
 use super::report as shared;
-use super::repository::GuessedReferences;
+use super::repository::Purpose;
 use super::server::Server;
 use super::stdout::{print, print_json};
 use crate::process::clock;
@@ -164,7 +164,7 @@ pub fn run(flags: &Flags) -> Result<Code, Failure> {
         substitutes_variables: false,
     };
 
-    let renderer = renderer(flags.helm || config.helm, &paths, namespace, GuessedReferences::Unknown)?;
+    let renderer = renderer(flags.helm || config.helm, &paths, namespace, Purpose::Scan)?;
     let paths = paths
         .iter()
         .map(|path| Named::new(path, &flags.exclude, &config, renderer.as_ref()))

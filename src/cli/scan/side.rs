@@ -18,7 +18,7 @@ use crate::cli::repository::{self, Problem, ProblemKind, Repository};
 use crate::cli::secret;
 use crate::go::quote::visible;
 use crate::rules::finding::Severity;
-use crate::rules::scan::handling::{Deployment, Installer};
+use crate::rules::scan::handling::Installer;
 use crate::rules::scan::roots::{Deployer, Inventory, Role, Root, Roots};
 use crate::rules::scan::unknown::Unknowns;
 use crate::rules::scan::{Estate, Settings};
@@ -224,7 +224,7 @@ impl<'a> SideReader<'a> {
         let mut unbuilt = None;
         if !root.is_broken {
             let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
-            for (mut object, (handling, substitution)) in root.objects().zip(root.handling()) {
+            for (mut object, deployment) in root.objects().zip(root.deployments(&by)) {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
                 }
@@ -233,10 +233,7 @@ impl<'a> SideReader<'a> {
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
                 } else {
-                    self.indexer.add_object(
-                        object,
-                        Deployment { by: &by, handling, substitution, ..Deployment::default() },
-                    );
+                    self.indexer.add_object(object, deployment);
                 }
             }
         } else if self.joined_for.is_none() {

@@ -39,6 +39,9 @@ impl Estate {
         deployment: Option<Deployment<'_>>,
     ) -> bool {
         let collected = self.facts.add(object, reference);
+        if let Some(redrawn) = deployment.and_then(|it| it.redrawn) {
+            self.facts.redrawn.insert(reference.clone(), redrawn.clone());
+        }
         self.check_object(object, reference, &collected, deployment);
         collected.is_relevant
     }

@@ -80,7 +80,8 @@ closed_words! {
         HostNotCovered,
         /// A Pod cannot pull its image, and none of its pull Secrets has credentials for that image's registry.
         PullLoginMissing,
-        /// Applying a Secret's manifest would change a value in the cluster.
+        /// Applying a Secret's manifest would change a value in the cluster. With --server, this is a note. With --helm, it is
+        /// a warning if a chart generates a new value at each render, and Argo CD or Flux would apply it.
         ValueChanges,
         /// A Flux Kustomization without decryption applies a Secret that is encrypted by SOPS.
         NotDecrypted,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::SecretName;
+use super::redraw::Redrawn;
 use crate::api::postgresql_tenant::delivery::placeholders;
 
 /// How the Flux Kustomization that deploys an object treats it. All is false if no Kustomization is known to deploy it.
@@ -42,6 +43,7 @@ pub(crate) struct Deployment<'a> {
     /// Whether the object is a Secret that SOPS encrypted, and that is applied without decryption.
     pub(crate) stays_encrypted: bool,
     pub(crate) substitution: Option<&'a Substitution>,
+    pub(crate) redrawn: Option<&'a Redrawn>,
 }
 
 /// The variables that Flux misses in one manifest. Only recorded if all keys of all sources are known.

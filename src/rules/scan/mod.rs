@@ -28,6 +28,7 @@ pub(crate) mod handling;
 pub mod makers;
 mod pointer;
 pub(crate) mod redact;
+pub(crate) mod redraw;
 pub(crate) mod references;
 pub(crate) mod roots;
 mod similar;

@@ -7,6 +7,7 @@ mod guesses;
 mod order;
 mod process;
 mod property;
+mod redraws;
 mod sets;
 mod tools;
 mod undeployed;

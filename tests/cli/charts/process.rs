@@ -6,7 +6,7 @@ use harness::program;
 
 use super::{Repository, secret};
 
-const ENDLESS: &str =
+pub const ENDLESS: &str =
     "{{ range until 9999 }}{{ range until 9999 }}{{ range until 9999 }}{{ end }}{{ end }}{{ end }}";
 
 #[test]

@@ -15,13 +15,12 @@ use crate::roots::GIT_ENVIRONMENT;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
 /// them.
-const CLUSTER_ONLY: [(ScanReason, &str); 6] = [
+const CLUSTER_ONLY: [(ScanReason, &str); 5] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
     (ScanReason::MakerFailing, "Repair that object, or the store or issuer that the warning names."),
     (ScanReason::HostNotCovered, "Issue a certificate for those hosts, or name another Secret."),
     (ScanReason::PullLoginMissing, "If the image is private, add credentials for its exact host and port."),
-    (ScanReason::ValueChanges, "If that is not intended, keep the stored value."),
 ];
 
 #[test]

@@ -5,6 +5,7 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{Release, Values};
 use crate::cli::repository::deployment::{Reader, stated};
 use crate::cli::repository::resource::Resource;
+use crate::rules::scan::redraw::Updater;
 
 pub const FIELDS: &[&str] = &[
     "apiVersions",
@@ -38,8 +39,17 @@ pub fn release(reader: &Reader<'_, '_>, application: &Resource, source: &Node, f
         api_versions: helm.items_at(&["apiVersions"]).iter().filter_map(Node::scalar).collect(),
         kube_version: helm.get("kubeVersion").and_then(Node::scalar).filter(|version| !version.is_empty()),
         is_generated: reader.is_generated,
+        updater: reader.loader.charts.are_rendered_for_scan().then(|| updater(&application.node)),
         ..Release::default()
     }
+}
+
+fn updater(application: &Node) -> Updater {
+    let options = application.items_at(&["spec", "syncPolicy", "syncOptions"]);
+    let options: Vec<_> = options.iter().filter_map(Node::text).collect();
+    let ignored: Vec<_> =
+        application.items_at(&["spec", "ignoreDifferences"]).iter().map(Node::to_value).collect();
+    Updater::of_application(&options, &ignored)
 }
 
 /// Returns the values in Argo CD's order of precedence, the weakest first. `chart` is the folder of a local chart.

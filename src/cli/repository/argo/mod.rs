@@ -25,7 +25,7 @@ const SPEC: &[&str] = &[
     "destination",
     "source",
     "sources",
-    // These do not change what is applied.
+    // These do not change what is rendered.
     "ignoreDifferences",
     "info",
     "project",

@@ -12,6 +12,7 @@
 //! | `prepared`, `stand_ins`, `capabilities` | turns a release into a call of Helm |
 //! | `render`, `output`, `lines` | renders releases; parses the output; finds the line that each field comes from |
 //! | `guess`, `failure` | finds what rests on an input that Covenant lacks; describes a failed render |
+//! | `redraw` | renders a release again, and compares the values of its Secrets |
 //! | `unrendered` | reads a release, or a dependency that is not in the repository, without Helm |
 
 mod capabilities;
@@ -24,6 +25,7 @@ mod load;
 mod model;
 mod output;
 mod prepared;
+mod redraw;
 mod release;
 mod render;
 mod set;

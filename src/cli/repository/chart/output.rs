@@ -11,6 +11,7 @@ use crate::cli::input::yaml::{self, Node, Tree};
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::segments::join;
+use crate::rules::scan::redraw::has_word;
 
 /// What Helm prints before each document, followed by the template's path.
 const HEADER: &str = "---\n# Source: ";
@@ -51,6 +52,14 @@ pub fn objects(
         );
     }
     Ok(objects)
+}
+
+/// Parses only the Secrets in the output of `helm template`. Their fields have no positions. `None` if one is not valid.
+pub fn secrets(text: &str, stand_ins: &StandIns) -> Option<Vec<Node>> {
+    let documents = split(text).into_iter().filter_map(|part| Some(part.split_once('\n')?.1));
+    let documents: Vec<_> = documents.filter(|document| has_word(document, "Secret")).collect();
+    let objects = parse(&documents, &Node::default()).ok()?.into_iter();
+    Some(objects.filter(|it| it.text_at(&["kind"]) == "Secret").map(|it| stand_ins.restore(it)).collect())
 }
 
 /// Splits the output at each header. Every part starts with a template's path.

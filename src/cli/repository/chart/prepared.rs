@@ -64,6 +64,8 @@ impl<'a> Prepared<'a> {
             integers: self.overrides.integers(),
             api_versions: [renderer.api_versions.as_slice(), &self.release.api_versions].concat(),
             kube_version: self.release.kube_version.clone(),
+            is_upgrade: false,
+            repetition: 0,
         })
     }
 

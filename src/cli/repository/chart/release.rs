@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::cli::input::yaml::Node;
+use crate::rules::scan::redraw::Updater;
 
 /// The [`Release::variant`] that has only the chart's own `values.yaml`.
 pub const DEFAULTS: &str = "defaults";
@@ -28,6 +29,8 @@ pub struct Release {
     pub is_generated: bool,
     /// Set only if nothing deploys the chart: `defaults`, or the path of a values file in the chart.
     pub variant: Option<String>,
+    /// What updates the release. Set only if the values of its Secrets are to be compared between renders.
+    pub updater: Option<Updater>,
 }
 
 /// One source of a release's values.
@@ -52,7 +55,8 @@ impl Release {
         let namespace = self.namespace.as_ref().map(Node::to_value);
         let Self { name, api_versions, kube_version, variant, .. } = self;
         let flags = [self.replaces_defaults, self.can_look_up, self.is_generated];
-        json!([name, namespace, values, flags, api_versions, kube_version, variant]).to_string()
+        let updater = format!("{:?}", self.updater);
+        json!([name, namespace, values, flags, api_versions, kube_version, variant, updater]).to_string()
     }
 }
 

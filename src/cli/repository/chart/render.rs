@@ -4,7 +4,7 @@ use super::model::VALUES;
 use super::prepared::Prepared;
 use super::release::Release;
 use super::undeployed::is_variant;
-use super::{guess, output, unrendered};
+use super::{guess, output, redraw, unrendered};
 use crate::api::Message;
 use crate::cli::helm::Rendered;
 use crate::cli::repository::kustomize::Build;
@@ -43,6 +43,9 @@ pub fn build(loader: &mut Loader<'_>, releases: &[Release]) -> Vec<Build> {
 
     for (prepared, build) in prepared.iter().zip(&mut builds) {
         prepared.finish(loader, build);
+    }
+    if let Some(renderer) = loader.charts.renderer.clone() {
+        redraw::mark(loader, &renderer, &prepared, &mut builds);
     }
     builds
 }
@@ -108,7 +111,13 @@ impl Prepared<'_> {
             let kind = if renderer.is_some() { problem.kind } else { ProblemKind::NotRendered };
             build.problems.insert(self.excused(Problem { kind, ..problem }));
         }
-        for object in build.resources.iter_mut().filter(|object| !object.is_cluster_scoped()) {
+        self.settle_namespaces(loader, &mut build.resources);
+    }
+
+    /// Gives the release's namespace to the objects that have none.
+    pub(super) fn settle_namespaces(&self, loader: &Loader<'_>, objects: &mut [Resource]) {
+        let renderer = loader.charts.renderer.as_ref();
+        for object in objects.iter_mut().filter(|object| !object.is_cluster_scoped()) {
             match &self.release.namespace {
                 Some(namespace) if object.namespace().is_empty() => {
                     object.node = object.node.with_field(&["metadata", "namespace"], namespace.clone());

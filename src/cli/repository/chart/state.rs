@@ -14,15 +14,17 @@ pub struct Renderer {
     pub namespace: String,
     /// The APIs that every cluster is assumed to have. Offline, Helm knows no custom resources.
     pub api_versions: Vec<String>,
-    pub guessed_references: GuessedReferences,
+    pub purpose: Purpose,
 }
 
-/// What becomes of a reference whose key depends on an input that Covenant lacks. Its template gets a note either way.
+/// The command that the charts are rendered for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum GuessedReferences {
-    Unknown,
-    /// The rules of contracts are those of the cluster, where a workload takes no unknown key.
-    AsRendered,
+pub enum Purpose {
+    /// A reference is unknown if its key depends on an input that Covenant lacks. A deployed release with a Secret is rendered
+    /// again, to compare its values.
+    Scan,
+    /// References stay as rendered. The rules of contracts are those of the cluster, where a workload takes no unknown key.
+    Check,
 }
 
 #[derive(Default)]
@@ -33,6 +35,12 @@ pub struct Charts {
     pub used: HashMap<String, Option<Node>>,
     pub(super) loaded: HashMap<String, Rc<Chart>>,
     pub(super) stored: HashMap<CopyKey, Result<StoredChart, Cause>>,
+}
+
+impl Charts {
+    pub fn are_rendered_for_scan(&self) -> bool {
+        self.renderer.as_ref().is_some_and(|renderer| renderer.purpose == Purpose::Scan)
+    }
 }
 
 /// Everything that the private copy of a chart depends on.

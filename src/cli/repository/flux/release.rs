@@ -13,6 +13,7 @@ use crate::cli::repository::deployment::{Located, Method, Reader, Source, fields
 use crate::cli::repository::files::FileKind;
 use crate::cli::repository::resource::Resource;
 use crate::rules::scan::handling::Installer;
+use crate::rules::scan::redraw::Updater;
 use crate::rules::scan::unknown::is_unknown;
 
 const SPEC: &[&str] = &[
@@ -105,6 +106,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         files => files,
     };
 
+    let runs_hooks = !spec.field(&["upgrade", "disableHooks"]).is_some_and(Node::is_true);
     let release = Release {
         chart: folder.clone(),
         at: path.clone(),
@@ -113,6 +115,7 @@ pub fn read(reader: &mut Reader<'_, '_>, object: &Resource, spec: &Node) -> Opti
         values: files.iter().map(file).chain(values).collect(),
         replaces_defaults: !files.is_empty(),
         can_look_up: true,
+        updater: reader.loader.charts.are_rendered_for_scan().then_some(Updater::Flux { runs_hooks }),
         ..Release::default()
     };
 

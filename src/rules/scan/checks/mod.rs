@@ -75,6 +75,7 @@ const CHECKS: &[Check] = &[
     Check::Root(host_not_covered::check, &[]),
     Check::Root(pull_secret::failed_pulls, &[]),
     Check::Root(value_changes::check, &[]),
+    Check::Root(value_changes::in_charts, &[]),
     Check::Root(maker_conflict::across_roots, &[]),
     Check::Root(maker_conflict::of_tenants, &[]),
     Check::Root(secret_as_config_map::check, &[Premise::RootIsKnown, Premise::NamesAreKnown]),

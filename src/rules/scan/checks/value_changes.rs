@@ -1,8 +1,9 @@
-//! `ValueChanges`: applying a Secret's manifest would change values in the cluster.
+//! `ValueChanges`: applying a Secret's manifest, or updating its chart, would change values in the cluster.
 
 use super::Scope;
 use crate::rules::scan::collect::cluster::{CHECK_FOR_RANDOM_VALUES, ValueChange};
-use crate::rules::scan::{Finding, ScanReason, SecretName};
+use crate::rules::scan::redraw::{Redrawn, Updater};
+use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName, redact};
 use crate::rules::text::listed;
 
 /// The maximum number of keys listed in one message.
@@ -11,6 +12,9 @@ const MAX_LISTED: usize = 6;
 const DATABASE_KEEPS_PASSWORD: &str = "a database container reads its initial password from this Secret, and keeps the \
     old one in its volume, so its clients could not log in after a restart. Keep the old value, or set the new \
     password in the database too";
+/// The deployer prunes the chart's Secret once the chart no longer renders it, so the copy needs another name.
+const KEEP_CURRENT_VALUES: &str = "before the next commit, copy the current values from the cluster into a Secret of another \
+    name, and make the chart use that one. Do not set a new password in the chart's values: it would replace the one in use";
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     let cluster = &scope.facts.cluster;
@@ -23,4 +27,25 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
         Finding::note(ScanReason::ValueChanges, manifest, summary, remedy).about(&secret, keys.next())
     };
     cluster.value_changes.iter().map(note).collect()
+}
+
+pub(super) fn in_charts(scope: &Scope<'_>) -> Vec<Finding> {
+    scope.facts.redrawn.iter().map(|(manifest, redrawn)| warning(manifest, redrawn)).collect()
+}
+
+fn warning(manifest: &ObjectRef, Redrawn { updater, keys, is_refused }: &Redrawn) -> Finding {
+    let secret = SecretName::new(&manifest.namespace, &manifest.name);
+    let names = listed(keys.iter().map(|key| redact::key(key)), MAX_LISTED);
+    let update = match updater {
+        Updater::ArgoCd(_) => "any sync by Argo CD",
+        Updater::Flux { .. } => "any upgrade by Flux",
+    };
+    let effect =
+        if *is_refused { "fail, because the Secret is immutable" } else { "replace the value in use" };
+
+    let summary = format!(
+        "the chart generates a new value for {names} in {secret} at each render, so {update} can {effect}"
+    );
+    Finding::warning(ScanReason::ValueChanges, manifest, summary, KEEP_CURRENT_VALUES)
+        .about(&secret, keys.first().map(String::as_str))
 }

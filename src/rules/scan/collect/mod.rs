@@ -37,6 +37,7 @@ use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
 use super::makers::{Maker, Makers, Presumptions};
+use super::redraw::Redrawn;
 use super::references::{Confidence, Mentions};
 use super::{Declaration, ObjectRef, SecretName};
 use crate::api::Kind;
@@ -70,6 +71,8 @@ pub(crate) struct Facts {
     pub(super) presumptions: Presumptions,
     /// The Secrets in the scanned manifests whose values could be read.
     pub values: BTreeMap<SecretName, Content>,
+    /// The Secrets of charts whose values the deployer would replace at each update.
+    pub redrawn: BTreeMap<ObjectRef, Redrawn>,
     pub context: Context,
     pub tenants: Tenants,
     pub injection: Injection,

@@ -109,7 +109,7 @@ pub struct Schedule {
 
 impl Schedule {
     /// `None` for the default schedule, which most objects have.
-    fn of_object(object: &Value) -> Option<Self> {
+    pub fn of_object(object: &Value) -> Option<Self> {
         let is_idle = value_at(object, "/spec/replicas").is_some_and(|it| it == 0)
             || value_at(object, "/spec/suspend").is_some_and(|it| it == true);
         let Some(annotations) = value_at(object, "/metadata/annotations") else {

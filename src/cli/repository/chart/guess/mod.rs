@@ -23,7 +23,6 @@ use self::flow::{IN_VALUES, Tracer};
 pub use self::inputs::{Guess, Inputs};
 use self::syntax::Token;
 use super::model::{Chart, ClusterQueries};
-use super::state::GuessedReferences;
 use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
@@ -81,7 +80,6 @@ pub fn mark_unknown(
     }
 
     let templates = sources.parse();
-    let references = loader.charts.renderer.as_ref().map(|renderer| renderer.guessed_references);
     let mut problems = Vec::new();
     for (chart, scope) in chart.enabled_charts(inputs.values) {
         let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
@@ -102,7 +100,7 @@ pub fn mark_unknown(
                 about_keys = about_keys.or(fields.mark_made_keys(object));
                 if let Some((marked, guess)) = fields.mark_used_keys(object) {
                     about_keys = about_keys.or(Some(guess));
-                    if references == Some(GuessedReferences::Unknown) {
+                    if loader.charts.are_rendered_for_scan() {
                         *object = marked;
                     }
                 }
