@@ -50,6 +50,21 @@ deployment web mail '{{ .Values.mailKey }} ' >web/templates/web.yaml
 external_secret >web/templates/mail.yaml
 show scan/charts.md
 
+enter generated
+git init -q
+mkdir -p db/templates
+echo '{apiVersion: v2, name: db, version: 1.0.0}' >db/Chart.yaml
+cat >db/templates/secret.yaml <<EOF
+apiVersion: v1
+kind: Secret
+metadata: {name: db}
+stringData:
+  password: {{ randAlphaNum 16 | quote }}
+EOF
+deployment db db password >db/templates/db.yaml
+echo '{apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: {name: db}, spec: {source: {path: db}}}' >db.yaml
+show scan/charts.md
+
 enter cluster
 kubectl create namespace shop
 kubectl config set-context --current --namespace shop

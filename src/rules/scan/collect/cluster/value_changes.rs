@@ -5,7 +5,7 @@ use crate::rules::plausibility::{self, Implausible};
 use crate::rules::scan::ObjectRef;
 
 pub(crate) const CHECK_FOR_RANDOM_VALUES: &str = "if that is not intended, check for a chart that generates a new value at \
-    each upgrade. If the chart uses lookup, render it with --dry-run=server";
+    each upgrade. If the chart uses lookup, and Argo CD does not deploy it, render it with --dry-run=server";
 
 /// The keys whose values would change if a Secret's manifest were applied.
 #[derive(Debug)]
