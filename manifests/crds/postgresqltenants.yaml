@@ -668,13 +668,12 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec.provision.database
           messageExpression: >-
-            'the name of the Tenant cannot serve as the default; set a name that matches
-            ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
-            (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
-            self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') in
-            ['postgres', 'template0', 'template1']) ? '' : 'db_') + (size(self.metadata.name) > 58
-            ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
-            '_').replace('.', '_') + '\''
+            'the name of the Tenant cannot serve as the default; under spec.provision, add
+            \'database: ' + (self.metadata.name.matches('^[a-z]') &&
+            !((size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
+            '_').replace('.', '_') in ['postgres', 'template0', 'template1']) ? '' : 'db_')
+            + (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) :
+            self.metadata.name).replace('-', '_').replace('.', '_') + '\''
           optionalOldSelf: true
           reason: FieldValueRequired
           rule: >-
@@ -685,14 +684,14 @@ spec:
             !oldSelf.value().?spec.?provision.?database.hasValue())
         - fieldPath: .spec.provision.loginRole
           messageExpression: >-
-            'the name of the Tenant cannot serve as the default; set a name that matches
-            ^[a-z][a-z0-9_]{0,62}$ and is not reserved' + ', for example \'' +
-            (self.metadata.name.matches('^[a-z]') && !((size(self.metadata.name) > 58 ?
-            self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.',
-            '_').startsWith('pg_') || (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58)
-            : self.metadata.name).replace('-', '_').replace('.', '_') in ['none', 'public'])
-            ? '' : 'role_') + (size(self.metadata.name) > 58 ?
-            self.metadata.name.substring(0, 58) : self.metadata.name).replace('-', '_').replace('.', '_') + '\''
+            'the name of the Tenant cannot serve as the default; under spec.provision, add
+            \'loginRole: ' + (self.metadata.name.matches('^[a-z]') &&
+            !((size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) :
+            self.metadata.name).replace('-', '_').replace('.', '_').startsWith('pg_') || (size(self.metadata.name) > 58 ?
+            self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
+            '_').replace('.', '_') in ['none', 'public']) ? '' : 'role_') + (size(self.metadata.name) >
+            58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
+            '_').replace('.', '_') + '\''
           optionalOldSelf: true
           reason: FieldValueRequired
           rule: >-

@@ -161,7 +161,7 @@ fn rules() -> BTreeSet<(Kind, String, String)> {
             } else {
                 let expression = rule["messageExpression"].as_str().unwrap();
                 let literal = expression.split('\'').nth(1).unwrap();
-                literal.split('%').next().unwrap().to_owned()
+                literal.split(['%', '\\']).next().unwrap().to_owned()
             };
             found.insert((kind, field, prefix));
         }

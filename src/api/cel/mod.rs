@@ -64,17 +64,14 @@ fn suggestion(prefix: &str) -> String {
     )
 }
 
-/// Returns CEL for a message suffix that suggests a database or role name, such as `, for example 'orders_db'`.
+/// Returns CEL for a database or role name to suggest, such as `orders_db`.
 ///
 /// The suggestion is derived from `name`, the CEL expression for an object's `metadata.name`. It gets `prefix` if it would
 /// otherwise start with a digit or be reserved. Invalid characters cannot remain: the only punctuation in an object's name
 /// is `-` and `.`, and both become `_`.
 fn proposal_from_object_name(name: &str, prefix: &str, reserved: impl Fn(&str) -> String) -> String {
     let sanitized = sanitize(name, "");
-    format!(
-        "', for example \\'' + ({name}.matches('^[a-z]') && !({}) ? '' : '{prefix}') + {sanitized} + '\\''",
-        reserved(&sanitized)
-    )
+    format!("({name}.matches('^[a-z]') && !({}) ? '' : '{prefix}') + {sanitized}", reserved(&sanitized))
 }
 
 /// Returns CEL that is true if the expression `name` is a reserved database name.

@@ -57,10 +57,11 @@ fn default_fits(field: &str, prefix: &str, reserved: fn(&str) -> String) -> Rule
     let is_omitted = omitted("self");
     let name_fits = format!("{NAME}.matches('{IDENTIFIER}') && !({})", reserved(NAME));
     let was_omitted = format!("oldSelf.hasValue() && {}", omitted("oldSelf.value()"));
+    let proposal = proposal_from_object_name(NAME, prefix, reserved);
 
     rule_saying(
         format!("!({is_omitted}) || ({name_fits}) || ({was_omitted})"),
-        format!("'{}' + {}", texts::default_name(), proposal_from_object_name(NAME, prefix, reserved)),
+        format!(r"'{}; {} \'{field}: ' + {proposal} + '\''", texts::default_name(), texts::ADD_TO_PROVISION),
     )
     .optional_old_self(true)
     .field_path(format!(".spec.provision.{field}"))

@@ -1,7 +1,7 @@
 //! Validates the names of PostgreSQL databases and roles.
 
 use super::invalid;
-use crate::api::texts;
+use crate::api::{Message, texts};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
@@ -32,18 +32,15 @@ pub(crate) fn fits(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
-/// Suggests a valid, unreserved replacement for `name`, as a message suffix such as `, for example 'orders_db'`. Adds
-/// `prefix` if needed, and returns an empty string if that does not help. The CRDs' CEL rules make the same suggestion.
-fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> String {
+/// Suggests a valid, unreserved replacement for `name`. Adds `prefix` if needed, and returns `None` if that does not help.
+/// The CRDs' CEL rules make the same suggestion.
+fn proposal(name: &str, is_reserved: impl Fn(&str) -> bool, prefix: &str) -> Option<String> {
     // Truncate the name so that it still fits PostgreSQL's limit of 63 bytes after adding the longest prefix, `role_`.
     const CUT: usize = 58;
     let cut: String = name.to_ascii_lowercase().replace(['-', '.'], "_").chars().take(CUT).collect();
     let prefixed = format!("{prefix}{cut}");
     let can_be_used = |name: &String| fits(name) && !is_reserved(name);
-    match [cut, prefixed].into_iter().find(can_be_used) {
-        Some(name) => format!(", for example '{name}'"),
-        None => String::new(),
-    }
+    [cut, prefixed].into_iter().find(can_be_used)
 }
 
 /// Validates a database or role name that the spec sets explicitly.
@@ -60,7 +57,9 @@ pub(super) fn check(
             Purpose::ExistingDatabase => {
                 "; use the database's name in PostgreSQL, which is under the key 'database' in the owning Tenant's Secret".to_owned()
             }
-            Purpose::Database | Purpose::Role => proposal(name, |_| false, "db_"),
+            Purpose::Database | Purpose::Role => {
+                proposal(name, |_| false, "db_").map(|name| format!(", for example '{name}'")).unwrap_or_default()
+            }
         };
         let detail = format!("{}{advice}", texts::identifier());
         findings.push(invalid(RuleId::FieldPattern, field, name, detail));
@@ -80,8 +79,10 @@ pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, f
     if fits(name) && !purpose.is_reserved(name) {
         return;
     }
-    let prefix = if purpose == Purpose::Role { "role_" } else { "db_" };
+
+    let (key, prefix) = if purpose == Purpose::Role { ("loginRole", "role_") } else { ("database", "db_") };
     let proposal = proposal(name, |name| purpose.is_reserved(name), prefix);
-    let detail = format!("{}{proposal}", texts::default_name());
+    let remedy = format!("{} '{key}: {}'", texts::ADD_TO_PROVISION, proposal.as_deref().unwrap_or("NAME"));
+    let detail = Message { summary: texts::default_name().into(), remedy: remedy.into() };
     findings.push(Finding::required(RuleId::TenantDefaultName, FieldPath::dotted(field), detail));
 }

@@ -47,10 +47,10 @@ fn tenants() {
                 "team-a",
                 json!({"provision": {"instanceRef": instance}}),
                 &[
-                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; set a name \
-                 that matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'team_a'",
-                    "spec.provision.loginRole: Required value: the name of the Tenant cannot serve as the default; set a name \
-                 that matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'team_a'",
+                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; under \
+                     spec.provision, add 'database: team_a'",
+                    "spec.provision.loginRole: Required value: the name of the Tenant cannot serve as the default; under \
+                     spec.provision, add 'loginRole: team_a'",
                 ],
             ),
             (
@@ -58,13 +58,28 @@ fn tenants() {
                 json!({"provision": {"instanceRef": instance, "database": "team_a", "loginRole": "team_a"}}),
                 &[],
             ),
+            (
+                "team-a",
+                json!({"provision": {"instanceRef": instance, "database": "shop"}}),
+                &["spec.provision.loginRole: Required value"],
+            ),
             ("team-a", json!({"databaseRef": {"name": "legacy"}}), &[]),
+            (
+                "pg-app",
+                json!({"provision": {"instanceRef": instance}}),
+                &[
+                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; under \
+                     spec.provision, add 'database: pg_app'",
+                    "spec.provision.loginRole: Required value: the name of the Tenant cannot serve as the default; under \
+                     spec.provision, add 'loginRole: role_pg_app'",
+                ],
+            ),
             (
                 "postgres",
                 json!({"provision": {"instanceRef": instance}}),
                 &[
-                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; set a name that \
-               matches ^[a-z][a-z0-9_]{0,62}$ and is not reserved, for example 'db_postgres'",
+                    "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; under \
+                     spec.provision, add 'database: db_postgres'",
                 ],
             ),
             (
@@ -238,4 +253,18 @@ fn an_unverified_connection_is_a_warning() {
         assert!(!findings.has_errors());
         assert_eq!(findings.warnings().count(), warnings, "{mode}");
     }
+}
+
+#[test]
+fn a_warning_says_invalid_only_for_a_stored_error() {
+    let spec = json!({"endpoint": {"host": "DB", "hostaddr": "192.0.2.1", "sslMode": "require"},
+        "adminCredentialRef": {"name": "admin"}});
+    let instance = json!({"metadata": {"name": "main"}, "spec": spec});
+    let stored = shape(Kind::PostgreSQLInstance, &instance, &Installation::default());
+
+    let warnings: Vec<String> = stored.clone().ratcheted(&stored).warnings().map(Finding::line).collect();
+
+    let [host, ssl_mode] = warnings.as_slice() else { panic!("{warnings:?}") };
+    assert!(host.starts_with(r#"spec.endpoint.host: Invalid value: "DB": must"#), "{host}");
+    assert!(ssl_mode.starts_with(r#"spec.endpoint.sslMode: "require": encrypts"#), "{ssl_mode}");
 }

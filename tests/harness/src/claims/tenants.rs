@@ -69,23 +69,23 @@ pub fn names() -> Vec<Case> {
             kind,
             tenant(json!({})),
             &[
-                (DATABASE, "reserved, for example 'my_team_orders'"),
-                (ROLE, "reserved, for example 'my_team_orders'"),
+                (DATABASE, "the default; under spec.provision, add 'database: pg_team_orders'"),
+                (ROLE, "the default; under spec.provision, add 'loginRole: role_pg_team_orders'"),
             ],
         )
-        .named("my-team.orders"),
+        .named("pg-team.orders"),
         case(
             "a name that begins with a digit",
             kind,
             tenant(json!({})),
-            &[(DATABASE, "for example 'db_1shop'"), (ROLE, "for example 'role_1shop'")],
+            &[(DATABASE, "add 'database: db_1shop'"), (ROLE, "add 'loginRole: role_1shop'")],
         )
         .named("1shop"),
         case(
             "a name that is too long for the server",
             kind,
             tenant(json!({})),
-            &[(DATABASE, "for example 'ssss"), (ROLE, "for example 'ssss")],
+            &[(DATABASE, "add 'database: ssss"), (ROLE, "add 'loginRole: ssss")],
         )
         .named("s".repeat(64)),
         case(
@@ -99,7 +99,7 @@ pub fn names() -> Vec<Case> {
             "a name that is reserved for roles",
             kind,
             tenant(json!({})),
-            &[(ROLE, "for example 'role_public'")],
+            &[(ROLE, "add 'loginRole: role_public'")],
         )
         .named("public"),
         case("a name that is not used", kind, tenant(named.clone()), &[]).named("my-team"),
