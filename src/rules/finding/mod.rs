@@ -307,8 +307,27 @@ impl Finding {
         if matches!(self.rule, RuleId::DatabasePolicyDelete | RuleId::DatabaseDeletion) {
             return String::new();
         }
+        if self.fault == Fault::Invalid && self.is_advice() {
+            return self.shown.render().unwrap_or_default();
+        }
+
         let words = self.fault.words();
         self.shown.render().map_or_else(|| words.to_owned(), |value| [words, ": ", &value].concat())
+    }
+
+    /// Whether this is a warning about a valid value. The severity alone does not tell, because a stored error becomes a
+    /// warning too. These rules have no error that can.
+    fn is_advice(&self) -> bool {
+        self.severity == Severity::Warning
+            && matches!(
+                self.rule,
+                RuleId::ContractNonPortableKey
+                    | RuleId::TenantHook
+                    | RuleId::TenantReferenceExists
+                    | RuleId::DatabaseHook
+                    | RuleId::DatabaseBinding
+                    | RuleId::InstanceInsecureTransport
+            )
     }
 
     /// The full message on one line: `<field>: <body>`.

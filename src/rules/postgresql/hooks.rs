@@ -48,8 +48,12 @@ mod tests {
         let database = json!({"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
         for (kind, spec) in [(Kind::PostgreSQLTenant, tenant), (Kind::PostgreSQLDatabase, database)] {
             for (annotation, value, expected) in [
-                ("argocd.argoproj.io/hook", "PreSync", Some("Argo CD deletes a hook")),
-                ("helm.sh/hook", "pre-install,pre-upgrade", Some("Helm deletes a hook")),
+                ("argocd.argoproj.io/hook", "PreSync", Some(r#"]: "PreSync": Argo CD deletes a hook"#)),
+                (
+                    "helm.sh/hook",
+                    "pre-install,pre-upgrade",
+                    Some(r#"]: "pre-install,pre-upgrade": Helm deletes a hook"#),
+                ),
                 ("argocd.argoproj.io/hook", "Skip", None),
                 ("argocd.argoproj.io/sync-wave", "-1", None),
             ] {

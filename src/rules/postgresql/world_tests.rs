@@ -222,6 +222,7 @@ fn a_database_that_cannot_be_bound_has_one_warning_whatever_the_reason() {
     let missing = text(&[]);
     assert_eq!(missing.len(), 1);
     assert_eq!(missing[0].0, Severity::Warning);
+    assert!(missing[0].1.starts_with("\"legacy\": cannot be bound now"), "{missing:?}");
     assert_eq!(missing, text(&[database("legacy", "a", "a")]));
     assert_eq!(missing, text(&[bound_to(available.clone(), "other")]));
     assert_eq!(missing, text(&[with(available.clone(), json!({"status": {"phase": "Released"}}))]));

@@ -198,8 +198,7 @@ fn missing_database_or_instance_is_only_a_warning() {
     for (object, warning) in [
         (
             existing(&shop, "legacy", "legacy"),
-            "spec.databaseRef.name: Invalid value: \"legacy\": cannot be bound now: it does not exist, is not verified, or \
-             is not free"
+            "spec.databaseRef.name: \"legacy\": cannot be bound now: it does not exist, is not verified, or is not free"
                 .to_owned(),
         ),
         (dynamic(&shop, "orders", "main"), format!("spec.provision.instanceRef.name: {missing}")),

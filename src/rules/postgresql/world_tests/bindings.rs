@@ -70,7 +70,11 @@ fn reopening_needs_a_release_and_no_other_change() {
         new
     };
     let objects = [instance("postgres")];
-    let kept_access = ["warning spec.tenantRef: Invalid value"];
+    let kept_access = [
+        "warning spec.tenantRef: removing this field is allowed, but keeps the password, so the former \
+        tenant may still log in; before another tenant binds, use covenant revoke to replace the password, unless you \
+        already have",
+    ];
     assert_eq!(found(DATABASE, &open(&old), Some(&old), &objects), kept_access);
     for status in [json!({"twinRole": "_a"}), json!({"handBackPending": true})] {
         let old = with(old.clone(), json!({"status": status}));

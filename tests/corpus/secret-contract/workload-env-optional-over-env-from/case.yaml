@@ -28,7 +28,7 @@ expect:
   faults:
   - rule: contract/non-portable-key
     field: "spec.requiredKeys[0].name"
-    message: 'Invalid value: "tls.crt": is not a portable variable name; give it an envName if a shell must read or pass it on'
+    message: '"tls.crt": is not a portable variable name; give it an envName if a shell must read or pass it on'
     severity: warning
   conditions:
     KeysValid: True RulesSatisfied
