@@ -3,11 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use clap::error::{ContextKind, ContextValue};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches as _, Parser, Subcommand};
 
 pub use super::flags::{ClusterFlags, input_paths, namespace};
-use super::{check, connect, crds, request, scan, status};
+use super::{check, connect, crds, kubectl_habits, request, scan, status};
 
 /// The output of `--version`. Besides Covenant's version, it lists the supported Kubernetes releases, and the Go release
 /// whose regular expression syntax SecretContract patterns use.
@@ -222,13 +221,11 @@ fn matches(arguments: impl IntoIterator<Item = OsString>) -> Result<ArgMatches, 
     let arguments = command_first(without_separator(arguments));
     let name = command_name(arguments.first());
     let command = Arguments::command().bin_name(name).mut_subcommands(without_empty_variables);
-    let is_status = arguments.get(1).is_some_and(|command| command == "status");
-    let is_connect = arguments.get(1).is_some_and(|command| command == "connect");
-    match command.try_get_matches_from(arguments) {
-        Err(error) if is_status => Err(suggest_wait(error)),
-        Err(error) if is_connect => Err(connect::suggest_separator(error)),
-        result => result,
-    }
+    let first = arguments.get(1).map(|word| word.to_string_lossy().into_owned()).unwrap_or_default();
+    command.try_get_matches_from(arguments).map_err(|error| {
+        let error = if first == "connect" { connect::suggest_separator(error) } else { error };
+        kubectl_habits::advise(error, &first)
+    })
 }
 
 /// Moves the command in front of the flags that kubectl users put first, as in `covenant -n shop status`.
@@ -249,16 +246,6 @@ fn command_first(mut arguments: Vec<OsString>) -> Vec<OsString> {
     }
 
     arguments
-}
-
-/// Suggests `--wait` for kubectl's `-w` and `--timeout`, whose names are not similar enough for Clap.
-fn suggest_wait(mut error: clap::Error) -> clap::Error {
-    if matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "-w" || flag == "--timeout")
-    {
-        error.remove(ContextKind::Suggested);
-        error.insert(ContextKind::SuggestedArg, ContextValue::String("--wait".to_owned()));
-    }
-    error
 }
 
 /// Treats an empty environment variable as unset, because CI systems pass undefined inputs as empty strings.

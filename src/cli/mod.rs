@@ -19,6 +19,7 @@ mod helm;
 pub mod input;
 mod json;
 pub mod kinds;
+mod kubectl_habits;
 pub mod layout;
 pub mod manpages;
 mod paths;
