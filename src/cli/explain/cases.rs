@@ -43,6 +43,11 @@ const DATABASE_LOST: &[Case] = &[
         "ask a resource administrator to set spec.reclaimPolicy of the PostgreSQLDatabase to Delete. Then delete the \
          PostgreSQLTenant, and create it again; see docs/databases/delete.md#start-empty",
     ),
+    (
+        "The PostgreSQLDatabase has no Tenant, and you want to give it up.",
+        "ask a resource administrator to delete it while its spec.reclaimPolicy is Retain, which leaves its roles and any \
+         data on the server",
+    ),
 ];
 
 const NOT_AVAILABLE: &[Case] = &[

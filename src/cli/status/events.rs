@@ -25,7 +25,7 @@ impl Events {
     /// Lists the Events for objects of `kind`. Events for a cluster-scoped kind are in the namespace `default`.
     pub(super) fn read(server: &Server, kind: Kind, namespace: Option<&str>) -> Self {
         let namespace = if kind.namespaced() { namespace } else { Some("default") };
-        let place = crate::cli::read_errors::place(true, namespace);
+        let place = crate::cli::read_errors::scope(true, namespace);
         let read = server.events(kind, namespace);
         Self(read.map_err(|failure| match failure {
             ReadFailure::Status(401 | 403) => format!("not shown: you may not list events{place}"),

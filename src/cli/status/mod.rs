@@ -11,9 +11,11 @@ mod events;
 mod grants;
 mod headline;
 mod list;
+pub(super) mod lost_database;
 mod managed_secrets;
 mod namespace;
 mod notes;
+pub(super) mod queued_rotation;
 mod report;
 mod requests;
 mod resolved;
@@ -27,6 +29,7 @@ mod text;
 pub(super) mod unfinished_drop;
 mod unprotected;
 mod wait;
+mod workloads;
 
 use std::time::Duration;
 
@@ -42,7 +45,7 @@ use super::flags::ClusterFlags;
 use super::json::text_at;
 use super::kinds::kind;
 use super::layout::Style;
-use super::read_errors::{not_found, place, unreadable};
+use super::read_errors::{not_found, place, unlistable, unreadable};
 use super::report::API_VERSION;
 use super::server::Server;
 use super::stdout::{print, print_json};
@@ -133,6 +136,11 @@ struct JsonOutput<'a> {
 
 /// Runs `covenant status`.
 pub fn run(flags: &Flags) -> Result<Code, Failure> {
+    if let Some(refusal) =
+        workloads::refusal(&flags.targets, flags.namespace.as_deref(), flags.all_namespaces)
+    {
+        return Err(refusal);
+    }
     let targets = targets(&flags.targets).map_err(Failure::unusable)?;
     if flags.all_namespaces && targets.iter().any(|target| target.name.is_some()) {
         let what = "an object cannot be selected by name with --all-namespaces";
@@ -211,8 +219,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
     let kind = target.kind;
     let in_kind = if kind.namespaced() { namespace } else { None };
     let Some(name) = &target.name else {
-        let objects =
-            server.list(kind, in_kind).map_err(|failure| unreadable(kind, "list", namespace, failure))?;
+        let objects = server.list(kind, in_kind).map_err(|failure| unlistable(kind, namespace, failure))?;
         return Ok(objects.into_iter().map(|object| Subject::new(kind, object)).collect());
     };
 

@@ -8,7 +8,7 @@ use super::subject::Subject;
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::text_at;
-use crate::cli::read_errors::{forbidden, unreadable};
+use crate::cli::read_errors::{forbidden, unlistable};
 use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::facts::ReadFailure;
@@ -47,7 +47,7 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
                 failures.push(forbidden(kind, "list", namespace));
             }
             Err(failure) => {
-                let failure = unreadable(kind, "list", namespace, failure);
+                let failure = unlistable(kind, namespace, failure);
                 if !failures.contains(&failure) {
                     failures.push(failure);
                 }

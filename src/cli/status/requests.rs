@@ -9,6 +9,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use serde_json::Value;
 
 use super::notes::mistakes;
+use super::queued_rotation::queued;
 use crate::api::Kind;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
@@ -31,6 +32,8 @@ pub(super) struct Reading {
     is_import: bool,
     /// Whether the `rotate` annotation has an effect. False for a Tenant that has a Database but no `spec.rotation`.
     can_rotate: bool,
+    /// What a rotation has to wait for. Only those of a Tenant can be queued.
+    queued: Option<String>,
     /// An error message if the object has a misspelled, misplaced or empty `rotate` or `revoke` annotation.
     mistake: Option<String>,
 }
@@ -48,6 +51,7 @@ impl Reading {
             // A Tenant that has no Database yet does not need `spec.rotation`. Its first password will count as the
             // requested rotation.
             can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
+            queued: queued(tenant),
             mistake: mistaken_request(Kind::PostgreSQLTenant, tenant),
             recorded: status.pending_requests,
         }
@@ -62,6 +66,7 @@ impl Reading {
             answered: status.answered(),
             is_import: is_import(database),
             can_rotate: true,
+            queued: None,
             mistake: mistaken_request(Kind::PostgreSQLDatabase, database),
             recorded: status.pending_requests,
         }
@@ -123,6 +128,16 @@ impl Awaited {
         false
     }
 
+    /// Says what the request is waiting for.
+    fn progress(&self, reading: Option<&Reading>) -> String {
+        match (self.request, reading.and_then(|reading| reading.queued.as_ref())) {
+            (Request::Rotate, Some(queued)) => {
+                format!("the rotation {:?} of {} is {queued}", self.value, self.title)
+            }
+            _ => format!("the new password for {} is not ready yet", self.describe()),
+        }
+    }
+
     fn describe(&self) -> String {
         format!("the request {}={:?} on {}", self.request.annotation(), self.value, self.title)
     }
@@ -158,9 +173,7 @@ impl Tracker {
             }
         }
 
-        Continue(
-            self.0.first().map(|first| format!("the new password for {} is not ready yet", first.describe())),
-        )
+        Continue(self.0.first().map(|first| first.progress(reading_of(first))))
     }
 
     fn add(&mut self, reading: &Reading) {
@@ -219,6 +232,27 @@ mod tests {
         assert_eq!(outcome(&[asked, reverted, recorded]), None);
         assert_eq!(outcome(&[asked, recorded, (git, None, leak), reverted]), Some(true));
         assert_eq!(outcome(&[(None, leak, None), (None, None, leak)]), Some(true));
+    }
+
+    #[test]
+    fn only_a_rotation_during_an_overlap_is_queued() {
+        let queued = r#"the rotation "1" of PostgreSQLTenant shop is queued behind the previous one, until"#;
+        for (request, previous, start) in [
+            (Request::Rotate, Some("shop"), queued),
+            (Request::Rotate, None, "the new password for"),
+            (Request::Revoke, Some("shop"), "the new password for"),
+        ] {
+            let tenant = json!({
+                "metadata": {"name": "shop", "annotations": {request.annotation(): "1"}},
+                "spec": {"rotation": {}},
+                "status": {"login": {"previousUsername": previous}},
+            });
+
+            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant, None)]);
+
+            let Continue(Some(awaited)) = progress else { panic!("{progress:?}") };
+            assert!(awaited.starts_with(start), "{awaited}");
+        }
     }
 
     #[test]

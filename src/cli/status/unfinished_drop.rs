@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::lost_database::{loss, way_out};
 use super::report::Report;
 use crate::api::names::HAND_BACK_ANNOTATION;
 use crate::api::postgresql_database::deletion::is_marked_for_drop;
@@ -27,12 +28,14 @@ pub(crate) const fn state(is_reported: bool) -> &'static str {
 }
 
 /// The sentences that cancel and that finish the drop of the Database `name`. Each ends with its command.
-pub(crate) fn ways_on(name: &str) -> [String; 2] {
-    let name = quote(name);
-    [
-        format!("To cancel the drop, and offer the data to any Tenant: covenant reopen pgdb/{name}"),
-        format!("If the data is to go, finish the drop: covenant drop pgdb/{name}"),
-    ]
+pub(crate) fn ways_on(name: &str, database: &Value) -> [String; 2] {
+    let quoted = quote(name);
+    let finish = if loss(database).is_some() {
+        way_out(name, database)
+    } else {
+        format!("If the data is to go, finish the drop: covenant drop pgdb/{quoted}")
+    };
+    [format!("To cancel the drop, and offer the data to any Tenant: covenant reopen pgdb/{quoted}"), finish]
 }
 
 pub(super) fn add_to(report: &mut Report, database: &Value) {
@@ -42,7 +45,7 @@ pub(super) fn add_to(report: &mut Report, database: &Value) {
         return;
     }
 
-    let [cancel, finish] = ways_on(&report.name);
+    let [cancel, finish] = ways_on(&report.name, database);
     report.notes.push(format!("Note: {}. {cancel}.", state(is_reported(database))));
     report.notes.push(format!("Note: {finish}."));
     report.caveat = Some(CAVEAT);

@@ -11,7 +11,7 @@ use super::restarts::lacks_taken_key;
 use super::subject::Subject;
 use super::{controller, grants};
 use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, PodsCondition};
+use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
@@ -147,7 +147,7 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
         Some(format!("{title} is being deleted"))
     } else if !report.is_ready() {
         let reason = if report.is_outdated { None } else { report.reason.as_deref() };
-        Some(format!("{title} is not Ready ({})", reason.unwrap_or("not evaluated yet")))
+        Some(format!("{title} is not Ready ({})", reason.map_or("not evaluated yet", in_plain_words)))
     } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
     } else if lacks_taken_key(object) {
@@ -155,6 +155,15 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
         Some(format!("a workload of {title} needs a key that the Secret lacks"))
     } else {
         None
+    }
+}
+
+/// Replaces the reasons that every new Tenant passes through, because they do not say what is awaited.
+fn in_plain_words(reason: &str) -> &str {
+    match TenantReason::from_word(reason) {
+        Some(TenantReason::Binding) => "it is being bound to a Database",
+        Some(TenantReason::BindingComplete) => "its database is being created or checked",
+        _ => reason,
     }
 }
 
@@ -214,4 +223,25 @@ fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure
 
 fn names_workloads(contract: &Value) -> bool {
     !EffectiveContract::of_object(contract).workloads.is_empty()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_new_tenant_waits_for_its_database() {
+        for (reason, expected) in
+            [("BindingComplete", "its database is being created or checked"), ("Conflict", "Conflict")]
+        {
+            let ready = json!({"type": "Ready", "status": "False", "reason": reason});
+            let tenant = json!({"metadata": {"name": "shop"}, "status": {"conditions": [ready]}});
+
+            let awaited = awaited_in_status(&Subject::new(Kind::PostgreSQLTenant, tenant));
+
+            assert_eq!(awaited, Some(format!("PostgreSQLTenant shop is not Ready ({expected})")));
+        }
+    }
 }

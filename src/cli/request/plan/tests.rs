@@ -328,3 +328,20 @@ fn a_rotation_during_an_overlap_says_at_once_that_it_is_queued() {
         assert_eq!(progress.contains("queued behind the previous one"), is_queued, "{progress}");
     }
 }
+
+#[test]
+fn a_dry_run_says_that_a_rotation_would_be_queued() {
+    let overlap = "pgt.status.login.previousUsername=shop";
+    for (request, edits, is_queued) in [
+        (Rotate, overlap, true),
+        (Rotate, "", false),
+        (Rotate, &format!("{overlap} pgt.@revoke=leak"), false),
+        (Revoke, overlap, false),
+    ] {
+        let tenant = objects(Tenant, edits);
+
+        let effect = NewPassword::plan(request, "own".to_owned(), &tenant).unwrap().effect(&tenant);
+
+        assert_eq!(effect.starts_with("this rotation would be queued behind"), is_queued, "{effect}");
+    }
+}

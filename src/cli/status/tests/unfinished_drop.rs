@@ -51,3 +51,11 @@ fn a_mark_without_an_effect_is_not_shown() {
         assert!(!text.contains("unfinished"), "{text}");
     }
 }
+
+#[test]
+fn a_lost_database_gets_the_way_out_in_place_of_the_drop() {
+    let text = listed(&marked("").with("Ready", "False", "DatabaseLost", DROP_UNFINISHED));
+
+    assert!(text.contains("delete the object: kubectl delete pgdb orders"), "{text}");
+    assert!(!text.contains("covenant drop"), "{text}");
+}

@@ -203,6 +203,14 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     assert!(refused.err.contains("covenant-contract-viewer"), "{}", refused.err);
     let all = covenant(nobody, &["status", "--namespace", namespace], "");
     assert_eq!((all.code, all.err.matches("you may not list ").count()), (2, 1), "{}{}", all.err, all.out);
+    for arguments in [&["status", "-A"][..], &["status", "sctr", "-A"]] {
+        let everywhere = covenant(reader, arguments, "");
+        assert_eq!(everywhere.code, 2);
+        assert_contains(&everywhere.err, &["across namespaces; in place of -A, name your namespace with -n"]);
+    }
+    let workload = covenant(reader, &["status", "deployment/web"], "");
+    assert_eq!(workload.code, 2);
+    assert_contains(&workload.err, &["covenant scan --server --all"]);
     let nowhere = ["status", "--namespace", "nowhere"];
     let absent = covenant(cluster().kubeconfig(), &nowhere, "");
     assert_eq!(absent.code, 2, "{}", absent.out);

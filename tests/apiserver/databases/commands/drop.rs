@@ -188,3 +188,35 @@ fn drop_waits_for_a_release_and_gives_the_way_out_of_a_failed_check() {
     admin.run(&line(&changed), 0, DROPPED);
     assert_eq!([world.databases_and_roles("shop"), world.databases_and_roles("changed")], [(0, 0); 2]);
 }
+
+mod nightly {
+    use super::{DATABASE, User, World};
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_way_out_of_a_lost_database_keeps_the_data_of_its_new_owner() {
+        let world = World::new("drop-lost");
+        let lab = &world.lab;
+        let admin = User::new(&world, "covenant-resource-admin");
+        let [gone, given] = ["gone", "given"].map(|tenant| {
+            world.provision_database(tenant);
+            world.release(tenant)
+        });
+        world.sql("postgres", "DROP DATABASE gone WITH (FORCE)");
+        world.sql("postgres", "CREATE ROLE heir; ALTER DATABASE given OWNER TO heir");
+
+        for database in [&gone, &given] {
+            // The first run notices the loss after it has marked the Database, and the second before it begins.
+            let runs = [(); 2].map(|()| admin.output(&format!("drop pgdb/{database} --yes")));
+            for run in &runs {
+                assert_eq!(run.code, 1, "{}", run.err);
+                assert!(run.err.ends_with(&format!(": kubectl delete pgdb {database}\n")), "{}", run.err);
+                assert!(!run.err.contains("covenant drop"), "{}", run.err);
+            }
+            lab.follow(runs[1].err.trim_end(), "kubectl delete");
+            assert!(lab.find(DATABASE, database).is_none());
+        }
+
+        assert_eq!(world.databases_and_roles("given"), (1, 1));
+    }
+}

@@ -3,13 +3,14 @@
 use serde_json::Value;
 
 use super::view::DatabaseView;
-use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
+use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::names::ABANDON_ANNOTATION;
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::Effect;
 use crate::cli::json::is_deleting;
 use crate::cli::request::plan::objects::{current_ready, uid};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
+use crate::cli::status::lost_database::{loss, way_out};
 use crate::format::shell::quote;
 
 /// What a drop depends on besides the Database.
@@ -43,6 +44,9 @@ pub(super) fn check_database(database: &DatabaseView) -> Result<(), String> {
             target.command("status")
         ));
     }
+    if let Some(cause) = loss_of(database) {
+        return Err(format!("{cause} {}", way_out(&target.name, &database.objects.object)));
+    }
     require_unused(database)?;
 
     if status.was_released_unverified() {
@@ -60,6 +64,15 @@ pub(super) fn check_database(database: &DatabaseView) -> Result<(), String> {
 
     require_unabandoned(database)?;
     require_working_login(database)
+}
+
+/// The controller's report, if the database of a Database without a Tenant is lost.
+pub(super) fn loss_of(database: &DatabaseView) -> Option<String> {
+    loss(&database.objects.object).as_ref().map(failed_check)
+}
+
+fn failed_check(condition: &Condition) -> String {
+    format!("its last check failed ({}): {}", condition.reason, condition.message)
 }
 
 /// Fails unless the Database is Released, Available, or on its way from the one to the other.
@@ -113,7 +126,7 @@ fn require_working_login(database: &DatabaseView) -> Result<(), String> {
     }
 
     let target = &database.target;
-    let way_out = match DatabaseReason::from_word(&login.reason) {
+    let advice = match DatabaseReason::from_word(&login.reason) {
         Some(DatabaseReason::CredentialRefused) if database.is_import => {
             "Ask an administrator of the PostgreSQL server to check that the role may log in, and put its current \
              password into the credential that spec.credentialRef names"
@@ -124,14 +137,10 @@ fn require_working_login(database: &DatabaseView) -> Result<(), String> {
              new password before the drop: {}",
             target.command("revoke")
         ),
-        Some(DatabaseReason::DatabaseLost) => format!(
-            "Covenant cannot drop it. If the data is to go, ask an administrator of the PostgreSQL server to drop what \
-             is left of the database and its roles, and delete the object: kubectl delete pgdb {}",
-            quote(&target.name)
-        ),
+        Some(DatabaseReason::DatabaseLost) => way_out(&target.name, &database.objects.object),
         _ => format!("Repair that first. For details: {}", target.command("status")),
     };
-    Err(format!("its last check failed ({}): {} {way_out}", login.reason, login.message))
+    Err(format!("{} {advice}", failed_check(login)))
 }
 
 /// Fails if a Tenant wants a Database whose drop has not begun, or if its server cannot be used.

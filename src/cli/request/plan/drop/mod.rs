@@ -6,6 +6,8 @@
 #[cfg(test)]
 mod cancellation_tests;
 pub(crate) mod checks;
+#[cfg(test)]
+mod loss_tests;
 pub(crate) mod outcome;
 pub(crate) mod question;
 pub(crate) mod steps;

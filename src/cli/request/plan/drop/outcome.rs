@@ -83,7 +83,7 @@ pub(crate) fn state(database: &DatabaseView) -> String {
         (format!("It belongs to {}", holder.target), advice.to_owned())
     } else if database.is_marked() {
         let state = unfinished_drop::state(database.mark == Mark::Reported);
-        (state.to_owned(), unfinished_drop::ways_on(&target.name).join(". "))
+        (state.to_owned(), unfinished_drop::ways_on(&target.name, &database.objects.object).join(". "))
     } else if database.phase() == DatabasePhase::Available {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)
     } else {

@@ -1,6 +1,6 @@
 //! Decides the next write of a drop.
 
-use super::checks::check_database;
+use super::checks::{check_database, loss_of};
 use super::view::DatabaseView;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
@@ -51,6 +51,10 @@ impl Agreement {
     pub(crate) fn next_step(&self, database: &DatabaseView, stage: Stage) -> Result<Step, String> {
         let is_policy_set = stage == Stage::PolicySet;
         self.require_same_data(database, is_policy_set)?;
+        // The state that a stopped command prints has the way out, so the cause does not repeat it.
+        if let Some(cause) = loss_of(database) {
+            return Err(cause);
+        }
         check_database(database)?;
 
         if !database.is_marked() {

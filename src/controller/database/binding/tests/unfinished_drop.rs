@@ -2,7 +2,7 @@
 
 use super::build::*;
 use super::world::{database_step, held, put_claims};
-use crate::api::conditions::ConditionStatus;
+use crate::api::conditions::{ConditionStatus, DatabaseReason};
 use crate::api::stored_phrases::{DROP_UNFINISHED, unbindable_for_now};
 use crate::controller::database::binding::{
     self, Context, Crds, Graph, Object, Observation, ReadyEvidence, Step, Version, texts,
@@ -92,4 +92,15 @@ fn the_mark_changes_the_message_but_neither_the_phase_nor_the_reason() {
         assert!(message(&marked).contains(&texts::drop_unfinished()), "{marked:?}");
         assert!(!message(&plain).contains(DROP_UNFINISHED), "{plain:?}");
     }
+}
+
+#[test]
+fn a_lost_database_is_not_referred_to_the_drop_again() {
+    let lost = Observation::Failed { reason: DatabaseReason::DatabaseLost, message: "It is gone.".into() };
+    let database = available();
+
+    let step = database_step(&database, &graph(&database, true), &context(lost), now());
+
+    assert!(message(&step).contains(DROP_UNFINISHED), "{step:?}");
+    assert!(!message(&step).contains("covenant drop"), "{step:?}");
 }
