@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::cli::exit::Failure;
 use crate::cli::report::Finding;
 use crate::cli::server::Server;
 use crate::cluster::discovery::Resource;
@@ -28,6 +29,10 @@ const KNOWN: [(&str, &str, &str, bool); 13] = [
     ("v1", "PersistentVolume", "persistentvolumes", false),
     ("storage.k8s.io/v1", "StorageClass", "storageclasses", false),
 ];
+
+/// The kinds in [`KNOWN`] that are Pods or have a Pod template.
+const WORKLOADS: [&str; 8] =
+    ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Rollout", "ReplicaSet", "Job", "Pod"];
 
 /// Limits how many resource names are printed in each list of [`Unread::note`].
 const NAMED: usize = 10;
@@ -111,6 +116,27 @@ pub fn to_list(server: &Server, unread: &mut Unread, mut progress: impl FnMut())
     }
     resources.extend(known);
     resources
+}
+
+/// Whether `resource` is Pods, or a well-known kind of workload.
+pub fn is_workload(resource: &Resource) -> bool {
+    let is_known = |(api_version, kind, ..): &(&str, &str, &str, bool)| {
+        *api_version == resource.api_version && *kind == resource.kind
+    };
+    WORKLOADS.contains(&resource.kind.as_str()) && KNOWN.iter().any(is_known)
+}
+
+/// The error for a user who may list no kind of workload. `namespace` is `None` for all namespaces.
+pub fn workloads_forbidden(namespace: Option<&str>) -> Failure {
+    match namespace {
+        Some(namespace) => Failure::new(
+            format!("you may not list workloads or Pods in namespace {namespace}"),
+            "if you mean another namespace, name it with -n. Otherwise, ask a cluster administrator for the permission",
+        ),
+        None => {
+            Failure::new("you may not list workloads or Pods across namespaces", "scan one namespace with -n")
+        }
+    }
 }
 
 fn is_same(left: &Resource, right: &Resource) -> bool {

@@ -86,7 +86,8 @@ impl Scan {
         let mut notes = self.notes(&gaps, &not_read, &merged.secrets, names_all);
         let has_checked_nothing = pod_templates == 0 && merged.references == Tally::default();
         if has_checked_nothing && self.expects_pod_template(&entries) {
-            notes.push(notes::no_pod_template(self.is_complete));
+            let is_cluster = self.roots.iter().any(|root| root.estate.facts.settings.is_cluster);
+            notes.push(notes::no_pod_template(self.is_complete, is_cluster));
         }
         if !notes.is_empty() {
             entries.push(Entry { findings: notes, ..Entry::default() });

@@ -67,11 +67,16 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
 
 /// The finding for input without any Pod template. With `--complete` it is an error, so that CI fails if `helm template` or
 /// a similar step printed nothing.
-pub fn no_pod_template(is_complete: bool) -> Finding {
+pub fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
+    let remedy = if is_cluster {
+        "if you mean another namespace or cluster, name it with -n or --context"
+    } else {
+        "scan what helm template or kubectl kustomize renders, or the cluster with --server -A"
+    };
     Finding::new(
         if is_complete { Severity::Error } else { Severity::Note },
         ScanReason::NoPodTemplate.as_str(),
         "no Pod template was found, so no workload is checked",
-        "scan what helm template or kubectl kustomize renders, or the cluster with --server -A",
+        remedy,
     )
 }
