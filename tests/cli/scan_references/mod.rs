@@ -2,6 +2,7 @@
 //! test case whose header comments give the flags and the expected findings.
 
 use std::path::Path;
+use std::slice;
 
 use serde_json::{Value, json};
 
@@ -45,6 +46,71 @@ fn each_case_has_its_findings() {
             report["findings"].as_array().unwrap().iter().filter(|it| it["reason"] != "NoPodTemplate");
         let findings: Vec<_> = findings.map(|it| format!("{} {}", it["severity"], it["reason"])).collect();
         assert_eq!(findings.join(", ").replace('"', ""), header("# findings:"), "{}", file.display());
+    }
+}
+
+fn of_group(group: &str, spec: &Value) -> Value {
+    json!({"apiVersion": format!("{group}/v1"), "kind": "App", "metadata": {"name": "a"}, "spec": spec})
+}
+
+#[test]
+fn a_field_that_only_looks_like_a_reference_is_ignored_in_its_own_group() {
+    for (group, spec) in [
+        ("external-secrets.io", json!({"externalSecretName": "other"})),
+        ("external-secrets.io", json!({"pushSecretName": "other"})),
+        ("mongodbcommunity.mongodb.com", json!({"users": [{"scramCredentialsSecretName": "other"}]})),
+        ("secrets.infisical.com", json!({"authentication": {"secretsScope": {"secretName": "other"}}})),
+        ("secrets.infisical.com", json!({"dynamicSecret": {"secretName": "other"}})),
+    ] {
+        let object = of_group(group, &spec);
+        let embedded = release(json!({"extraObjects": [object]}));
+        let user = web(taking("other", &["token"]));
+
+        assert_eq!(findings(&["--complete"], slice::from_ref(&object)), "", "{spec}");
+        assert_eq!(findings(&["--complete"], &[embedded]), "", "{spec}");
+        assert_eq!(findings(&["--complete"], &[object, user]), "error SecretNotMade", "{spec}");
+        assert_eq!(
+            findings(&["--complete"], &[of_group("example.com", &spec)]),
+            "error SecretNotMade",
+            "{spec}"
+        );
+    }
+}
+
+#[test]
+fn a_secret_name_that_an_operator_writes_makes_the_secret() {
+    let written = json!({"secretName": "login"});
+    for (group, spec) in [
+        ("k8s.mariadb.com", json!({"connection": written})),
+        ("k8s.mariadb.com", json!({"primaryConnection": written})),
+        ("k8s.mariadb.com", json!({"secondaryConnection": written})),
+        ("pgv2.percona.com", json!({"users": [written]})),
+        ("grafana.integreatly.org", json!({"tokens": [written]})),
+    ] {
+        let with_user =
+            |group| findings(&["--complete"], &[of_group(group, &spec), web(taking("login", &["a"]))]);
+
+        assert_eq!(with_user(group), "", "{spec}");
+        assert_eq!(with_user("example.com"), "error SecretNotMade", "{spec}");
+    }
+
+    let reading = of_group("k8s.mariadb.com", &json!({"tls": written}));
+    assert_eq!(findings(&["--complete"], &[reading]), "error SecretNotMade");
+}
+
+#[test]
+fn a_database_role_makes_its_client_certificate_unless_that_is_disabled() {
+    for (certificate, expected) in [
+        (json!({}), ""),
+        (json!({"enabled": true}), ""),
+        (json!({"enabled": false}), "error SecretNotMade"),
+        (Value::Null, "error SecretNotMade"),
+    ] {
+        let role = json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "DatabaseRole", "metadata": {"name": "app"},
+            "spec": {"name": "app_role", "clientCertificate": certificate}});
+        let user = web(taking("app-client-cert", &["tls.crt", "tls.key"]));
+
+        assert_eq!(found(&["--complete"], &[role, user]), expected, "{certificate}");
     }
 }
 

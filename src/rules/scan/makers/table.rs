@@ -33,6 +33,7 @@ const TABLE: &[(&str, &str, Read, &[&str])] = &[
     ("gateway.networking.k8s.io", "Gateway", annotated_for_cert_manager, &[]),
     ("gateway.networking.k8s.io", "ListenerSet", annotated_for_cert_manager, &[]),
     ("postgresql.cnpg.io", "Cluster", cloud_native_pg, &["/spec/inheritedMetadata/annotations"]),
+    ("postgresql.cnpg.io", "DatabaseRole", database_role, &[]),
     ("postgres-operator.crunchydata.com", "PostgresCluster", crunchy, &["/spec/metadata/annotations"]),
     ("acid.zalan.do", "postgresql", zalando, OWN),
     ("onepassword.com", "OnePasswordItem", own_name, OWN),
@@ -292,6 +293,14 @@ fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
     ];
     let made = secrets.into_iter().filter(|(_, _, is_made)| *is_made);
     made.map(|(suffix, keys, _)| listing(keys, byproduct(&format!("{name}-{suffix}")))).collect()
+}
+
+fn database_role(object: &Value, name: &str) -> Vec<Maker> {
+    let certificate = raw::object(object.get("spec"), "clientCertificate");
+    if certificate.is_none() || raw::flag(certificate, "enabled") == Some(false) {
+        return Vec::new();
+    }
+    vec![listing(&TLS_KEYS, byproduct(&format!("{name}-client-cert")))]
 }
 
 fn crunchy(object: &Value, name: &str) -> Vec<Maker> {

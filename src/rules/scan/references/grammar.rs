@@ -82,6 +82,25 @@ const RULES: &[Rule] = &[
     (Meaning::Weak, Shape::Text, &["*secret", "existingsecret*"]),
 ];
 
+/// The string fields that [`RULES`] would misread: (API group, patterns for the field, what it means). `None` says that the
+/// field does not name a Secret.
+#[rustfmt::skip]
+const EXCEPTIONS: &[(&str, &[&str], Option<Meaning>)] = &[
+    // These name an ExternalSecret and a PushSecret.
+    ("external-secrets.io", &["spec>externalsecretname", "spec>pushsecretname"], None),
+    // This is only the prefix of a name.
+    ("mongodbcommunity.mongodb.com", &["users>scramcredentialssecretname"], None),
+    // These name an entry in Infisical.
+    ("secrets.infisical.com", &["secretsscope>secretname", "dynamicsecret>secretname"], None),
+    (
+        "k8s.mariadb.com",
+        &["connection>secretname", "primaryconnection>secretname", "secondaryconnection>secretname"],
+        Some(Meaning::Output),
+    ),
+    ("pgv2.percona.com", &["users>secretname"], Some(Meaning::Output)),
+    ("grafana.integreatly.org", &["tokens>secretname"], Some(Meaning::Output)),
+];
+
 /// Fields that are not searched for references, because they describe other objects or hold plain data.
 #[rustfmt::skip]
 const SKIPPED_FIELDS: &[&str] = &[
@@ -199,6 +218,13 @@ impl Field<'_> {
         };
         let rule = RULES.iter().find(|(_, shape, fields)| applies(*shape) && self.is_any(fields));
         rule.map(|(meaning, shape, _)| (*meaning, *shape))
+    }
+
+    /// What this field means if it is a string in an object of `group`. `None` if it does not name a Secret.
+    pub(super) fn meaning_of_text(self, group: &str) -> Option<Meaning> {
+        let (usual, _) = self.rule(|shape| shape == Shape::Text)?;
+        let exception = EXCEPTIONS.iter().find(|(of, fields, _)| *of == group && self.is_any(fields));
+        exception.map_or(Some(usual), |(.., meaning)| *meaning)
     }
 }
 

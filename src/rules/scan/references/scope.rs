@@ -8,6 +8,8 @@ use crate::rules::scan::SecretName;
 /// The context that a field inherits from its enclosing fields.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Scope<'a> {
+    /// The API group of the object that has the field. An embedded manifest has its own.
+    pub(super) group: &'a str,
     pub(super) namespace: &'a str,
     /// The name of the Helm release, set only inside Helm values.
     pub(super) release: Option<&'a str>,

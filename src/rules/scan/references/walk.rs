@@ -30,6 +30,7 @@ pub(super) fn walk(object: &Value, reference: &ObjectRef) -> Mentions {
     let is_anywhere =
         is_cluster_scoped || (grammar::reads_any_namespace(group, kind) && !is_stored_cluster_kind);
     let scope = Scope {
+        group,
         namespace: if is_anywhere { SecretName::ANY_NAMESPACE } else { &reference.namespace },
         // Templates and operator-owned objects are often old revisions or unused copies. A broken reference in them may do
         // no harm.
@@ -207,7 +208,7 @@ impl<'a> Walk<'a> {
                 .push(SecretName::new(scope.namespace, &expand_release_name(name, scope)));
         }
 
-        let Some((meaning, _)) = field.rule(|shape| shape == Shape::Text) else { return };
+        let Some(meaning) = field.meaning_of_text(scope.group) else { return };
         let is_volsync = self.reference.group() == "volsync.backube";
         if field.name.ends_with("key") || (field.name == "repository" && !is_volsync) {
             return;
@@ -327,7 +328,8 @@ impl<'a> Walk<'a> {
         } else {
             scope.namespace
         };
-        let scope = Scope { namespace, may_be_unused: true, below: Below::Other, ..scope };
+        let scope =
+            Scope { group: inner.group(), namespace, may_be_unused: true, below: Below::Other, ..scope };
 
         for maker in makers::of_embedded(value, &inner) {
             self.add_output(maker, namespace, scope);
