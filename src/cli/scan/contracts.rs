@@ -1,18 +1,21 @@
 //! `--contracts`: prints the generated contracts as YAML.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
+use serde_json::json;
 
 use super::collect::Scan;
 use super::report::position;
 use crate::api::Kind;
-use crate::api::secret_contract::SecretContractSpec;
+use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::api::secret_contract::{EffectiveContract, SecretContractSpec};
 use crate::cli::config::Config;
 use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::report::{self as shared, Entry};
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
+use crate::rules::scan::collect::definitions::Regeneration;
 use crate::rules::scan::{Contract, Estate, Row, ScanReason, SecretName};
 use crate::rules::text::{counted, first_of};
 
@@ -111,33 +114,59 @@ fn tell_omissions(contract: &Contract) {
 
 /// Says what a user should know about each Secret before turning `restartOnChange` on in its contracts.
 fn tell_risks_of_restarts(estate: &Estate, rows: &[Row<'_>], contracts: &[Contract]) {
-    let mut by_secret: BTreeMap<SecretName, Vec<&str>> = BTreeMap::new();
-    for Contract { name, spec, .. } in contracts {
-        let secret = SecretName::new(&name.namespace, &spec.secret_ref.name);
-        by_secret.entry(secret).or_default().push(&name.name);
+    let mut by_secret: BTreeMap<SecretName, Vec<&Contract>> = BTreeMap::new();
+    for contract in contracts {
+        let secret = SecretName::new(&contract.name.namespace, &contract.spec.secret_ref.name);
+        by_secret.entry(secret).or_default().push(contract);
     }
 
     let generators = &estate.facts.definitions.password_generators;
     for row in rows {
-        let Some(names) = by_secret.get(row.secret) else { continue };
-        if let Some(maker) =
-            row.makers.iter().map(|maker| &maker.object).find(|it| generators.contains(&it.id))
-        {
+        let Some(contracts) = by_secret.get(row.secret) else { continue };
+        let mut makers = row.makers.iter().map(|maker| &maker.object);
+        if let Some((maker, regeneration)) = makers.find_map(|it| Some((it, generators.get(&it.id)?))) {
+            let when = match regeneration {
+                Regeneration::AtRefresh => "at each refresh (refreshInterval, by default 1h)",
+                Regeneration::AtEdit => {
+                    "at each edit of the ExternalSecret, even of a label (refreshPolicy: OnChange)"
+                }
+            };
             tell(format!(
-                "{maker} generates a new password for {} at each refresh (refreshInterval, by default 1h), which \
-                 restartOnChange would roll out; to keep the password, set refreshPolicy: CreatedOnce",
+                "{maker} generates a new password for {} {when}, which restartOnChange would roll out; to keep the \
+                 password, set refreshPolicy: CreatedOnce",
                 row.secret
             ));
         }
-        if names.len() > 1 {
+
+        if restart_independently(contracts) {
             tell(format!(
                 "{} gets {} ({}); with restartOnChange, they restart their workloads independently, in no common order",
                 row.secret,
-                counted(names.len(), "contract"),
-                first_of(names.iter().map(|name| quote_bounded(name)), 6),
+                counted(contracts.len(), "contract"),
+                first_of(contracts.iter().map(|contract| quote_bounded(&contract.name.name)), 6),
             ));
         }
     }
+}
+
+/// Whether several of these contracts would restart something, and not all of them just the same workload.
+fn restart_independently(contracts: &[&Contract]) -> bool {
+    let mut restarting = 0;
+    let mut workloads = BTreeSet::new();
+    for contract in contracts {
+        let manifest = json!({"spec": contract.spec});
+        let mut restarted = EffectiveContract::of_object(&manifest).workloads;
+        restarted.retain(EffectiveWorkload::is_restartable);
+
+        restarting += usize::from(!restarted.is_empty());
+        for workload in restarted {
+            workloads.insert((
+                workload.kind.map(|kind| kind.as_str().to_owned()),
+                workload.name.map(str::to_owned),
+            ));
+        }
+    }
+    restarting > 1 && workloads.len() > 1
 }
 
 /// Adds `minValidity` to the rule of `tls.crt`, as a comment: the right value depends on when the certificate is renewed.

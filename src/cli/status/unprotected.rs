@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::subject::Subject;
-use crate::api::Kind;
 use crate::api::secret_contract::EffectiveContract;
+use crate::api::{Kind, raw};
 use crate::cli::server::Server;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Lookup, Obstacle, WorkloadFacts};
@@ -34,6 +34,7 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
     }
 
     let mut unprotected = Vec::new();
+    let mut probe = "a probe";
     for reference in contract.workloads.iter().filter(|reference| reference.is_restartable()) {
         let (Some(kind), Some(name)) = (reference.kind, reference.name) else { continue };
         let Some(plural) = kind.plural() else { continue };
@@ -44,10 +45,18 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
             // Covenant never restarts it. A paused workload keeps its note, because a pause ends.
             continue;
         }
+        if raw::integer(workload.get("spec"), "replicas") == Some(0) {
+            // It has no Pods to replace. It may only supply the template of an Argo Rollout.
+            continue;
+        }
 
         let containers: Vec<&str> = reference.containers.iter().map(|listed| listed.value).collect();
-        if !Protection::of_object(&workload).covers(&containers, reference.include_init_containers) {
+        let protection = Protection::of_object(&workload);
+        if !protection.covers(&containers, reference.include_init_containers) {
             unprotected.push(format!("{} {}", kind.as_str(), quote_bounded(name)));
+            if protection.forbids_probes(&containers) {
+                probe = "a probe (for an init container, to a regular container)";
+            }
         }
     }
 
@@ -59,7 +68,7 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
     Some(format!(
         "Note: {} {verb} neither minReadySeconds nor a readiness probe on a container that the contract selects. A \
          restart with a wrong value can therefore replace all Pods before they crash, and go on to the next workload. \
-         Add a probe, or this line to {owner} spec: minReadySeconds: 20",
+         Add {probe}, or this line to {owner} spec: minReadySeconds: 20",
         first_of(unprotected.into_iter(), SHOWN)
     ))
 }
@@ -84,6 +93,12 @@ mod tests {
                 "patient" => Lookup::Found(json!({"spec": {"minReadySeconds": 20}})),
                 "proxied" => {
                     Lookup::Found(json!({"spec": {"template": {"spec": {"containers": containers}}}}))
+                }
+                "template" => Lookup::Found(json!({"spec": {"replicas": 0}})),
+                "migrated" | "migrated-bare" => {
+                    let containers = if name == "migrated" { containers } else { json!([{"name": "app"}]) };
+                    let pod = json!({"containers": containers, "initContainers": [{"name": "migrate"}]});
+                    Lookup::Found(json!({"spec": {"template": {"spec": pod}}}))
                 }
                 "owned" => Lookup::Found(json!({"metadata": {"ownerReferences": [owner]}})),
                 "on-delete" => Lookup::Found(json!({"spec": {"updateStrategy": {"type": "OnDelete"}}})),
@@ -111,9 +126,20 @@ mod tests {
     }
 
     #[test]
+    fn no_probe_is_advised_for_an_init_container() {
+        let note = |name: &str| {
+            let reference = json!({"kind": "Deployment", "name": name, "containers": ["migrate"], "includeInitContainers": true});
+            note_for(true, &[reference])
+        };
+
+        assert_eq!(note("migrated"), None);
+        assert!(note("migrated-bare").unwrap().contains("to a regular container"));
+    }
+
+    #[test]
     fn a_workload_that_is_protected_unread_or_never_restarted_gets_no_note() {
         assert_eq!(note_for(false, &[deployment("bare")]), None);
-        for name in ["patient", "proxied", "forbidden", "absent", "owned"] {
+        for name in ["patient", "proxied", "forbidden", "absent", "owned", "template"] {
             assert_eq!(note_for(true, &[deployment(name)]), None, "{name}");
         }
         for name in ["on-delete", "partitioned"] {

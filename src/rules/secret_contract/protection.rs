@@ -15,6 +15,8 @@ pub(crate) struct Protection {
     probed: Vec<String>,
     /// The same for init containers. Only native sidecars can have a probe.
     probed_init: Vec<String>,
+    /// The names of the init containers that are no sidecars. They must succeed before any regular container starts.
+    run_once: Vec<String>,
 }
 
 impl Protection {
@@ -26,12 +28,13 @@ impl Protection {
             has_min_ready_seconds: raw::integer(spec, "minReadySeconds").is_some_and(|seconds| seconds > 0),
             probed: probed_containers(pod, "containers"),
             probed_init: probed_containers(pod, "initContainers"),
+            run_once: run_once_containers(pod),
         }
     }
 
     /// Whether the workload is protected for an item of `workloadRefs` with these `containers` and this
     /// `includeInitContainers`. As in a contract, an empty list selects all containers. A probe on another container says
-    /// nothing about the Secret.
+    /// nothing about the Secret, unless the selected containers cannot have one.
     pub(crate) fn covers(&self, containers: &[impl AsRef<str>], include_init_containers: bool) -> bool {
         let is_selected = |name: &String| {
             containers.is_empty() || containers.iter().any(|listed| listed.as_ref() == name.as_str())
@@ -39,7 +42,20 @@ impl Protection {
         self.has_min_ready_seconds
             || self.probed.iter().any(is_selected)
             || (include_init_containers && self.probed_init.iter().any(is_selected))
+            || (include_init_containers && self.forbids_probes(containers) && !self.probed.is_empty())
     }
+
+    /// Whether `containers` selects only init containers that are no sidecars. Kubernetes allows no probe on those.
+    pub(crate) fn forbids_probes(&self, containers: &[impl AsRef<str>]) -> bool {
+        let runs_once = |listed: &str| self.run_once.iter().any(|name| name == listed);
+        !containers.is_empty() && containers.iter().all(|listed| runs_once(listed.as_ref()))
+    }
+}
+
+fn run_once_containers(pod: Option<&Value>) -> Vec<String> {
+    let containers = raw::items(pod, "initContainers").map(|item| Some(item.value));
+    let run_once = containers.filter(|container| raw::text(*container, "restartPolicy") != Some("Always"));
+    run_once.filter_map(|container| raw::text(container, "name")).map(str::to_owned).collect()
 }
 
 fn probed_containers(pod: Option<&Value>, list: &str) -> Vec<String> {
@@ -83,6 +99,24 @@ mod tests {
         for (containers, include_init, expected) in cases {
             assert_eq!(protection.covers(containers, include_init), expected, "{containers:?}");
         }
+    }
+
+    #[test]
+    fn init_containers_that_are_no_sidecars_are_covered_by_the_probe_of_a_regular_container() {
+        let protection = |probe: Value| {
+            let pod = json!({
+                "containers": [{"name": "app", "readinessProbe": probe}, {"name": "bare"}],
+                "initContainers": [{"name": "migrate"}, {"name": "sidecar", "restartPolicy": "Always"}],
+            });
+            Protection::of_object(&json!({"spec": {"template": {"spec": pod}}}))
+        };
+
+        let probed = protection(json!({}));
+        assert!(probed.covers(&["migrate"], true));
+        assert!(!probed.covers(&["migrate"], false));
+        assert!(!probed.covers(&["migrate", "sidecar"], true));
+        assert!(!probed.covers(&["migrate", "bare"], true));
+        assert!(!protection(Value::Null).covers(&["migrate"], true));
     }
 
     #[test]

@@ -25,8 +25,16 @@ pub(crate) struct Definitions {
     /// The keys that each ExternalSecret fetches but does not write to its Secret, because its template omits them. Indexed
     /// by `ObjectRef::id`.
     pub replaced_keys: HashMap<usize, BTreeSet<String>>,
-    /// The ExternalSecrets that generate a new password at each refresh, by `ObjectRef::id`.
-    pub password_generators: HashSet<usize>,
+    /// The ExternalSecrets that keep generating new passwords, by `ObjectRef::id`.
+    pub password_generators: HashMap<usize, Regeneration>,
+}
+
+/// When an ExternalSecret takes a new password from its generator.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Regeneration {
+    AtRefresh,
+    /// Any edit of the ExternalSecret counts, even that of a label or an annotation.
+    AtEdit,
 }
 
 /// A maker's manifest that replaces an earlier one with other content.
@@ -91,8 +99,10 @@ impl Definitions {
 
     /// Records an ExternalSecret that keeps generating new passwords. Does nothing for other objects.
     pub(super) fn add_generator(&mut self, object: &Value, reference: &ObjectRef) {
-        if reference.is_external_secret() && regenerates_password(object) {
-            self.password_generators.insert(reference.id);
+        if reference.is_external_secret()
+            && let Some(regeneration) = regeneration(object)
+        {
+            self.password_generators.insert(reference.id, regeneration);
         }
     }
 
@@ -125,16 +135,19 @@ pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
     !fingerprints(manifest).is_subset(&fingerprints(stored)) || keys(manifest) != keys(stored)
 }
 
-/// Whether an ExternalSecret takes a `Password` generator, and rewrites its Secret periodically.
-fn regenerates_password(object: &Value) -> bool {
+/// When an ExternalSecret replaces its password. `None` if it has no `Password` generator, or writes its Secret only once.
+fn regeneration(object: &Value) -> Option<Regeneration> {
     let is_generator = |source| word_at(source, "/sourceRef/generatorRef/kind") == Some("Password");
     let is_immutable = value_at(object, "/spec/target/immutable") == Some(&Value::Bool(true));
     if is_immutable || !items_at(object, "/spec/dataFrom").any(is_generator) {
-        return false;
+        return None;
     }
 
     let facts = ExternalSecretFacts::of_object(object);
-    facts.refresh_policy.as_deref() != Some("OnChange") && facts.single_sync_setting().is_none()
+    if facts.refresh_policy.as_deref() == Some("OnChange") {
+        return Some(Regeneration::AtEdit);
+    }
+    facts.single_sync_setting().is_none().then_some(Regeneration::AtRefresh)
 }
 
 /// The keys of a Secret's manifest that have no value. An encrypted manifest has none: its text is what SOPS wrote, and not
