@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use super::ciphertext;
 use crate::cli::check::classify::misspelled_fact;
 use crate::cli::input::builds;
 use crate::cli::input::object::{Item, Object, Place};
@@ -178,7 +179,10 @@ impl Indexer {
             {
                 to_compare.insert(name.clone(), (reference.clone(), copy));
             }
-            self.estate.add_values(name, values);
+
+            let undecryptable = ciphertext::undecryptable_keys(object, &values);
+            self.estate.add_values(name.clone(), values);
+            self.estate.facts.add_undecryptable(&name, undecryptable);
         }
     }
 

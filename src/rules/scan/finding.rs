@@ -39,8 +39,9 @@ closed_words! {
         /// A value is almost certainly a mistake. This covers placeholders, errors of Go templates, variables that end in
         /// a line break or have quotes or spaces around them, URL passwords that are not percent-encoded, and base64 applied
         /// twice. It also covers certificates and private keys that are malformed, swapped, expired or mismatched, and
-        /// values in the cluster that SOPS has not decrypted. Further cases are null values, variables that are not UTF-8,
-        /// pull Secrets without a login, truncated OpenSSH keys, and values in a SealedSecret that are not sealed.
+        /// ciphertext of SOPS in the cluster, or in a manifest without a sops field. Further cases are null values,
+        /// variables that are not UTF-8, pull Secrets without a login, truncated OpenSSH keys, and values in a SealedSecret
+        /// that are not sealed.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.
@@ -74,7 +75,8 @@ closed_words! {
         FileSkipped,
         /// A pattern of --exclude or an entry of .covenant.yaml matches nothing.
         UnusedSetting,
-        /// A Secret exists, but the object that writes it reports a failure, so the Secret is no longer refreshed.
+        /// A Secret exists, but the object that writes it reports a failure, so the Secret is no longer refreshed. This
+        /// is also reported if the Secret belongs to a Tenant whose Ready is False.
         MakerFailing,
         /// The certificate in a Secret covers none of the hosts of the Ingress or Gateway that serves it.
         HostNotCovered,

@@ -189,3 +189,22 @@ fn a_cycle_of_chart_dependencies_is_a_note() {
     repository.deploy("{}").chart("web", &depends_on("other")).chart("other", &depends_on("web"));
     repository.scan(&[]).assert(0, &[]).assert_note("in a cycle");
 }
+
+#[test]
+fn a_chart_may_take_ciphertext_from_a_file_with_metadata() {
+    let repository = Repository::with_chart("ciphertext");
+    let template =
+        super::secret("mail", r#"token: {{ (.Files.Get "login.yaml" | fromYaml).token | quote }}"#);
+    repository
+        .file("apps/web.yaml", &super::application("web", "{}"))
+        .file("web/templates/secret.yaml", &template)
+        .file(
+            "web/login.yaml",
+            "token: ENC[AES256_GCM,data:CANARY,iv:dXA=,tag:dGFn,type:str]\nsops: {mac: a}\n",
+        );
+
+    let report = repository.scan(&[]);
+
+    report.assert(0, &[]);
+    assert_eq!(report.json["secrets"][0]["result"], "Ok", "{}", report.json);
+}

@@ -18,7 +18,10 @@ use crate::roots::GIT_ENVIRONMENT;
 const CLUSTER_ONLY: [(ScanReason, &str); 5] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
-    (ScanReason::MakerFailing, "Repair that object, or the store or issuer that the warning names."),
+    (
+        ScanReason::MakerFailing,
+        "Repair that object, or the store or issuer that the warning names. For a Tenant, run `covenant status`.",
+    ),
     (ScanReason::HostNotCovered, "Issue a certificate for those hosts, or name another Secret."),
     (ScanReason::PullLoginMissing, "If the image is private, add credentials for its exact host and port."),
 ];

@@ -6,6 +6,7 @@
 mod base;
 mod caution;
 mod check;
+mod ciphertext;
 mod config;
 mod deployers;
 mod environments;

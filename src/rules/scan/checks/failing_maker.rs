@@ -1,6 +1,8 @@
-//! `MakerFailing`: a Secret exists, but its maker can no longer write it.
+//! `MakerFailing`: a Secret exists, but its maker can no longer write it, or is a Tenant that is not Ready.
 
 use super::Scope;
+use crate::format::shell::quote;
+use crate::rules::scan::collect::row::row_of;
 use crate::rules::scan::makers::Reach;
 use crate::rules::scan::{Finding, Presence, ScanReason};
 
@@ -21,6 +23,37 @@ pub(super) fn check(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
             let finding = Finding::warning(ScanReason::MakerFailing, maker, summary, &cause);
             findings.push(finding.about(row.secret, None));
         }
+    }
+    findings
+}
+
+/// Reports the Tenants that are not Ready, if their Secret is in use. The login may still work, as it does while an extension
+/// is missing, so the message leaves the consequences to `covenant status`.
+pub(super) fn unready_tenants(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (name, reason) in &facts.tenants.unready {
+        let Some(stored) = facts.tenants.stored.get(name) else { continue };
+        let Some(row) = row_of(rows, &stored.target()) else { continue };
+        if row.presence != Presence::Stored {
+            continue;
+        }
+
+        // A manifest that changes the Tenant may be the repair.
+        let tenant = facts.makers.of_object(&stored.object).first().map_or(&stored.object, |it| &it.object);
+        let is_manifest = tenant.id != stored.object.id;
+        if is_manifest && !facts.cluster.failed_makers.contains(&tenant.id) {
+            continue;
+        }
+
+        let reason = reason.map(|reason| format!(" ({})", reason.as_str())).unwrap_or_default();
+        let summary = format!("{tenant} is not Ready{reason}, and its {} is in use", row.secret);
+        let remedy = format!(
+            "see why, and what to do: covenant status {} --namespace {}",
+            quote(&format!("pgt/{}", name.name)),
+            quote(&name.namespace)
+        );
+        let finding = Finding::warning(ScanReason::MakerFailing, tenant, summary, &remedy);
+        findings.push(finding.about(row.secret, None));
     }
     findings
 }

@@ -72,6 +72,7 @@ const CHECKS: &[Check] = &[
     Check::Missing(missing::check),
     Check::Root(apply_order::check, &[Premise::RootIsKnown]),
     Check::Root(failing_maker::check, &[]),
+    Check::Root(failing_maker::unready_tenants, &[]),
     Check::Root(host_not_covered::check, &[]),
     Check::Root(pull_secret::failed_pulls, &[]),
     Check::Root(value_changes::check, &[]),

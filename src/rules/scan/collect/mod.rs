@@ -36,12 +36,14 @@ use self::order::Order;
 use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
+use self::values::Suspicion;
 use super::makers::{Maker, Makers, Presumptions};
 use super::redraw::Redrawn;
 use super::references::{Confidence, Mentions};
 use super::{Declaration, ObjectRef, SecretName};
 use crate::api::Kind;
 use crate::rules::facts::{Lookup, SecretFacts};
+use crate::rules::plausibility::Implausible;
 
 /// The options of a scan.
 #[derive(Clone, Debug, Default)]
@@ -160,6 +162,14 @@ impl Facts {
     /// Inspects the values of a Secret from the scanned manifests, and records the result.
     pub fn add_values(&mut self, name: SecretName, secret: SecretFacts) {
         self.values.insert(name, Content::of_secret(secret, self.settings.contracts_at));
+    }
+
+    /// Records that nothing can decrypt the values of these keys. Call this after [`add_values`](Self::add_values).
+    pub fn add_undecryptable(&mut self, name: &SecretName, keys: Vec<String>) {
+        if let Some(content) = self.values.get_mut(name) {
+            let suspicion = Suspicion::Implausible(Implausible::Undecryptable);
+            content.suspicions.extend(keys.into_iter().map(|key| (key, suspicion)));
+        }
     }
 
     /// Like [`add_values`](Self::add_values), for values that are meant to be replaced. They cause no finding.

@@ -19,6 +19,8 @@ pub(crate) struct Tenants {
     pub delivered: BTreeSet<SecretName>,
     /// The Secret of each Tenant in the cluster, by the Tenant's namespace and name.
     pub stored: BTreeMap<SecretName, Maker>,
+    /// The Tenants of `stored` whose Ready is False, each with its reason if this release knows it.
+    pub unready: BTreeMap<SecretName, Option<TenantReason>>,
 }
 
 impl Tenants {
@@ -51,9 +53,20 @@ impl Tenants {
                 name.clone_into(&mut maker.secret);
                 maker.reach = Reach::Namespace;
             }
-            if maker.reach == Reach::Namespace {
-                self.stored.insert(SecretName::new(&reference.namespace, &reference.name), maker);
+            if maker.reach != Reach::Namespace {
+                return;
             }
+
+            let tenant = SecretName::new(&reference.namespace, &reference.name);
+            if let Some(ready) = items_at(object, "/status/conditions").find(|it| is_unready(it)) {
+                self.unready
+                    .insert(tenant.clone(), word_at(ready, "/reason").and_then(TenantReason::from_word));
+            }
+            self.stored.insert(tenant, maker);
         }
     }
+}
+
+fn is_unready(condition: &Value) -> bool {
+    word_at(condition, "/type") == Some("Ready") && word_at(condition, "/status") == Some("False")
 }
