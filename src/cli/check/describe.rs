@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde_json::Value;
 
 use super::report::{Finding, Part};
+use super::schema_hints;
 use crate::api::Kind;
 use crate::cli::input::object::Object;
 use crate::cli::input::yaml::{lacks_space, lookalike};
@@ -44,12 +45,22 @@ pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -
         rule: Some(finding.rule.identifier(kind)),
         place: Some(finding.field.identity()),
         parts: vec![Part::at(&place, &problem, &finding.detail.remedy)],
-        hint: hint(finding, &path, object.at(&path)),
+        hint: hint(kind, finding, &path, object.at(&path)),
     }
 }
 
-/// A hint for an invalid value: the likely typo, or how to write the expected type.
-fn hint(finding: &rules::finding::Finding, path: &[Cow<'_, str>], value: Option<&Value>) -> Option<String> {
+/// A hint for an invalid value: the likely typo, how to write the expected type, or where the field belongs.
+fn hint(
+    kind: Kind,
+    finding: &rules::finding::Finding,
+    path: &[Cow<'_, str>],
+    value: Option<&Value>,
+) -> Option<String> {
+    if finding.rule == RuleId::FieldUnknown
+        && let Some(hint) = schema_hints::for_unknown_field(kind, &finding.field)
+    {
+        return Some(hint);
+    }
     if let Some(lookalike) = value.and_then(Value::as_str).and_then(|text| text.chars().find_map(lookalike)) {
         return Some(lookalike.to_string());
     }
@@ -61,6 +72,10 @@ fn hint(finding: &rules::finding::Finding, path: &[Cow<'_, str>], value: Option<
         && let Some(key) = bare_key(path, value)
     {
         return Some(format!("write it as - name: {key}"));
+    } else if is_wanted("object")
+        && let Some(hint) = schema_hints::for_object(kind, &finding.field, value)
+    {
+        return Some(hint);
     } else if is_wanted("object") {
         "write it as lines of FIELD: VALUE"
     } else if is_wanted("array") {

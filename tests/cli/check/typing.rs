@@ -72,11 +72,64 @@ fn lookalike_characters_are_reported() {
 #[test]
 fn a_bare_key_is_shown_as_an_item_with_a_name() {
     for (item, expected) in
-        [("token", "→ write it as - name: token"), ("'a b'", "→ write it as lines of FIELD: VALUE")]
+        [("token", "→ write it as - name: token"), ("'a b'", "→ write it as {name: VALUE}")]
     {
         let (code, output) =
             output(&[&contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{item}]}}"))]);
         assert!(code == 1 && output.contains(expected), "{output}");
+    }
+}
+
+fn tenant(rest: &str) -> String {
+    format!(
+        "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\nmetadata: {{name: web}}\n{rest}\n"
+    )
+}
+
+#[test]
+fn a_value_in_place_of_an_object_gets_the_fields_of_that_object() {
+    let fields = "→ write it as lines of FIELD: VALUE, where FIELD is every, maxOverlap or minOverlap";
+    for (manifest, expected) in [
+        (tenant("spec: {databaseRef: {name: a}, rotation: true}"), fields),
+        (tenant("spec: {databaseRef: {name: a}, rotation: 720h}"), fields),
+        (
+            tenant("spec: {databaseRef: {name: a}, rotation: false}"),
+            "→ it cannot be false; leave the field out",
+        ),
+        (tenant("spec: {provision: {instanceRef: main}}"), "→ write it as {name: VALUE}"),
+        (tenant("spec: {provision: main}"), "→ write it as {instanceRef: {name: VALUE}}"),
+        (tenant("spec: {delivery: {keys: CANARY}}"), "→ write it as lines of FIELD: VALUE "),
+        (contract("web", "{secretRef: CANARY}"), "→ write it as {name: VALUE}"),
+        (contract("web", "{secretRef: false}"), "→ write it as {name: VALUE}"),
+    ] {
+        let (code, output) = output(&[&manifest]);
+
+        assert_eq!(code, 1, "{output}");
+        assert!(output.contains(expected), "{output}");
+    }
+}
+
+#[test]
+fn a_misplaced_field_is_shown_where_the_schema_has_it() {
+    for (manifest, place) in [
+        (tenant("spec: {instanceRef: {name: main}}"), Some("spec.provision.instanceRef ")),
+        (tenant("spec: {provision: {extensions: [vector]}}"), Some("spec.extensions ")),
+        (tenant("spec: {}\nrotation: {every: 720h}"), Some("spec.rotation ")),
+        (tenant("spec: {database: shop}"), Some("spec.delivery.database or spec.provision.database ")),
+        (tenant("spec: {labels: {}}"), Some("metadata.labels or spec.delivery.labels ")),
+        (contract("web", "{restartOnChange: true}"), Some("spec.rotation.restartOnChange ")),
+        (contract("web", "{minLength: 8}"), Some("spec.requiredKeys[].minLength ")),
+        (contract("web", "{name: web}"), None),
+        (tenant("spec: {phase: Ready}"), None),
+        (tenant("spec: {}\nstatus: {rotation: {}, grants: [], extensions: [], provision: {}}"), None),
+    ] {
+        let (_, output) = output(&[&manifest]);
+
+        assert!(output.contains("unknown field"), "{output}");
+        match place {
+            Some(place) => assert!(output.contains(&format!("→ move it to {place}")), "{output}"),
+            None => assert!(!output.contains("move it to"), "{output}"),
+        }
     }
 }
 
