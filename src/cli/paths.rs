@@ -11,7 +11,7 @@ use super::helm::Helm;
 use super::input::{source, yaml};
 use super::repository::{self, Exclude, Files, Location, Purpose, Renderer, Repository, WorkTree, git};
 use crate::go::quote::quote_bounded;
-use crate::rules::scan::roots::Inventory;
+use crate::rules::scan::roots::{self, Inventory, Role};
 use crate::rules::text::first_of;
 
 /// The maximum number of overlays that the error of [`require_one_environment`] lists.
@@ -143,6 +143,18 @@ impl Folder {
             && charts.is_empty()
             && left_out.is_empty()
             && plain_files.iter().all(has_no_document)
+    }
+
+    /// Describes `root` as far as needed to tell its environment and its alternatives. `namespace` is the default namespace.
+    pub(crate) fn outline(&self, root: &repository::Root, namespace: &str) -> roots::Root {
+        roots::Root {
+            id: self.id_of(root),
+            name: root.name.clone(),
+            role: if root.is_stray { Role::Stray } else { Role::Applied },
+            entries: root.entries.iter().map(|entry| self.qualified(entry)).collect(),
+            inventory: root.inventory(namespace),
+            ..roots::Root::default()
+        }
     }
 
     /// An ID for a build root, such as an overlay, that is unique across all repositories on the command line.

@@ -238,6 +238,31 @@ impl<'a> ContractSource<'a> {
         self.facts.secret_source(self.contract, self.namespace)
     }
 
+    /// Says how the Secret `name` gets another key. `target` describes the Secret or its manifest.
+    fn how_to_add_key(self, name: &str, target: &str) -> String {
+        let tenant = Kind::PostgreSQLTenant.as_str();
+        let is_delivered = self.owners.iter().any(|owner| owner.kind == tenant)
+            || self.facts.makers(self.namespace, name).iter().any(|maker| maker.object.kind == tenant);
+        let maker =
+            self.owners.iter().find(|owner| matches!(owner.kind.as_str(), "ExternalSecret" | "SealedSecret"));
+        let has_manifest = self.secret().is_some();
+
+        if !self.origin.advice().is_empty() {
+            self.origin.advice().to_owned()
+        } else if !has_manifest && is_delivered {
+            format!(
+                "add the key to spec.delivery.keys of the Tenant that delivers the {target}, or correct this rule"
+            )
+        } else if !has_manifest && let Some(OwnerReference { kind, name, .. }) = maker {
+            // The operator would remove a key that is added to the Secret itself.
+            let name = quote_bounded(name);
+            let or_source = if kind == "ExternalSecret" { ", or to its source" } else { "" };
+            format!("add what is missing to the {kind} {name}, which makes the {target}{or_source}")
+        } else {
+            format!("add what is missing to the {target}")
+        }
+    }
+
     /// Lists the Secret's missing keys and invalid values, in the order of the contract's `requiredKeys`.
     fn keys(self, report: &Report) -> Vec<Part> {
         let source = self.secret().map(|fact| &fact.object);
@@ -256,13 +281,7 @@ impl<'a> ContractSource<'a> {
             None => format!("Secret \"{name}\""),
         };
 
-        let makers = self.facts.makers(self.namespace, name);
-        let has_tenant_maker =
-            makers.iter().any(|maker| maker.object.kind == Kind::PostgreSQLTenant.as_str());
-        let has_tenant_owner = self.owners.iter().any(|owner| owner.kind == Kind::PostgreSQLTenant.as_str());
-        let is_delivered = source.is_none() && (has_tenant_owner || has_tenant_maker);
-        let maker =
-            self.owners.iter().find(|owner| matches!(owner.kind.as_str(), "ExternalSecret" | "SealedSecret"));
+        let how_to_add = self.how_to_add_key(name, &target);
         let frozen = self.origin.advice();
 
         let mut parts = Vec::new();
@@ -290,25 +309,11 @@ impl<'a> ContractSource<'a> {
                 join_texts(&remedy, frozen)
             } else if may_be_typo && let Some(similar) = self.origin.similar_key(key, self.contract) {
                 let similar = quote_bounded(similar);
-                join_texts(
-                    &format!("did you mean the Secret's key {similar}? If so, correct this rule"),
-                    frozen,
-                )
-            } else if !frozen.is_empty() {
-                frozen.to_owned()
-            } else if is_delivered {
-                format!(
-                    "add the key to spec.delivery.keys of the Tenant that delivers the {target}, or correct this rule"
-                )
-            } else if source.is_none()
-                && let Some(OwnerReference { kind, name, .. }) = maker
-            {
-                // The operator would remove a key that is added to the Secret itself.
-                let name = quote_bounded(name);
-                let or_source = if kind == "ExternalSecret" { ", or to its source" } else { "" };
-                format!("add what is missing to the {kind} {name}, which makes the {target}{or_source}")
+                let advice =
+                    if frozen.is_empty() { format!("if not, {how_to_add}") } else { frozen.to_owned() };
+                format!("did you mean the Secret's key {similar}? If so, correct this rule; {advice}")
             } else {
-                format!("add what is missing to the {target}")
+                how_to_add.clone()
             };
             add(key, "name", &format!("\"{key}\" is missing"), &remedy);
         }
@@ -318,7 +323,9 @@ impl<'a> ContractSource<'a> {
             let remedy = if remedy.is_empty() { "correct the value, or this rule" } else { remedy };
             let place = match self.origin {
                 Origin::Input => place_of(&found.key).map(|place| format!("the value is {place}")),
-                Origin::Cluster | Origin::Orphaned { .. } => Some("the value is in the cluster".to_owned()),
+                Origin::Cluster { .. } | Origin::Orphaned { .. } => {
+                    Some("the value is in the cluster".to_owned())
+                }
                 Origin::Frozen { advice, .. } => Some(advice.clone()),
             };
             add(&found.key, found.rule.as_str(), summary, &join_texts(remedy, &place.unwrap_or_default()));

@@ -164,6 +164,13 @@ impl InputFacts {
             .or_else(external)
     }
 
+    /// Whether the input replaces this Secret with values that cannot be evaluated: it was rendered before decryption, or its
+    /// manifest is malformed. The values in the cluster say nothing about those.
+    pub fn hides_values(&self, namespace: &str, name: &str) -> bool {
+        self.get("Secret", namespace, name)
+            .is_some_and(|fact| !fact.is_readable || !secret::undecrypted_keys(&fact.object).is_empty())
+    }
+
     /// Whether any object in the input creates this Secret.
     pub fn has_maker(&self, namespace: &str, name: &str) -> bool {
         !self.makers.of_secret(namespace, name).is_empty()

@@ -8,8 +8,8 @@ use crate::rules::suggestion;
 pub enum Origin {
     /// In the input, or nowhere.
     Input,
-    /// In the cluster.
-    Cluster,
+    /// In the cluster. `keys` are the keys that the Secret has, if it exists and stays as it is.
+    Cluster { keys: Vec<String> },
     /// In the cluster, where the Secret's maker cannot update them. `keys` are the keys that the Secret has.
     Frozen { advice: String, keys: Vec<String> },
     /// Nowhere, and only older versions of its operator let the ExternalSecret `maker` write them.
@@ -21,13 +21,13 @@ impl Origin {
     pub fn advice(&self) -> &str {
         match self {
             Self::Frozen { advice, .. } => advice,
-            Self::Input | Self::Cluster | Self::Orphaned { .. } => "",
+            Self::Input | Self::Cluster { .. } | Self::Orphaned { .. } => "",
         }
     }
 
-    /// The key of a Secret that is not updated for which `missing` may be a typo. Its manifest does not name generated keys.
+    /// The key of the Secret in the cluster for which `missing` may be a typo.
     pub fn similar_key(&self, missing: &str, contract: &EffectiveContract<'_>) -> Option<&str> {
-        let Self::Frozen { keys, .. } = self else { return None };
+        let (Self::Cluster { keys } | Self::Frozen { keys, .. }) = self else { return None };
         let is_undeclared = |key: &&str| contract.keys.iter().all(|rule| rule.name != Some(*key));
         suggestion::nearest(missing, keys.iter().map(String::as_str).filter(is_undeclared)).map(redact::key)
     }

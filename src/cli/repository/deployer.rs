@@ -8,6 +8,8 @@ use super::loader::Loader;
 use super::problem::Problem;
 use super::resource::Resource;
 use super::{argo, flux};
+use crate::cli::input::yaml::Node;
+use crate::rules::scan::roots::Destination;
 
 /// An object that deploys folders or charts.
 pub struct Deployer {
@@ -18,6 +20,7 @@ pub struct Deployer {
     pub position: Option<usize>,
     /// The fields of that ApplicationSet that were not followed.
     pub skipped: BTreeSet<Problem>,
+    pub destination: Destination,
 }
 
 /// Returns the deployers in `build`, and those that its ApplicationSets generate. Adds the generators that cannot be run to
@@ -30,14 +33,30 @@ pub fn deployers(
     let mut found: Vec<_> = Deployer::among(&build.resources).collect();
     for set in build.resources.iter().filter(|object| argo::is_set(object)) {
         let mut expanded = argo::expand(loader, set);
-        for object in expanded.applications {
+        for (object, parameters) in expanded.applications {
             let by = format!("{} of {}", object.describe(), describe(set));
-            found.push(Deployer { object, by, position: None, skipped: expanded.skipped.clone() });
+            let destination = destination(&object, &parameters);
+            found.push(Deployer {
+                object,
+                by,
+                position: None,
+                skipped: expanded.skipped.clone(),
+                destination,
+            });
         }
         unfollowed.append(&mut expanded.unfollowed);
         build.files.extend(expanded.files.iter().map(|file| loader.paths.location.display(file).into()));
     }
     found
+}
+
+/// The cluster to which `deployer` deploys. See [`Destination::Unknown`] for `parameters`.
+fn destination(deployer: &Resource, parameters: &[String]) -> Destination {
+    let field = |name| deployer.node.field(&["spec", name]).filter(|it| !it.is_null()).map(Node::to_value);
+    if argo::is_application(deployer) {
+        return Destination::of_application(field("destination").as_ref(), parameters);
+    }
+    field("kubeConfig").map_or(Destination::Local, |config| Destination::KubeConfig(config.to_string()))
 }
 
 impl Deployer {
@@ -64,6 +83,7 @@ impl Deployer {
             by: describe(object),
             position: Some(position),
             skipped: BTreeSet::new(),
+            destination: destination(object, &[]),
         })
     }
 
@@ -81,8 +101,8 @@ impl Deployer {
     /// This also changes the object's Helm values in `holder`. The scan rules find Secrets in inline values by the names of the
     /// fields. So a remote chart gets all its values inline. A local chart gets none, because its own build has them.
     pub fn read(self, loader: &mut Loader<'_>, origins: &Origins, holder: &mut Build) -> Deployment {
-        let Self { object, by, position, skipped } = self;
-        let deployment = Deployment { by, skipped, ..Deployment::default() };
+        let Self { object, by, position, skipped, destination } = self;
+        let deployment = Deployment { by, destination, skipped, ..Deployment::default() };
         let mut reader = Reader { loader, origins, holder, is_generated: position.is_none(), deployment };
         let rewritten = if argo::is_application(&object) {
             argo::read(&mut reader, &object)

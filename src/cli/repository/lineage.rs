@@ -1,13 +1,14 @@
-//! Passes on what a root inherits from the roots that deploy it: their unknowns and their environment.
+//! Passes on what a root inherits from the roots that deploy it: their unknowns, their environment and their cluster.
 
 use std::collections::{BTreeSet, HashMap};
 
 use super::graph::sources_first;
 use super::problem::ProblemKind;
 use super::root::{Lineage, Root};
+use crate::rules::scan::roots::Destination;
 use crate::rules::scan::unknown::Unknowns;
 
-/// Fills in `unknowns` and `entries` of each root.
+/// Fills in `unknowns`, `entries` and `destinations` of each root.
 pub fn inherit(roots: &mut [Root]) {
     let mut unknowns: Vec<_> =
         roots.iter().map(|root| own_unknowns(root, |kind| !kind.is_of_replacements())).collect();
@@ -56,6 +57,32 @@ pub fn inherit(roots: &mut [Root]) {
         root.unknowns = own_unknowns(root, ProblemKind::is_of_replacements);
         root.unknowns.extend(&unknowns);
         root.entries = entries.into_iter().collect();
+    }
+    inherit_destinations(roots, &children, &order);
+}
+
+/// Resolves the local destinations: a deployer that is itself applied to another cluster deploys to that cluster.
+fn inherit_destinations(roots: &mut [Root], children: &[Vec<usize>], order: &[usize]) {
+    let mut of_parents: HashMap<usize, BTreeSet<Destination>> = HashMap::new();
+    for index in order {
+        let (Some(root), Some(deployed)) = (roots.get_mut(*index), children.get(*index)) else { continue };
+        if let Some(inherited) = of_parents.remove(index)
+            && root.destinations.remove(&Destination::Local)
+        {
+            root.destinations.extend(inherited);
+        }
+        // A chart that nothing deploys may be installed anywhere.
+        if root.destinations.is_empty() && root.variant_of.is_none() {
+            root.destinations.insert(Destination::Local);
+        }
+
+        for child in deployed {
+            let passed = of_parents.entry(*child).or_default();
+            passed.extend(root.destinations.iter().cloned());
+            if root.destinations.is_empty() {
+                passed.insert(Destination::Local);
+            }
+        }
     }
 }
 

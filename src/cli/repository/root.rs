@@ -1,17 +1,19 @@
 //! The result of reading a repository: its roots, which are sets of objects that are applied together.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use serde_json::json;
+
 use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use crate::cli::exit::Failure;
-use crate::cli::input::object::Object;
+use crate::cli::input::object::{Object, Place};
 use crate::rules::scan::handling::{Deployment, Installer};
-use crate::rules::scan::roots::Deployer;
-use crate::rules::scan::unknown::Unknowns;
+use crate::rules::scan::roots::{Deployer, Destination, Inventory};
+use crate::rules::scan::unknown::{Unknowns, is_unknown};
 
 /// The result of reading a folder of manifests and kustomizations.
 #[derive(Default)]
@@ -69,6 +71,10 @@ pub struct Root {
     /// The ids of the topmost roots that deploy this one. A topmost root that deploys others lists itself.
     pub(crate) entries: Vec<String>,
     pub(crate) deployers: BTreeSet<Deployer>,
+    /// The clusters to which the objects are applied, as seen from the topmost roots.
+    pub(crate) destinations: BTreeSet<Destination>,
+    /// The manifests that Flux or Argo CD deploys although no kustomization lists them.
+    pub(crate) deployed_files: Vec<DeployedFile>,
     pub(crate) installer: Installer,
     /// Whether a Flux Kustomization applies the objects.
     pub(super) is_applied_by_flux: bool,
@@ -83,6 +89,13 @@ pub struct Root {
     pub(super) files: BTreeSet<Arc<str>>,
     /// See `Build::kept_out`.
     pub(super) kept_out: BTreeSet<Problem>,
+}
+
+/// A manifest that Flux or Argo CD finds in a folder.
+pub(crate) struct DeployedFile {
+    pub(crate) path: Arc<str>,
+    /// Whether an exclude pattern matches the file.
+    pub(super) is_excluded: bool,
 }
 
 /// A root's place among the builds of a repository. The numbers are those that `roots` gives to its units.
@@ -100,6 +113,47 @@ impl Root {
     /// Returns a new copy of each object. Drop each copy after use to save memory.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.resources.iter().map(Resource::to_object)
+    }
+
+    /// Whether the root is only a folder with manifests: it has no kustomization, and nothing deploys it.
+    pub(crate) const fn is_loose(&self) -> bool {
+        self.is_stray && !self.is_kustomized
+    }
+
+    /// Identifies the root's objects, to find its alternatives. `namespace` is the default namespace.
+    pub(crate) fn inventory(&self, namespace: &str) -> Inventory {
+        let mut inventory = Inventory::default();
+        self.variant_of.iter().for_each(|chart| inventory.insert_variant_of(chart));
+        for object in &self.resources {
+            let metadata = json!({"name": object.name(), "namespace": object.namespace()});
+            let identity =
+                json!({"apiVersion": object.api_version(), "kind": object.kind(), "metadata": metadata});
+            if !object.name().is_empty() {
+                inventory.insert(&identity, namespace, &self.hashed_names);
+            }
+        }
+        inventory
+    }
+
+    /// Removes the objects and the problems of the deployed files that are excluded.
+    pub(crate) fn drop_excluded_files(&mut self) {
+        let excluded = self.deployed_files.iter().filter(|file| file.is_excluded);
+        let excluded: HashSet<_> = excluded.map(|file| &file.path).collect();
+        self.resources.retain(|object| !excluded.contains(&Place::of(&object.node).file));
+        self.problems.retain(|problem| !excluded.contains(&problem.place.file));
+    }
+
+    /// Removes a namespace that comes from an Application and still has a placeholder, as from a generator that was not run.
+    /// It is no error of the object.
+    pub(crate) fn drop_unknown_default_namespace(&mut self) {
+        for object in self.resources.iter_mut().filter(|object| is_unknown(object.namespace())) {
+            let own = Place::of(&object.node);
+            let metadata = object.node.nearest(["metadata"]);
+            let source = Place::of(metadata.nearest(["namespace"]));
+            if (source.file, source.document) != (own.file, own.document) {
+                object.node = object.node.with("metadata", metadata.without("namespace"));
+            }
+        }
     }
 
     /// Returns how the deployer `by` treats each of [`Self::objects`]. Nothing is known if a skipped step may change the objects

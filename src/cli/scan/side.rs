@@ -208,19 +208,16 @@ impl<'a> SideReader<'a> {
     }
 
     fn root(&mut self, folder: &Folder, mut root: repository::Root) {
-        let id = folder.id_of(&root);
         if self.settings.is_complete {
             root.require_all_files();
         }
-        self.side.roots.push(Built::new(id.clone(), &root, self.settings.is_complete));
+        self.side.roots.push(Built::new(folder.id_of(&root), &root, self.settings.is_complete));
 
         // Assume that `${NAME}` gets substituted. Flux or a deploy script may do that without any sign in the repository.
         self.open(true);
         self.indexer.begin_installation(root.installer);
 
-        let mut inventory = Inventory::default();
-        root.variant_of.iter().for_each(|chart| inventory.insert_variant_of(chart));
-
+        let mut outline = folder.outline(&root, &self.indexer.namespace);
         let mut unbuilt = None;
         if !root.is_broken {
             let by = root.deployers.first().map(|deployer| visible(&deployer.object)).unwrap_or_default();
@@ -228,7 +225,6 @@ impl<'a> SideReader<'a> {
                 if !self.settings.is_complete {
                     secret::encode_placeholders(&mut object);
                 }
-                inventory.insert(&object.value, &self.indexer.namespace, &root.hashed_names);
 
                 if root.variant_of.is_some() {
                     self.indexer.add_sample(object);
@@ -237,28 +233,24 @@ impl<'a> SideReader<'a> {
                 }
             }
         } else if self.joined_for.is_none() {
-            root.objects()
-                .for_each(|it| inventory.insert(&it.value, &self.indexer.namespace, &root.hashed_names));
             unbuilt = Some(Box::new(self.indexer.unbuilt(root.objects())));
+        } else {
+            // The root's objects are not scanned, so it is no second environment.
+            outline.inventory = Inventory::default();
         }
 
         // Find the files that would create a Secret, but that no kustomization lists.
         let unlisted =
             root.unlisted_objects().flat_map(|object| self.indexer.unlisted_makers(&object)).collect();
         self.close(Root {
-            id,
             assumes_namespace: root.may_get_namespace(),
-            name: root.name,
             chart: root.variant_of,
             deployers: root.deployers,
-            role: if root.is_stray { Role::Stray } else { Role::Applied },
             unknowns: if self.settings.is_complete { Unknowns::default() } else { root.unknowns },
             unbuilt,
-            entries: root.entries.iter().map(|entry| folder.qualified(entry)).collect(),
-            inventory,
             hashed_names: root.hashed_names,
             unlisted,
-            ..Root::default()
+            ..outline
         });
     }
 

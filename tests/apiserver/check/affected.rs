@@ -4,7 +4,7 @@
 use harness::contracts::{apply, contract, secret};
 use harness::operator::definition;
 use harness::program::{Run, covenant};
-use harness::{Finished as _, cluster, namespace, wait_until};
+use harness::{Finished as _, cluster, namespace, temporary_folder, wait_until};
 use serde_json::{Value, json};
 
 pub(super) fn deployment(key: &str) -> String {
@@ -81,6 +81,42 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
 }
 
 #[test]
+fn a_secret_that_is_still_encrypted_is_not_evaluated_by_its_stored_value() {
+    let namespace = &application();
+    let ciphertext = "ENC[AES256_GCM,data:CANARY,iv:dXA=,tag:dGFn,type:str]";
+    let rendered = secret(namespace, "web", &json!({"password": ciphertext}));
+    let not_base64 = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web"}, "data": {"password": ciphertext}});
+
+    for (input, code) in [(rendered, 1), (not_base64.to_string(), 2)] {
+        let run = check(namespace, &["--affected", "--strict"], &input);
+
+        assert_eq!(run.code, code, "{}{}", run.out, run.err);
+        assert!(run.out.contains("0 Ready, 0 not Ready, 1 Unknown"), "{}", run.out);
+    }
+}
+
+#[test]
+fn a_missing_key_gets_the_similar_key_of_the_stored_secret() {
+    let namespace = &application();
+    let with_keys = |keys: Value| {
+        contract(namespace, "web", &json!({"secretRef": {"name": "web"}, "requiredKeys": keys}))
+    };
+    let typo = with_keys(json!([{"name": "pasword"}]));
+    let hint = "did you mean the Secret's key \"password\"?";
+
+    let text = check(namespace, &[], &typo).out;
+    assert!(text.contains(hint), "{text}");
+
+    let report = check(namespace, &["-o", "json"], &typo).json();
+    let conditions = report["results"][0]["conditions"].to_string();
+    assert!(conditions.contains("pasword"), "{conditions}");
+    assert!(!conditions.contains("password"), "{conditions}");
+
+    let text = check(namespace, &[], &with_keys(json!([{"name": "pasword"}, {"name": "password"}]))).out;
+    assert!(text.contains("→ add what is missing"), "{text}");
+}
+
+#[test]
 fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     let namespace = &application();
     cluster().apply(&definition([true, true]));
@@ -115,6 +151,27 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
         let run = check(namespace, &["--affected"], &input);
         assert!(run.code == code && run.out.contains(text), "{input}: {}{}", run.out, run.err);
     }
+}
+
+#[test]
+fn two_deployed_folders_with_the_same_secret_are_refused() {
+    let namespace = &namespace("folders");
+    let top = temporary_folder().join(namespace);
+    for name in ["dev", "prod"] {
+        let deployer = json!({"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization", "metadata": {"name": name},
+            "spec": {"path": name, "sourceRef": {"kind": "GitRepository", "name": "flux-system"}}});
+        std::fs::create_dir_all(top.join(name)).unwrap();
+        std::fs::create_dir_all(top.join(".git")).unwrap();
+        std::fs::write(top.join(".git/HEAD"), "").unwrap();
+        std::fs::write(top.join(format!("{name}.yaml")), deployer.to_string()).unwrap();
+        std::fs::write(top.join(name).join("web.yaml"), secret(namespace, "web", &json!({}))).unwrap();
+    }
+
+    let run = covenant(cluster().kubeconfig(), &["check", "--server", top.to_str().unwrap()], "");
+    std::fs::remove_dir_all(&top).unwrap();
+
+    assert_eq!(run.code, 2, "{}", run.out);
+    assert!(run.err.contains("--server needs one environment"), "{}", run.err);
 }
 
 mod nightly {

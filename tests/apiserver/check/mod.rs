@@ -3,4 +3,5 @@
 mod affected;
 mod caller;
 mod commit;
+mod imports;
 mod refused_reads;

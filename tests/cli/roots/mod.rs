@@ -6,6 +6,7 @@
 mod base;
 mod caution;
 mod check;
+mod check_folders;
 mod ciphertext;
 mod config;
 mod deployers;

@@ -156,9 +156,13 @@ impl Commit {
             facts.may_keep_old_keys = policy.rules_out_updates();
         }
 
-        let mut origin = Origin::Cluster;
+        let mut origin = Origin::Cluster { keys: Vec::new() };
         match self.fate(&makers, contract, namespace, &stored.secret) {
-            Fate::Kept => {}
+            Fate::Kept => {
+                if let Lookup::Found(secret) = &stored.secret {
+                    origin = Origin::Cluster { keys: secret.data.keys().cloned().collect() };
+                }
+            }
             // The Secret stays unreadable, so that the result says why its keys are in doubt.
             Fate::Written if facts.may_keep_old_keys && facts.produced_keys.is_some() => {}
             Fate::Frozen { advice, keys } => {

@@ -22,7 +22,7 @@ fn apply(commit: &Commit, maker: &Object, external: &str, stored: &mut ContractF
     let spec = json!({"secretRef": {"name": "web"}, "externalSecretRef": {"name": external}});
     let contract = EffectiveContract::of_spec(Some(&spec));
     let mut facts = ContractFacts::of_secret(Lookup::NotInInput);
-    assert!(matches!(commit.apply(&given, &contract, "shop", &mut facts, stored), Origin::Cluster));
+    assert!(matches!(commit.apply(&given, &contract, "shop", &mut facts, stored), Origin::Cluster { .. }));
     facts
 }
 

@@ -9,6 +9,7 @@ use std::collections::{HashMap, HashSet};
 use crate::cli::check::report::{Entry, Report};
 use crate::cli::input::object::Object;
 use crate::cli::report::Identity;
+use crate::rules::finding::Severity;
 
 /// Accumulates the reports of all environments.
 pub struct Merged {
@@ -22,6 +23,8 @@ pub struct Merged {
     common_results: Option<HashSet<(Identity, String)>>,
     /// The results that are specific to an overlay. Results that `common` already has are left out.
     results: Vec<Entry>,
+    /// The objects of `results` that were evaluated with all shared objects.
+    fully_evaluated: HashSet<Identity>,
 }
 
 impl Merged {
@@ -32,6 +35,7 @@ impl Merged {
             common_roots: HashMap::new(),
             common_results: None,
             results: Vec::new(),
+            fully_evaluated: HashSet::new(),
         }
     }
 
@@ -50,12 +54,18 @@ impl Merged {
     }
 
     /// Adds the results of the overlay named `root`. Skips results that `self.common` already has, so that an object that is
-    /// part of every overlay is not reported repeatedly.
-    pub fn add_root(&mut self, report: Report, root: &str) {
+    /// part of every overlay is not reported repeatedly. `has_all_shared` is false if the overlay was evaluated
+    /// without some shared objects, because they go to another cluster.
+    pub fn add_root(&mut self, report: Report, root: &str, has_all_shared: bool) {
         let key = |entry: &Entry| (entry.identity(), outcome(entry));
         let common = self.common_results.get_or_insert_with(|| self.common.results.iter().map(key).collect());
-        let own = report.results.into_iter().filter(|entry| !common.contains(&key(entry)));
-        self.results.extend(own.map(|entry| Entry { roots: vec![root.to_owned()], ..entry }));
+        for entry in report.results.into_iter().filter(|entry| !common.contains(&key(entry))) {
+            if has_all_shared {
+                self.fully_evaluated.insert(entry.identity());
+            }
+            self.results.push(Entry { roots: vec![root.to_owned()], ..entry });
+        }
+
         self.common.summary.skipped += report.summary.skipped;
         self.common.suggests_affected |= report.suggests_affected;
     }
@@ -63,9 +73,14 @@ impl Merged {
     /// Returns the merged report, with the entries of `more` appended.
     pub fn finish(self, more: impl Iterator<Item = Entry>) -> Report {
         // Prefer an overlay's result to the result in `common` for the same object. `common` was evaluated without the
-        // overlays, so it may lack information, such as a Secret that only the overlays define.
-        let replaced: HashSet<_> = self.results.iter().map(Entry::identity).collect();
-        let common = self.common.results.into_iter().filter(|entry| !replaced.contains(&entry.identity()));
+        // overlays, so it may lack information, such as a Secret that only the overlays define. But an error
+        // stays if the overlay lacked some shared objects, which may be its cause in another cluster.
+        let evaluated: HashSet<_> = self.results.iter().map(Entry::identity).collect();
+        let common = self.common.results.into_iter().filter(|entry| {
+            let has_error = entry.with_severity(Severity::Error).next().is_some();
+            let replacing = if has_error { &self.fully_evaluated } else { &evaluated };
+            !replacing.contains(&entry.identity())
+        });
         let common = common.map(|entry| Entry {
             roots: self.common_roots.get(&entry.identity()).cloned().into_iter().collect(),
             ..entry
@@ -84,7 +99,10 @@ impl Merged {
 
                 let index = *indices.entry((file, line, object, outcome(&entry))).or_insert(results.len());
                 if let Some(first) = results.get_mut(index) {
-                    first.roots.extend(entry.roots);
+                    // A root that goes to several clusters can have the same result more than once.
+                    if first.roots.last() != entry.roots.last() {
+                        first.roots.extend(entry.roots);
+                    }
                     continue;
                 }
             }

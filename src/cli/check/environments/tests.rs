@@ -3,6 +3,8 @@
 use std::cell::RefCell;
 
 use super::*;
+use crate::cli::config::Config;
+use crate::cli::paths::Named;
 
 const KUSTOMIZATION: &str = "resources: [all.yaml]\n";
 const SECRET: &str = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\n";

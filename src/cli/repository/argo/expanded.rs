@@ -7,7 +7,8 @@ use crate::cli::repository::resource::Resource;
 
 #[derive(Default)]
 pub struct Expanded {
-    pub applications: Vec<Resource>,
+    /// Each Application, with those of its parameters that were taken from the names of folders.
+    pub applications: Vec<(Resource, Vec<String>)>,
     /// The fields that may change any of the Applications, and were not followed.
     pub skipped: BTreeSet<Problem>,
     /// The generators that were not run.

@@ -59,7 +59,7 @@ pub fn expand(loader: &mut Loader<'_>, set: &Resource) -> Expanded {
     if applications.is_empty() {
         result.unfollowed.append(&mut result.skipped);
     }
-    result.applications = applications.into_iter().map(Resource::generated).collect();
+    result.applications = applications;
     result
 }
 
@@ -77,7 +77,7 @@ impl Expansion<'_, '_> {
         if self.weight > MAX_WEIGHT { Err(Stop::at(&self.set.node, TOO_LARGE)) } else { Ok(()) }
     }
 
-    fn applications(&mut self, spec: &Node, template: &Node) -> Result<Vec<Node>, Stop> {
+    fn applications(&mut self, spec: &Node, template: &Node) -> Result<Vec<(Resource, Vec<String>)>, Stop> {
         let mut rows = Vec::new();
         for entry in spec.items_at(&["generators"]) {
             rows.extend(self.generate(entry)?);
@@ -95,7 +95,9 @@ impl Expansion<'_, '_> {
             .with("apiVersion", template.with_text(self.set.api_version()))
             .with("kind", template.with_text("Application"))
             .with_field(&["metadata", "namespace"], template.with_text(self.set.namespace()));
-        rows.iter().map(|row| self.fill(&template, row)).collect()
+        rows.into_iter()
+            .map(|row| Ok((Resource::generated(self.fill(&template, &row)?), row.from_folders)))
+            .collect()
     }
 
     fn fill(&mut self, template: &Node, row: &Parameters) -> Result<Node, Stop> {
@@ -275,6 +277,7 @@ impl Expansion<'_, '_> {
                 if let Some(value) = value.filter(|value| !value.contains("{{")) {
                     let mut row = row.clone();
                     row.insert(name.clone(), value);
+                    row.from_folders.push(value.to_owned());
                     self.spend(row.weight())?;
                     pending.push(row);
                 }

@@ -18,6 +18,8 @@ pub struct Parameters {
     values: BTreeMap<String, String>,
     /// Whether a generator that was not run, such as `clusters`, may add parameters.
     pub is_partial: bool,
+    /// The values of such a generator that were taken from the names of folders.
+    pub from_folders: Vec<String>,
 }
 
 impl Parameters {
@@ -55,7 +57,7 @@ impl Parameters {
     pub fn overridden_by(&self, stronger: &Self) -> Self {
         let mut values = self.values.clone();
         values.extend(stronger.values.clone());
-        Self { values, is_partial: self.is_partial || stronger.is_partial }
+        Self { values, is_partial: self.is_partial || stronger.is_partial, ..Self::default() }
     }
 
     /// The approximate size in bytes.

@@ -121,7 +121,7 @@ impl Finder<'_> {
             }
         }
         if let Some(child) = self.units.get_mut(child) {
-            child.deployed_by.push((deployment.by.clone(), parent));
+            child.deployed_by.push((deployment.by.clone(), deployment.destination.clone(), parent));
         }
     }
 

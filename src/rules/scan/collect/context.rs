@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::rules::scan::makers::{Maker, has_issuer, of_certificates};
+use crate::rules::scan::roots::Destination;
 use crate::rules::scan::unknown::{is_unknown, may_be};
-use crate::rules::scan::{ObjectRef, SecretName, word, word_at};
+use crate::rules::scan::{ObjectRef, SecretName, word_at};
 
 #[derive(Debug, Default)]
 pub(crate) struct Context {
@@ -110,8 +111,7 @@ impl Context {
 }
 
 fn is_remote(destination: Option<&Value>) -> bool {
-    word(destination, "server") != Some("https://kubernetes.default.svc")
-        && word(destination, "name") != Some("in-cluster")
+    Destination::of_application(destination, &[]) != Destination::Local
 }
 
 #[cfg(test)]

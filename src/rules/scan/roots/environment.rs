@@ -15,7 +15,7 @@ pub(crate) struct Environment {
     /// The name of the entry.
     pub(super) name: String,
     /// The index of the entry among the roots.
-    entry: usize,
+    pub(crate) entry: usize,
     /// The entries that are alternatives to this one.
     alternatives: HashSet<usize>,
 }
@@ -24,12 +24,17 @@ impl Environment {
     /// Whether `root` can be applied together with this environment. A root that belongs to no environment can.
     pub(super) fn admits(&self, root: &Root) -> bool {
         let mut environments = root.environments.iter();
-        root.environments.is_empty() || environments.any(|other| !self.alternatives.contains(&other.entry))
+        root.environments.is_empty() || environments.any(|other| !self.excludes(other))
+    }
+
+    /// Whether the two environments are for different clusters.
+    pub(crate) fn excludes(&self, other: &Self) -> bool {
+        self.alternatives.contains(&other.entry)
     }
 }
 
 /// Fills in the environments of each root.
-pub(super) fn assign(roots: &mut [Root]) {
+pub(crate) fn assign(roots: &mut [Root]) {
     let ids: BTreeSet<&String> = roots.iter().flat_map(|root| &root.entries).collect();
     let entries: Vec<_> = roots.iter().enumerate().filter(|(_, root)| ids.contains(&root.id)).collect();
     let have_alternatives = Inventory::have_alternatives(entries.iter().map(|(_, root)| &root.inventory));

@@ -6,6 +6,7 @@
 //! roots that can be in the same cluster. That excludes roots that define the same objects (see `inventory`), roots of
 //! another `environment`, and *stray* roots, which do not seem to be applied anywhere.
 
+mod destination;
 mod environment;
 mod inventory;
 mod issuers;
@@ -17,7 +18,8 @@ mod unused;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
-use self::environment::Environment;
+pub(crate) use self::destination::Destination;
+pub(crate) use self::environment::{Environment, assign as assign_environments};
 pub use self::inventory::Inventory;
 pub(crate) use self::lending::ForeignMaker;
 use self::lending::{Lenders, lend_contracts};

@@ -1,7 +1,7 @@
 //! Selects the roots from the units that were built.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 
 use super::naming::{Draft, named};
@@ -12,12 +12,12 @@ use crate::cli::repository::graph::sources_first;
 use crate::cli::repository::kustomize::Build;
 use crate::cli::repository::problem::{Problem, ProblemKind};
 use crate::cli::repository::resource::Resource;
-use crate::cli::repository::root::{Lineage, Repository, Root};
+use crate::cli::repository::root::{DeployedFile, Lineage, Repository, Root};
 use crate::cli::repository::segments::{join, parent};
 use crate::cli::repository::survey::is_in_kustomization;
 use crate::cli::repository::unlisted;
 use crate::rules::scan::handling::Installer;
-use crate::rules::scan::roots::Deployer;
+use crate::rules::scan::roots::{Deployer, Destination};
 
 /// What the live units contribute to the repository.
 #[derive(Default)]
@@ -217,11 +217,12 @@ impl Finder<'_> {
                     selection.drafts.push(self.draft_of_variant(name, &folder, output, lineage));
                 }
                 Origin::Deployed { by, charts, .. } => {
+                    let deployed_files = output.files.iter().map(|file| self.deployed_file(file)).collect();
                     selection.take_deployed_files(&mut output);
                     self.report_ignored_candidates(std::mem::take(&mut output.ignored));
 
-                    let deployers = live_deployers(deployed_by, &live);
-                    let root = Root { deployers, lineage, ..self.root(&folder, output) };
+                    let mut root = Root { deployed_files, lineage, ..self.root(&folder, output) };
+                    add_live_deployers(&mut root, deployed_by, &live);
                     if is_worth_reporting(&root) {
                         let is_release = !charts.is_empty();
                         let is_in_variant = variant.is_some();
@@ -273,6 +274,11 @@ impl Finder<'_> {
         self.repository.charts.dedup();
     }
 
+    fn deployed_file(&self, file: &str) -> DeployedFile {
+        let is_excluded = self.excludes.iter().any(|it| it.covers_file(file, &self.location.folder));
+        DeployedFile { path: self.location.display(file).into(), is_excluded }
+    }
+
     fn path(&self, file: &str) -> PathBuf {
         self.location.display(file).into()
     }
@@ -310,15 +316,18 @@ impl Finder<'_> {
     }
 }
 
-/// Those of [`Unit::deployed_by`] that are in a live unit. `live` names the environment of each live unit.
-fn live_deployers(deployed_by: Vec<(String, usize)>, live: &BTreeMap<usize, String>) -> BTreeSet<Deployer> {
-    let mut deployers = BTreeSet::new();
-    for (object, unit) in deployed_by {
+/// Records those of [`Unit::deployed_by`] that are in a live unit. `live` names the environment of each live unit.
+fn add_live_deployers(
+    root: &mut Root,
+    deployed_by: Vec<(String, Destination, usize)>,
+    live: &BTreeMap<usize, String>,
+) {
+    for (object, destination, unit) in deployed_by {
         if let Some(environment) = live.get(&unit) {
-            deployers.insert(Deployer { object, environment: environment.clone() });
+            root.deployers.insert(Deployer { object, environment: environment.clone() });
+            root.destinations.insert(destination);
         }
     }
-    deployers
 }
 
 /// A deployed folder without a kustomize build, objects or problems makes no root.
@@ -327,74 +336,4 @@ fn is_worth_reporting(root: &Root) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::path::Path;
-
-    use super::*;
-    use crate::api::Message;
-    use crate::cli::input::object::Place;
-    use crate::cli::repository::loader::Loader;
-    use crate::cli::repository::paths::Paths;
-    use crate::cli::repository::{Location, WorkTree};
-
-    fn location() -> Location {
-        Location::of(Path::new(".")).unwrap()
-    }
-
-    /// Selects from `units`, of which the first deploys all others.
-    fn select(mut units: Vec<Unit>, loose: &[(&str, bool)]) -> Repository {
-        units[0].deploys = (1..units.len()).collect();
-        let location = location();
-        let files = WorkTree::unfiltered(&location);
-        let mut finder = Finder::new(Loader::new(Paths::new(&files, &location)), &location, &[]);
-        finder.units = units;
-        let loose = loose.iter().map(|(file, is_left_out)| ((*file).to_owned(), *is_left_out));
-        finder.into_repository(loose.collect())
-    }
-
-    fn deployed(folder: &str, output: Output) -> Unit {
-        Unit::new(Origin::Deployed { by: "web".to_owned(), parent: 0, charts: Vec::new() }, folder, output)
-    }
-
-    fn with_problem() -> Output {
-        let place = Place { file: "web.yaml".into(), document: 1, line: 1 };
-        let problem = Problem { kind: ProblemKind::Syntax, place, message: Message::new("it fails", "") };
-        Output { plain_problems: BTreeSet::from([problem]), ..Output::default() }
-    }
-
-    #[test]
-    fn a_deployed_folder_without_objects_is_a_root_only_if_it_is_built_or_has_a_problem() {
-        let units = vec![
-            Unit::new(Origin::LeftOut, "flux", Output::default()),
-            deployed("built", Output { is_kustomized: true, ..Output::default() }),
-            deployed("empty", Output::default()),
-            deployed("failed", with_problem()),
-        ];
-        let folders: Vec<_> = select(units, &[]).roots.into_iter().map(|root| root.folder).collect();
-        assert_eq!(folders, ["built", "failed"].map(|folder| location().display(folder)));
-    }
-
-    #[test]
-    fn the_problem_of_a_left_out_manifest_belongs_to_no_root() {
-        let repository = select(vec![Unit::new(Origin::LeftOut, "flux", with_problem())], &[]);
-        assert!(repository.roots.is_empty());
-        assert_eq!(repository.problems.len(), 1);
-    }
-
-    #[test]
-    fn the_way_a_file_is_deployed_decides_whether_it_is_plain() {
-        let with_file = |file: &str, is_kustomized| Output {
-            files: vec![file.to_owned()],
-            is_kustomized,
-            ..Output::default()
-        };
-        let units = vec![
-            Unit::new(Origin::LeftOut, "flux", Output::default()),
-            deployed("direct", with_file("direct/a.yaml", false)),
-            deployed("built", with_file("built/a.yaml", true)),
-        ];
-        let loose = [("direct/a.yaml", true), ("built/a.yaml", false), ("a.yaml", false), ("b.yaml", true)];
-        let expected = ["direct/a.yaml", "a.yaml"].map(|file| PathBuf::from(location().display(file)));
-        assert_eq!(select(units, &loose).plain_files, expected);
-    }
-}
+mod tests;

@@ -1,0 +1,207 @@
+//! Reads the paths given to `check` and to `--old`, and sorts their content into roots and plain files.
+
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+
+use super::{Environments, RootKey};
+use crate::api::Message;
+use crate::cli::check::classify::kind_of;
+use crate::cli::check::report::Entry;
+use crate::cli::config::Config;
+use crate::cli::exit::Failure;
+use crate::cli::gaps::{self, Effect};
+use crate::cli::input::object::{Item, Place};
+use crate::cli::input::{self, Input};
+use crate::cli::paths::{Folder, Named};
+use crate::cli::repository::{Problem, ProblemKind, Repository, Root};
+
+const LEFT_OUT: Message = Message::new(
+    "no kustomization includes this file, so it is not checked",
+    "add it to the resources of a kustomization, or remove it",
+);
+
+impl Environments {
+    /// Reads the previous versions of the objects from the path given to `--old`.
+    pub fn read_previous(&mut self, path: &Named) -> Result<(), Failure> {
+        let mut broken = Vec::new();
+        let mut plain = Vec::new();
+        let mut visit = |item| match item {
+            Item::Object(object) if kind_of(&object).is_some() => plain.push(object),
+            Item::Broken(place, problem) => broken.push(format!("{}:{}: {problem}", place.file, place.line)),
+            Item::UnreadableFile(place, problem) => {
+                broken.push(format!("{}: {problem}", place.file_and_line()));
+            }
+            _ => {}
+        };
+
+        match path {
+            Named::File(file) => self.input.each(file, visit)?,
+            Named::Folder(folder) => {
+                let repository = read_folder(folder)?;
+                let deployed = deployed_files(std::slice::from_ref(&repository));
+                read_plain(&mut self.input, folder, &repository, &deployed, &mut visit)?;
+
+                for root in repository.roots.iter().filter(|root| !root.is_loose()) {
+                    let problems = root.problems.iter().filter(|it| effect(it, root) == Effect::Unreadable);
+                    broken.extend(problems.map(|it| format!("{}: {}", it.place.file_and_line(), it.message)));
+                    let ours = root.objects().filter(|object| kind_of(object).is_some());
+                    self.previous.entry(key_of(folder, root)).or_default().extend(ours);
+                }
+            }
+        }
+        self.previous.entry(RootKey::default()).or_default().extend(plain);
+
+        let failure = |broken| {
+            Failure::new(
+                format!("--old: {broken}"),
+                "fix that build, which is needed to read the previous versions of the objects",
+            )
+        };
+        broken.first().map(failure).map_or(Ok(()), Err)
+    }
+
+    /// Reads the files and builds the roots under `paths`.
+    pub fn read(&mut self, paths: &[Named], config: &Config) -> Result<(), Failure> {
+        let read = |path: &Named| path.folder().map_or_else(|| Ok(Repository::default()), read_folder);
+        let repositories = paths.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        let has_roots = repositories.iter().flat_map(|it| &it.roots).any(|root| !root.is_loose());
+        let deployed = deployed_files(&repositories);
+        self.notes = unused_excludes(paths, &repositories, config);
+
+        let mut ids = HashSet::new();
+        for (path, repository) in paths.iter().zip(repositories) {
+            let mut visit = |item| if has_roots { self.plain.push(item) } else { self.common.add(item) };
+            let folder = match path {
+                Named::File(file) => {
+                    self.input.each(file, visit)?;
+                    continue;
+                }
+                Named::Folder(folder) => folder,
+            };
+
+            read_plain(&mut self.input, folder, &repository, &deployed, &mut visit)?;
+            Input::default().each_found(&repository.left_out, |item| match item {
+                Item::Object(object) | Item::Patch(object, _) => visit(Item::Patch(object, LEFT_OUT)),
+                _ => {}
+            })?;
+
+            // `read_plain` has already reported the problems in `plain_files`.
+            let plain: HashSet<&Path> = repository.plain_files.iter().map(AsRef::as_ref).collect();
+            let is_reported = |problem: &Problem| plain.contains(Path::new(&*problem.place.file));
+            for problem in repository.problems.iter().filter(|it| !is_reported(it)) {
+                match Effect::of(problem, None, true) {
+                    Effect::Unreadable => {
+                        visit(Item::UnreadableFile(problem.place.clone(), problem.message.clone()));
+                    }
+                    effect => self.gaps.insert(effect, problem, None),
+                }
+            }
+
+            for mut root in repository.roots.into_iter().filter(|it| ids.insert(folder.id_of(it))) {
+                if !root.is_kustomized {
+                    root.problems.retain(|problem| !(is_of_whole_file(problem) && is_reported(problem)));
+                }
+                self.add_root(folder, root);
+            }
+        }
+
+        Ok(())
+    }
+
+    fn add_root(&mut self, folder: &Folder, root: Root) {
+        if !root.is_loose() {
+            for problem in &root.problems {
+                self.gaps.insert(effect(problem, &root), problem, Some(&root.name));
+            }
+        }
+
+        // Unlike a failed kustomize build, a plain folder has whole objects in spite of a problem.
+        let has_failed = root.is_broken && root.is_kustomized;
+        if !root.is_loose() && !has_failed {
+            self.outlines.push(folder.outline(&root, &self.namespace));
+            self.roots.push((key_of(folder, &root), root));
+        } else if !root.entries.is_empty() {
+            self.other_deployers.push(folder.outline(&root, &self.namespace));
+        }
+    }
+}
+
+fn read_folder(folder: &Folder) -> Result<Repository, Failure> {
+    let mut repository = folder.read();
+    repository.require_within_limit()?;
+    for root in &mut repository.roots {
+        root.require_all_files();
+        if !root.is_kustomized {
+            root.drop_excluded_files();
+            root.drop_unknown_default_namespace();
+        }
+    }
+    Ok(repository)
+}
+
+/// How a problem of `root` affects the check.
+fn effect(problem: &Problem, root: &Root) -> Effect {
+    // An Application's path may exist only on another branch. That says nothing about the manifests that are here.
+    if !root.is_kustomized && problem.kind != ProblemKind::Syntax {
+        return Effect::NotFollowed;
+    }
+    Effect::of(problem, Some(root), true)
+}
+
+/// Whether `problem` keeps a file, or one of its documents, from being read.
+const fn is_of_whole_file(problem: &Problem) -> bool {
+    matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Template | ProblemKind::Encrypted)
+}
+
+/// The manifests that Flux or Argo CD deploys without a kustomization. One path on the command line may deploy another.
+fn deployed_files(repositories: &[Repository]) -> HashSet<PathBuf> {
+    let roots = repositories.iter().flat_map(|repository| &repository.roots);
+    let files = roots.filter(|root| !root.is_kustomized).flat_map(|root| &root.deployed_files);
+    files.filter_map(|file| Path::new(&*file.path).canonicalize().ok()).collect()
+}
+
+/// Visits the items of the files that are not part of a kustomize build. Leaves out the objects of the `deployed` files,
+/// which their roots have.
+fn read_plain(
+    input: &mut Input,
+    folder: &Folder,
+    repository: &Repository,
+    deployed: &HashSet<PathBuf>,
+    mut visit: impl FnMut(Item),
+) -> Result<(), Failure> {
+    if Folder::is_empty(repository) {
+        visit(input::empty_path(&folder.path));
+    }
+
+    for file in &repository.plain_files {
+        let is_deployed = !deployed.is_empty() && file.canonicalize().is_ok_and(|it| deployed.contains(&it));
+        input.each_found(std::slice::from_ref(file), |item| {
+            if !(is_deployed && matches!(item, Item::Object(_))) {
+                visit(item);
+            }
+        })?;
+    }
+    Ok(())
+}
+
+/// Returns a note for each exclude pattern that matches nothing. `repositories` has one item for each of `paths`.
+fn unused_excludes(paths: &[Named], repositories: &[Repository], config: &Config) -> Vec<Entry> {
+    let unused = paths.iter().zip(repositories).filter(|(path, _)| path.folder().is_some());
+    let mut notes = gaps::unused_excludes(unused.map(|(_, it)| it.unused_excludes.as_slice()), config);
+
+    if let Some(folder) = paths.iter().find_map(Named::folder) {
+        // Every entry in the JSON report needs a file, but a note about a command-line flag has no file. Use the first
+        // input folder instead.
+        let place = Place { file: folder.path.to_string_lossy().into(), document: 1, line: 1 };
+        for note in notes.iter_mut().filter(|note| !note.has_position()) {
+            *note = Entry { findings: std::mem::take(&mut note.findings), ..Entry::at(&place) };
+        }
+    }
+    notes
+}
+
+fn key_of(folder: &Folder, root: &Root) -> RootKey {
+    let below = |path: &str| Path::new(path).strip_prefix(&folder.path).unwrap_or(Path::new(path)).to_owned();
+    let deployers = root.deployers.iter().map(|it| (it.object.clone(), below(&it.environment)));
+    RootKey { folder: below(&root.folder), deployers: deployers.collect() }
+}
