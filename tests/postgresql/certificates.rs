@@ -85,7 +85,7 @@ async fn the_certificates_of_the_manual_are_verified_as_libpq_does() {
             ("direct", "root", None),
             ("chained", "root", None),
             ("version3", "root", None),
-            ("self", "root", Some("is self-signed and not trusted")),
+            ("self", "root", Some("self-signed and not trusted: if it stays the same after a restart")),
             ("other_name", "root", Some("does not cover localhost, only other")),
             ("forged", "root", Some("not signed by a trusted CA")),
             ("by_leaf", "root", Some("the server's certificate")),

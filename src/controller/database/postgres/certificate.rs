@@ -21,6 +21,10 @@ use crate::controller::database::server::Endpoint;
 /// that key, so [`PgError::with_ca_key`] fills it in.
 const CA_FILE: &str = "the CA bundle of the admin Secret";
 
+/// The condition for trusting the server's own certificate. Some operators make a new one in each Pod, and every client that
+/// trusts only the old one fails then.
+const IF_IT_STAYS: &str = "if it stays the same after a restart or failover";
+
 impl PgError {
     /// Names `key` as the place of the trusted CAs in the admin Secret.
     pub(crate) fn with_ca_key(self, key: &str) -> Self {
@@ -187,7 +191,7 @@ impl ServerVerifier {
             _ if leaf.is_ca() => {
                 return refused(&format!(
                     "the server's certificate is a CA certificate: ask the platform team to issue one with \
-                     basicConstraints=CA:FALSE, or to add the current one to {CA_FILE}"
+                     basicConstraints=CA:FALSE, or, {IF_IT_STAYS}, to add the current one to {CA_FILE}"
                 ));
             }
             _ => {
@@ -213,8 +217,9 @@ impl ServerVerifier {
             )
         } else if x509::names_issuer(leaf, leaf) {
             format!(
-                "the server's certificate is self-signed and not trusted: ask a cluster administrator to put that \
-                 certificate into {CA_FILE}"
+                "the server's certificate is self-signed and not trusted: {IF_IT_STAYS}, ask a cluster administrator to put \
+                 it into {CA_FILE}. Otherwise give the server a certificate from a CA, or set spec.endpoint.sslMode to \
+                 require and remove that bundle, after which nobody verifies the server"
             )
         } else {
             format!(

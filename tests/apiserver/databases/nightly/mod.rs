@@ -2,4 +2,5 @@
 
 mod change;
 mod first_day;
+mod other_operators;
 mod refused_reads;
