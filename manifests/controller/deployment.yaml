@@ -36,7 +36,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: covenant:0.1.2
+          image: covenant:0.1.3
           command: [/covenant-controller]
           env:
             - name: COVENANT_NAMESPACE
