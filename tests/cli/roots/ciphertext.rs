@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use harness::assert_contains;
 use serde_json::json;
 
-use super::{Repository, expected};
+use super::{Repository, expected, flux};
 use crate::scan::{found, scan, secret, taking, web};
 
 const CIPHERTEXT: &str = "ENC[AES256_GCM,data:CANARY,iv:CANARY,tag:CANARY,type:str]";
@@ -72,6 +72,16 @@ fn a_generator_or_a_patch_may_take_ciphertext_from_a_file_with_metadata() {
     repository.file("generated/mail.env", &format!("token={CIPHERTEXT}\nsops_mac={CIPHERTEXT}\n"));
     repository.overlay("patched", "patches: [{path: patch.yaml}]\n", &[("mail.yaml", &manifest("CANARY"))]);
     repository.file("patched/patch.yaml", &manifest(CIPHERTEXT));
+
+    assert_eq!(repository.scan(&[]), expected(0, ""));
+}
+
+#[test]
+fn a_variable_of_an_encrypted_flux_kustomization_is_unknown() {
+    let repository = Repository::with_overlays("ciphertext-variable", &[]);
+    let sync = flux("shop", "shop", &format!(", postBuild: {{substitute: {{token: '{CIPHERTEXT}'}}}}"));
+    repository.file("cluster/sync.yaml", &format!("{sync}sops: {{version: 3.9.0}}\n"));
+    repository.overlay("shop", "", &[("mail.yaml", &manifest("${token}"))]);
 
     assert_eq!(repository.scan(&[]), expected(0, ""));
 }

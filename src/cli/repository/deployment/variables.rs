@@ -10,6 +10,7 @@ use crate::api::Kind;
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;
+use crate::rules::plausibility::is_sops_ciphertext;
 use crate::rules::scan::SecretName;
 use crate::rules::scan::handling::{Substitution, has_exposed_placeholder};
 
@@ -68,8 +69,9 @@ impl Variables {
 
     fn set(&mut self, entries: &[yaml::Entry]) {
         for (name, value) in entries {
-            // Flux removes the line breaks.
-            self.values.insert(name.to_string(), value.scalar().map(|text| text.replace('\n', "")));
+            // Flux removes the line breaks, and gets an encrypted value only after its decryption.
+            let text = value.scalar().map(|text| text.replace('\n', ""));
+            self.values.insert(name.to_string(), text.filter(|text| !is_sops_ciphertext(text)));
         }
     }
 
