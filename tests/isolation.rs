@@ -33,7 +33,8 @@ fn a_program_inherits_only_the_settings_of_the_tests() {
         again.envs(FOREIGN.iter().chain(&PROXIES).chain(&OWN).map(|name| (name, MARK)));
         let output = again.env_remove("COVENANT_NODE").output().unwrap();
         let report = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && report.contains(" 1 passed"), "{report}");
+        assert!(output.status.success(), "{report}");
+        assert!(report.contains(" 1 passed"), "{report}");
         return;
     }
     let assert_inherits = |mut command: std::process::Command, expected: &[&str]| {

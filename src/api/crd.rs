@@ -120,7 +120,8 @@ mod tests {
     fn bounds_are_whole_numbers_and_nothing_is_nullable() {
         for kind in Kind::ALL {
             let text = to_value(kind).unwrap().to_string();
-            assert!(!text.contains(".0,") && !text.contains(".0}"), "{kind} prints a fraction");
+            assert!(!text.contains(".0,"), "{kind} prints a fraction");
+            assert!(!text.contains(".0}"), "{kind} prints a fraction");
             assert!(!text.contains("nullable"), "{kind} has a field that may be null");
         }
     }

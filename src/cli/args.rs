@@ -311,7 +311,8 @@ mod tests {
         let any = |words: &str| read_any(words.split(' ').map(OsString::from));
         assert!(matches!(any("covenant --context b drop pgdb orders -y"), Ok(AnyCommand::Drop(_))));
         assert!(matches!(any("covenant reopen orders"), Ok(AnyCommand::Public(Command::Reopen(_)))));
-        assert!(any("covenant drop").is_err() && any("covenant drop --all").is_err());
+        assert!(any("covenant drop").is_err());
+        assert!(any("covenant drop --all").is_err());
         assert!(line(&["drop", "pgdb/orders"]).is_err());
         let help = text(&["covenant", "--help"], ErrorKind::DisplayHelp);
         assert!(help.starts_with("Keeps the contracts"), "{help}");
@@ -371,7 +372,8 @@ mod tests {
             assert_eq!(flags.cluster.kubeconfig, Some("c".into()));
             assert_eq!(flags.targets, ["pgt"]);
         }
-        assert!(line(&["-n"]).is_err() && line(&["-n", "status"]).is_err());
+        assert!(line(&["-n"]).is_err());
+        assert!(line(&["-n", "status"]).is_err());
     }
 
     #[cfg(feature = "demo")]
@@ -382,18 +384,18 @@ mod tests {
             assert!(flags.once);
         }
         let error = wrong(&line(&["demo", "--kubernetes-version", "1.12"]).unwrap_err());
-        assert!(error.contains("1.12") && error.contains("1.37"), "{error}");
+        assert!(error.contains("1.12"), "{error}");
+        assert!(error.contains("1.37"), "{error}");
     }
 
     #[test]
     fn help_and_version_are_text() {
         let version = text(&["covenant", "--version"], ErrorKind::DisplayVersion);
-        assert!(version.contains("1.34 to 1.37") && version.contains("Go 1.27"), "{version}");
+        assert!(version.contains("1.34 to 1.37"), "{version}");
+        assert!(version.contains("Go 1.27"), "{version}");
         let help = text(&["covenant", "check", "--help"], ErrorKind::DisplayHelp);
-        assert!(
-            help.contains("Usage: covenant check [OPTIONS] [PATH]...") && help.contains("[env: COVENANT_"),
-            "{help}"
-        );
+        assert!(help.contains("Usage: covenant check [OPTIONS] [PATH]..."), "{help}");
+        assert!(help.contains("[env: COVENANT_"), "{help}");
     }
 
     #[test]

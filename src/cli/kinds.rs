@@ -78,6 +78,7 @@ mod tests {
         ] {
             assert_eq!(kind(name), Ok(expected));
         }
-        assert!(kind("secret").is_err() && kind("sctr.apps").is_err());
+        assert!(kind("secret").is_err());
+        assert!(kind("sctr.apps").is_err());
     }
 }

@@ -267,7 +267,8 @@ stringData: {both: new, empty: null}",
             assert_eq!(secret.value(key), Some(value.as_bytes()), "{key}");
         }
         assert_eq!(secret.annotations.keys().collect::<Vec<_>>(), ["a"]);
-        assert!(!secret.terminating && !secret.immutable);
+        assert!(!secret.terminating);
+        assert!(!secret.immutable);
     }
 
     #[test]

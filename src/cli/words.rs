@@ -195,7 +195,8 @@ mod tests {
     fn every_word_has_a_meaning_and_none_twice() {
         let words = all();
         for word in &words {
-            assert!(word.meaning.len() > 15 && word.meaning.ends_with(['.', ')']), "{word:?}");
+            assert!(word.meaning.len() > 15, "{word:?}");
+            assert!(word.meaning.ends_with(['.', ')']), "{word:?}");
             let same = words.iter().filter(|other| other.word == word.word && other.of == word.of);
             assert_eq!(same.count(), 1, "{word:?}");
         }

@@ -256,7 +256,10 @@ mod tests {
 
     #[test]
     fn names_cannot_traverse_paths() {
-        assert!(is_segment("tenant-1.a_b") && !is_segment("a/b") && !is_segment("..") && !is_segment(""));
+        assert!(is_segment("tenant-1.a_b"));
+        assert!(!is_segment("a/b"));
+        assert!(!is_segment(".."));
+        assert!(!is_segment(""));
         assert_eq!(object_path("/api/v1/x", "../y").unwrap_err().code(), Some(404));
         assert_eq!(with_query("/a/b", true), "/a/b?fieldManager=covenant-controller&dryRun=All");
     }

@@ -148,7 +148,8 @@ mod tests {
     fn invalid_url_is_not_quoted() {
         for url in ["ftp://me:canary@proxy.test", "http://me:canary@proxy test", "http://"] {
             let text = parse("HTTPS_PROXY", url).unwrap_err().to_string();
-            assert!(text.starts_with("HTTPS_PROXY is not") && !text.contains("canary"), "{text}");
+            assert!(text.starts_with("HTTPS_PROXY is not"), "{text}");
+            assert!(!text.contains("canary"), "{text}");
         }
     }
 }

@@ -110,9 +110,11 @@ mod tests {
         let has = |name| view.look(|objects| objects.find(first, "", name).is_some());
 
         show(first, vec![Event::Init, listed("old"), Event::InitDone, Event::Init, listed("new")]).await;
-        assert!(has("old") && !has("new"));
+        assert!(has("old"));
+        assert!(!has("new"));
         show(first, vec![Event::Init, listed("new"), Event::InitDone]).await;
-        assert!(!has("old") && has("new"));
+        assert!(!has("old"));
+        assert!(has("new"));
 
         show(second, vec![Event::Init, Event::InitDone]).await;
         assert!(!view.look(World::knows_absence));

@@ -83,7 +83,8 @@ mod tests {
         for _ in 0..=BLOCK {
             for process in &mut processes {
                 let port = process.take().unwrap();
-                assert!(PORTS.contains(&port) && given.insert(port), "{port}");
+                assert!(PORTS.contains(&port), "{port}");
+                assert!(given.insert(port), "{port}");
             }
         }
     }

@@ -57,7 +57,8 @@ fn serving_leaf_has_the_requested_names_usage_and_validity() {
         with_certificate(&pair.cert_pem, |leaf| {
             assert!(!leaf.is_ca());
             let usage = leaf.extended_key_usage().unwrap().unwrap().value;
-            assert!(usage.server_auth && !usage.client_auth);
+            assert!(usage.server_auth);
+            assert!(!usage.client_auth);
             assert_eq!(leaf.validity().not_before.timestamp(), noon().as_second());
             assert_eq!(leaf.validity().not_after.timestamp(), later().as_second());
             let names = &leaf.subject_alternative_name().unwrap().unwrap().value.general_names;
@@ -101,9 +102,11 @@ fn a_client_leaf_carries_user_and_groups() {
     let pair = authority.issue(request).unwrap();
     with_certificate(&pair.cert_pem, |leaf| {
         let usage = leaf.extended_key_usage().unwrap().unwrap().value;
-        assert!(usage.client_auth && !usage.server_auth);
+        assert!(usage.client_auth);
+        assert!(!usage.server_auth);
         let text = leaf.subject().to_string();
-        assert!(text.contains("CN=kubernetes-admin") && text.contains("O=system:masters"), "{text}");
+        assert!(text.contains("CN=kubernetes-admin"), "{text}");
+        assert!(text.contains("O=system:masters"), "{text}");
     });
 }
 
@@ -175,7 +178,8 @@ fn each_ca_in_a_bundle_verifies_only_its_own_leaves() {
     assert_eq!(vouch("elsewhere", noon()), [false, false]);
     assert_eq!(vouch("localhost", later() + SignedDuration::from_secs(1)), [false, false]);
     assert_eq!((bundle[0].not_before, bundle[0].not_after), (noon(), later()));
-    assert!(bundle[0].may_sign && !format!("{pair:?}{bundle:?}").contains("PRIVATE"));
+    assert!(bundle[0].may_sign);
+    assert!(!format!("{pair:?}{bundle:?}").contains("PRIVATE"));
     assert!(pair.check("localhost", noon()).is_ok());
     let elsewhere = pair.check("elsewhere", noon()).unwrap_err();
     assert_eq!(elsewhere.to_string(), "the certificate in crt does not name elsewhere (subjectAltName)");

@@ -234,7 +234,8 @@ mod tests {
         let error = read(&["--help"]).unwrap_err();
         assert_eq!(error.code(), 0);
         let text = error.to_string();
-        assert!(text.contains("[default: covenant-system]") && text.contains("COVENANT_NAMESPACE"), "{text}");
+        assert!(text.contains("[default: covenant-system]"), "{text}");
+        assert!(text.contains("COVENANT_NAMESPACE"), "{text}");
         assert!(Flags::try_parse_from(["covenant-test", "--recheck-interval", "24h"]).is_ok());
     }
 }

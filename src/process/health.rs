@@ -233,7 +233,8 @@ mod tests {
         check.pass();
         assert!(!check.has_trouble());
         check.stalled();
-        assert!(readiness.handle("tenants").has_trouble() && readiness.all_pass());
+        assert!(readiness.handle("tenants").has_trouble());
+        assert!(readiness.all_pass());
     }
 
     #[tokio::test]

@@ -47,7 +47,8 @@ fn findings_use_bounded_memory() {
         let findings = validate(kind, &spec);
         let size = format!("{findings:?}").len();
         let what: String = spec.to_string().chars().take(100).collect();
-        assert!(findings.has_errors() && size < MAX_FINDINGS_SIZE, "{kind} {what}: {size} characters");
+        assert!(findings.has_errors(), "{kind} {what}: {size} characters");
+        assert!(size < MAX_FINDINGS_SIZE, "{kind} {what}: {size} characters");
     }
 }
 

@@ -226,7 +226,8 @@ mod tests {
         let of = |text: &str| warning(&duplicate("spec.a", "b", text));
         assert_eq!(of("two\nlines"), "spec.a: Duplicate value: \"b\": two lines");
         let cut = of(&"é".repeat(300));
-        assert!(cut.ends_with("é…") && cut.chars().count() == WARNING, "{cut}");
+        assert!(cut.ends_with("é…"), "{cut}");
+        assert_eq!(cut.chars().count(), WARNING, "{cut}");
     }
 
     #[test]
@@ -270,10 +271,9 @@ mod tests {
             ("spec.databaseRef.name", texts::CANNOT_BE_BOUND),
         ] {
             let line = warning(&duplicate(field, &"n".repeat(253), text.clone()));
-            assert!(
-                line.starts_with(field) && line.contains("nnn") && line.ends_with(&text.to_string()),
-                "{line}"
-            );
+            assert!(line.starts_with(field), "{line}");
+            assert!(line.contains("nnn"), "{line}");
+            assert!(line.ends_with(&text.to_string()), "{line}");
         }
     }
 }

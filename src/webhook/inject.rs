@@ -126,9 +126,11 @@ mod tests {
         let decide =
             |operation, label| inject(&review(operation, label), &Installation::default(), &View::default());
         let refused = decide("CREATE", "true");
-        assert!(!refused.is_allowed() && refused.misses_another_object());
+        assert!(!refused.is_allowed());
+        assert!(refused.misses_another_object());
         for passed in [decide("UPDATE", "true"), decide("CREATE", "false")] {
-            assert!(passed.is_allowed() && passed.patch.is_empty());
+            assert!(passed.is_allowed());
+            assert!(passed.patch.is_empty());
         }
     }
 

@@ -94,7 +94,8 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
                     || PodsCondition::from_word(value).is_some()
                     || value == "$namespace"
                     || source.contains(&format!("\"{value}\""));
-                assert!(is_known && is_label(label), "{query}: nothing sets {label}=\"{value}\"");
+                assert!(is_known, "{query}: nothing sets {label}=\"{value}\"");
+                assert!(is_label(label), "{query}: nothing sets {label}=\"{value}\"");
             }
         }
     }
@@ -145,7 +146,8 @@ fn every_alert_is_explained() {
         assert!(["critical", "warning"].contains(&text(&alert["labels"], "severity")), "{name}");
         for annotation in ["summary", "description"] {
             let words = text(&alert["annotations"], annotation);
-            assert!(words.ends_with('.') && words.len() > 20, "{name}: {annotation}: {words:?}");
+            assert!(words.ends_with('.'), "{name}: {annotation}: {words:?}");
+            assert!(words.len() > 20, "{name}: {annotation}: {words:?}");
         }
         let place = text(&alert["annotations"], "runbook");
         let anchor = place.strip_prefix("docs/alerts.md#").unwrap_or_else(|| panic!("{name}: {place}"));

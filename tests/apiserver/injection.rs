@@ -179,7 +179,8 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
         (changed(label, json!("enabled")), "neither \"true\" nor \"false\"", "set that label to \"true\""),
     ] {
         let refusal = dry_run(covenant, &pod).unwrap_err();
-        assert!(refusal.contains(error) && refusal.contains(remedy), "{error}: {refusal}");
+        assert!(refusal.contains(error), "{error}: {refusal}");
+        assert!(refusal.contains(remedy), "{error}: {refusal}");
     }
     let off = dry_run(covenant, &changed(label, json!("false"))).unwrap();
     assert_eq!(off["spec"]["containers"][1]["env"].as_array().unwrap().len(), 1);
@@ -249,14 +250,14 @@ fn a_deployment_waits_for_its_contracts_and_the_status_follows_each() {
     until_printed(covenant, &["get", "pods", "-n", namespace, "-o=jsonpath={..env[*].name}"], "URL MAIL OWN");
 
     let scanned = cli(covenant, &["scan", "--all", "-n", namespace], "");
-    assert!(
-        scanned.contains("Deployment/") && !scanned.contains("Pod/") && scanned.contains("0 errors"),
-        "{scanned}"
-    );
+    assert!(scanned.contains("Deployment/"), "{scanned}");
+    assert!(!scanned.contains("Pod/"), "{scanned}");
+    assert!(scanned.contains("0 errors"), "{scanned}");
     let emptied = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": namespace, "name": "db"},
         "stringData": {"other": "x"}});
     let scanned = cli(covenant, &["scan", "-"], &emptied.to_string());
-    assert!(scanned.contains("takes the key \"uri\"") && scanned.contains("1 error"), "{scanned}");
+    assert!(scanned.contains("takes the key \"uri\""), "{scanned}");
+    assert!(scanned.contains("1 error"), "{scanned}");
     let checked = cli(covenant, &["check", "-"], &contract(namespace, "db", "MAIL", name, "app").to_string());
     assert!(checked.contains("from both SecretContract \"db\" and SecretContract \"mail\""), "{checked}");
 

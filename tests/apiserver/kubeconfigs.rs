@@ -236,9 +236,9 @@ fn kubectl_renews_an_oidc_token_as_the_message_says() {
             "refresh-token": SECRET});
         laptop.user("oidc", json!({"auth-provider": {"name": "oidc", "config": config}}));
         let Run { code, err, .. } = laptop.run(STATUS, "oidc", "");
+        assert_eq!(code, 2, "{err}");
         assert!(
-            code == 2
-                && err.contains("renew the token by running any kubectl command that reaches the cluster"),
+            err.contains("renew the token by running any kubectl command that reaches the cluster"),
             "{err}"
         );
         laptop.assert_works("oidc");
@@ -255,7 +255,8 @@ fn a_certificate_from_another_ca_is_reported_as_not_trusted() {
         STANDARD.encode(other).into(),
     );
     let Run { code, err, .. } = laptop.run(STATUS, "other-ca", "");
-    assert!(code == 2 && err.starts_with("covenant: the cluster's certificate is not trusted: "), "{err}");
+    assert_eq!(code, 2, "{err}");
+    assert!(err.starts_with("covenant: the cluster's certificate is not trusted: "), "{err}");
     assert!(!laptop.kubectl_works("other-ca"));
 }
 
@@ -301,10 +302,9 @@ fn an_unusable_kubeconfig_is_one_line_in_every_program() {
     ] {
         for program in [STATUS, SERVERS[0], SERVERS[1]] {
             let Run { code, err, .. } = laptop.run(program, file, "");
-            assert!(
-                code == 2 && err.contains(part) && err.lines().count() == 1,
-                "{program:?}, {file}: {err}"
-            );
+            assert_eq!(code, 2, "{program:?}, {file}: {err}");
+            assert!(err.contains(part), "{program:?}, {file}: {err}");
+            assert_eq!(err.lines().count(), 1, "{program:?}, {file}: {err}");
         }
     }
     for file in ["fails", "missing", "no-scheme", "provider"] {
@@ -325,7 +325,8 @@ fn a_plugin_that_fails_at_a_renewal_is_named() {
         json!({"token": laptop.token, "expirationTimestamp": "2020-01-01T00:00:00Z"}),
     );
     let status = laptop.run(STATUS, "expires", "");
-    assert!(status.code == 2 && status.err.matches(message).count() == 1, "{}", status.err);
+    status.assert_code(2);
+    assert_eq!(status.err.matches(message).count(), 1, "{}", status.err);
 
     // A token without an expiry is renewed when the API server refuses it.
     laptop.plugin("expires", &script, json!({"token": SECRET}));

@@ -22,7 +22,8 @@ fn apply_folder(more: &[&str], name: &str) -> covenant::controlplane::Output {
 fn api_server_accepts_every_object_without_a_warning() {
     for part in ["", "rbac/certificates"] {
         let output = apply_folder(&["--dry-run=server"], part);
-        assert!(output.is_success() && output.stderr.is_empty(), "{part:?}: {}", output.stderr);
+        assert!(output.is_success(), "{part:?}: {}", output.stderr);
+        assert!(output.stderr.is_empty(), "{part:?}: {}", output.stderr);
     }
 }
 

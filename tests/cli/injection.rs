@@ -15,7 +15,8 @@ fn parts() -> [&'static str; 3] {
 /// Runs `covenant` with the documents on standard input. Returns its output joined into one line.
 fn covenant(arguments: &[&str], documents: &[&str]) -> String {
     let run = run(&[arguments, &["-"]].concat(), Path::new("."), &documents.join("---\n"));
-    assert!(run.code < 2 && !run.out.contains("an-example-token"), "{}{}", run.out, run.err);
+    assert!(run.code < 2, "{}{}", run.out, run.err);
+    run.assert_stdout_lacks("an-example-token");
     run.out.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -31,7 +32,8 @@ fn assert_both_report(documents: &[&str], expected: &str) {
 fn both_find_nothing(documents: &[&str]) {
     for command in ["check", "scan"] {
         let out = covenant(&[command], documents);
-        assert!(!out.contains("error:") && !out.contains("warning:"), "{command}: {out}");
+        assert!(!out.contains("error:"), "{command}: {out}");
+        assert!(!out.contains("warning:"), "{command}: {out}");
     }
 }
 
@@ -45,10 +47,8 @@ fn injected_variables_are_checked_wherever_the_contract_is_in_the_input() {
     let renamed = secret.replace("token:", "other:");
     for documents in [[&renamed, contract, deployment], [deployment, contract, &renamed]] {
         let out = covenant(&["scan"], &documents);
-        assert!(
-            out.contains("Deployment \"payments\" takes the key \"token\"") && out.contains("1 error"),
-            "{out}"
-        );
+        assert!(out.contains("Deployment \"payments\" takes the key \"token\""), "{out}");
+        assert!(out.contains("1 error"), "{out}");
     }
 }
 

@@ -92,7 +92,8 @@ Kubernetes 1.34, PostgreSQL 18
   → or put the programs of PostgreSQL 18 on the PATH
 ";
     assert_eq!((run.code, run.out.as_str(), run.err.as_str()), (2, "", expected));
-    assert!(!machine.has_temporary_files() && !machine.path("covenant").exists());
+    assert!(!machine.has_temporary_files());
+    assert!(!machine.path("covenant").exists());
 }
 
 #[test]
@@ -104,11 +105,7 @@ fn demo_names_the_program_that_the_folder_of_envtest_lacks() {
     }
     let mut demo = machine.command(env!("CARGO_BIN_EXE_covenant"));
     let run = program::run(demo.arg("demo").env("KUBEBUILDER_ASSETS", machine.path("envtest")), "");
-    assert!(
-        run.code == 2 && run.err.contains("\nkube-controller-manager of Kubernetes 1.34\n"),
-        "{}",
-        run.err
-    );
+    run.assert_code(2).assert_stderr_has("\nkube-controller-manager of Kubernetes 1.34\n");
     assert!(
         run.err.ends_with("or add kube-controller-manager to the folder in KUBEBUILDER_ASSETS\n"),
         "{}",
@@ -136,7 +133,8 @@ fn a_shim_without_its_program_does_not_count() {
     }
     let run = program::run(machine.command(std::env::current_exe().unwrap()).arg("builds::kubectl::"), "");
     for part in ["Kubernetes 1.34\n  → install micromamba", "bin/git does not run\n  → repair it"] {
-        assert!(run.code == 2 && run.err.contains(part), "{part}: {}", run.err);
+        assert_eq!(run.code, 2, "{part}: {}", run.err);
+        assert!(run.err.contains(part), "{part}: {}", run.err);
     }
 }
 
@@ -151,7 +149,9 @@ fn demo_names_installed_programs_that_do_not_run() {
     for part in
         ["assets/kubectl does not run\n  → replace it", "psql does not run\n  → install PostgreSQL 16"]
     {
-        assert!(run.code == 2 && run.out.is_empty() && run.err.contains(part), "{part}: {}", run.err);
+        assert_eq!(run.code, 2, "{part}: {}", run.err);
+        assert!(run.out.is_empty(), "{part}: {}", run.err);
+        assert!(run.err.contains(part), "{part}: {}", run.err);
     }
 }
 
@@ -163,7 +163,7 @@ fn the_remedy_for_a_damaged_download_fetches_it_again_with_a_known_etcd() {
     machine.shell(&format!("touch {entry}/.complete; rm {entry}/bin/etcd"), "");
     machine.micromamba(&format!("echo \"$*\" >~/calls; mkdir -p ~/{entry}/bin"));
     let run = machine.demo(&[]);
-    assert!(run.code == 2 && run.err.contains("bin/etcd does not run"), "{}", run.err);
+    run.assert_code(2).assert_stderr_has("bin/etcd does not run");
 
     // The last line of the error is the command that removes the damaged download.
     machine.shell(run.err.lines().last().unwrap(), "");
@@ -185,7 +185,7 @@ fn go_is_needed_and_used_for_what_conda_forge_lacks() {
     let machine = Machine::new().with_postgresql("16.4");
     machine.micromamba("exit 1");
     let run = machine.demo(&["--kubernetes-version=1.37"]);
-    assert!(run.code == 2 && run.err.contains("Kubernetes 1.37\n  → install Go 1.26"), "{}", run.err);
+    run.assert_code(2).assert_stderr_has("Kubernetes 1.37\n  → install Go 1.26");
 
     machine.script("bin/go", "echo go1.26.1; echo \"$*\" >>~/calls");
     machine.demo(&["--kubernetes-version=1.37"]);
@@ -213,5 +213,6 @@ fn killed_download_leaves_no_process_and_is_repeated() {
     machine.micromamba(&format!("mkdir -p ~/{entry}/bin"));
     let run = machine.demo(&[]);
     assert!(run.out.starts_with("Covenant on Kubernetes 1.34 and PostgreSQL 16\n"), "{}", run.err);
-    assert!(machine.path(entry).join("bin").exists() && !half.exists());
+    assert!(machine.path(entry).join("bin").exists());
+    assert!(!half.exists());
 }

@@ -15,7 +15,8 @@ pub fn text(objects: &[Value]) -> String {
 
 pub fn scan(flags: &[&str], objects: &[Value]) -> Run {
     let run = run(&[&["scan", "-"], flags].concat(), Path::new("."), &text(objects));
-    assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}", run.out);
+    run.assert_stdout_lacks("CANARY");
+    assert!(!run.err.contains("CANARY"), "{}", run.out);
     run
 }
 
@@ -111,7 +112,7 @@ fn volumes_and_values_that_keep_a_container_from_starting_are_found() {
 fn a_template_replaces_keys_and_reads_only_what_is_fetched() {
     let template = |text: &str| external("db", "password", json!({"template": {"data": {"url": text}}}));
     let replaced = scan(&[], &[template("{{ .password }}"), web(taking("db", &["password"]))]);
-    assert!(replaced.code == 1 && replaced.out.contains("mergePolicy to Merge"), "{}", replaced.out);
+    replaced.assert_code(1).assert_prints("mergePolicy to Merge");
     assert_eq!(
         found(&[], &[template("{{ .pasword }}"), web(taking("db", &["url"]))]),
         "error TemplateFieldMissing"
@@ -175,7 +176,8 @@ fn a_key_that_is_not_a_string_is_reported_as_such() {
     let mut pod = taking("mail", &["a"]);
     pod["containers"][0]["env"][0]["valueFrom"]["secretKeyRef"]["key"] = json!(123);
     let out = scan(&[], &[external("mail", "123", json!({})), web(pod)]).out;
-    assert!(out.contains("takes an empty or non-string key of") && out.contains("in quotes"), "{out}");
+    assert!(out.contains("takes an empty or non-string key of"), "{out}");
+    assert!(out.contains("in quotes"), "{out}");
 }
 
 #[test]
@@ -191,7 +193,7 @@ fn workloads_that_are_not_checked_are_reported() {
     let mixed = run(&["scan", "shop", "web.yaml"], &folder.0, "");
     assert_eq!((mixed.code, mixed.out.matches("pass --helm to render it").count()), (0, 1), "{}", mixed.out);
     let wrong_path = run(&["scan", "nowhere"], &folder.0, "");
-    assert!(wrong_path.code == 2 && !wrong_path.out.contains("no Pod template"), "{}", wrong_path.out);
+    wrong_path.assert_code(2).assert_stdout_lacks("no Pod template");
 }
 
 #[test]
@@ -245,7 +247,7 @@ fn names_are_escaped_in_every_format() {
 #[test]
 fn unreadable_input_is_reported_with_its_line() {
     let broken = run(&["scan", "-"], Path::new("."), "kind: Pod\n\tspec: 1\n");
-    assert!(broken.code == 2 && broken.out.contains("-:2: error: "), "{}", broken.out);
+    broken.assert_code(2).assert_prints("-:2: error: ");
     assert_eq!(scan(&[], &[]).code, 2);
 }
 
@@ -276,7 +278,7 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
     assert_eq!(login["workloadRefs"][0]["kind"], "CronJob");
     assert_eq!(login["policy"], json!({"requireWorkloadReference": true, "requirePlausibleValues": true}));
     let checked = check_input(&["-q", "-"], &(text(&objects) + &written));
-    assert!(checked.code == 0 && checked.out.contains("4 Ready"), "{}", checked.out);
+    checked.assert_code(0).assert_prints("4 Ready");
 }
 
 #[test]
@@ -302,11 +304,12 @@ fn a_generated_contract_notices_a_renamed_variable() {
     };
     let written = scan(&["--contracts"], &[mail(), reading("web", "TOKEN")]).out;
     let checked = check_input(&["-"], &(text(&[mail(), reading("web", "APP_TOKEN")]) + &written));
-    assert!(checked.code == 1 && checked.out.contains("APP_TOKEN"), "{}", checked.out);
+    checked.assert_code(1).assert_prints("APP_TOKEN");
 
     for (first, second) in [("TOKEN", "OTHER"), ("mail.token", "mail.token")] {
         let written = scan(&["--contracts"], &[mail(), reading("web", first), reading("job", second)]).out;
-        assert!(written.contains("name: job") && !written.contains("envName"), "{written}");
+        assert!(written.contains("name: job"), "{written}");
+        assert!(!written.contains("envName"), "{written}");
     }
 }
 

@@ -119,7 +119,9 @@ fn a_password_is_not_printed_for_a_maker_or_for_resembling_a_placeholder() {
 fn assert_not_printed(part: &str, objects: &[Value]) {
     for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
         let run = scan(&["--all", "--complete", "-o", format], objects);
-        assert!(run.code < 2 && !run.out.contains(part) && !run.err.contains(part), "{}{}", run.out, run.err);
+        assert!(run.code < 2, "{}{}", run.out, run.err);
+        run.assert_stdout_lacks(part);
+        assert!(!run.err.contains(part), "{}{}", run.out, run.err);
     }
 }
 

@@ -143,7 +143,8 @@ fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() 
     assert!(check_input(&["-q", "-"], &(text(&objects) + &run.out)).out.contains("1 Ready"));
 
     let run = scan(&["--contracts"], &[objects[0].clone(), web(taking("cache", &["user"]))]);
-    assert!(run.out.contains("requirePlausibleValues: true") && run.err.is_empty(), "{}", run.err);
+    run.assert_prints("requirePlausibleValues: true");
+    assert!(run.err.is_empty(), "{}", run.err);
 }
 
 #[test]
@@ -201,7 +202,8 @@ fn a_generated_contract_accepts_the_next_right_value() {
         let objects = |value: &str| [secret("app", json!({key: value})), mounting_whole("app")];
         let written = scan(&["--contracts"], &objects(scanned)).out;
         let checked = check_input(&["-q", "-"], &(text(&objects(next)) + &written));
-        assert!(checked.code == 0 && checked.out.contains("1 Ready"), "{scanned}: {}", checked.out);
+        assert_eq!(checked.code, 0, "{scanned}: {}", checked.out);
+        assert!(checked.out.contains("1 Ready"), "{scanned}: {}", checked.out);
     }
 }
 
@@ -268,7 +270,7 @@ fn policy_refuses_a_url_that_its_password_breaks() {
     };
     assert_eq!(checked(json!({})).code, 0);
     let refused = checked(json!({"requirePlausibleValues": true}));
-    assert!(refused.code == 1 && refused.out.contains("percent-encoded"), "{}", refused.out);
+    refused.assert_code(1).assert_prints("percent-encoded");
 }
 
 #[test]
@@ -309,7 +311,7 @@ fn pem_with_escaped_line_breaks_is_explained() {
     for (separator, is_escaped) in [(r"\n", true), (r"\r\n", true), (" ", false)] {
         let value = ["-----BEGIN PRIVATE KEY-----", "CANARY==", "-----END PRIVATE KEY-----"].join(separator);
         let run = check_input(&["-"], &text(&[secret("a", json!({"key": value})), contract.clone()]));
-        assert!(run.code == 1 && !run.out.contains("CANARY"), "{}", run.out);
+        run.assert_code(1).assert_stdout_lacks("CANARY");
         assert_eq!(run.out.contains(r"line breaks are spelled \n"), is_escaped, "{}", run.out);
     }
 }

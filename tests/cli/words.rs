@@ -30,7 +30,8 @@ fn text(arguments: &[&str]) -> String {
     let output = covenant(arguments);
     let out = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    assert!(output.stderr.is_empty() && !out.contains('\u{1b}'), "{arguments:?}");
+    assert!(output.stderr.is_empty(), "{arguments:?}");
+    assert!(!out.contains('\u{1b}'), "{arguments:?}");
     out
 }
 
@@ -142,7 +143,8 @@ fn every_command_has_a_man_page() {
     let subpages = COMMANDS.map(|command| format!("covenant-{command}"));
     for page in subpages.iter().map(String::as_str).chain(["covenant"]) {
         let page = std::fs::read_to_string(pages.join(format!("{page}.1"))).unwrap();
-        assert!(page.contains(".SH NAME") && page.contains(".SH SYNOPSIS"), "{page}");
+        assert!(page.contains(".SH NAME"), "{page}");
+        assert!(page.contains(".SH SYNOPSIS"), "{page}");
     }
     std::fs::remove_dir_all(folder).unwrap();
 }

@@ -116,10 +116,8 @@ mod nightly {
             let text = std::fs::read_to_string(samples.join(sample)).unwrap();
             std::fs::write(&file, text.replace(&format!("{field}:"), &format!("{typo}:"))).unwrap();
             let result = &kubeconform(&file)[0];
-            assert!(
-                result["status"] == "statusInvalid" && result.to_string().contains(&format!("'{typo}'")),
-                "{result}"
-            );
+            assert_eq!(result["status"], "statusInvalid", "{result}");
+            assert!(result.to_string().contains(&format!("'{typo}'")), "{result}");
         }
     }
 }

@@ -205,7 +205,8 @@ fn can_fail(expression: &str) -> bool {
 /// tolerate an existing violation.
 #[test]
 fn no_cel_rule_can_block_a_stored_object() {
-    assert!(can_fail("duration(self) > duration('0s')") && can_fail("self.list[0] == 1"));
+    assert!(can_fail("duration(self) > duration('0s')"));
+    assert!(can_fail("self.list[0] == 1"));
     assert!(!can_fail("isIP(self) || self in ['int(', 'a[0]']"));
     let mut rules = 0;
     for kind in Kind::ALL {

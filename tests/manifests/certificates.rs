@@ -26,7 +26,8 @@ fn no_private_key_is_kept_in_the_tree() {
         }
     }
     for document in documents("rbac/certificates").iter().filter(|document| document.kind() == "Secret") {
-        assert!(document.value.get("data").is_none() && document.value.get("stringData").is_none());
+        assert!(document.value.get("data").is_none());
+        assert!(document.value.get("stringData").is_none());
     }
 }
 

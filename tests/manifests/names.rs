@@ -70,7 +70,8 @@ fn the_installation_holds_these_objects_and_no_others() {
         EXPECTED.lines().filter(|line| !line.is_empty()).map(str::to_owned).collect();
     let missing: Vec<_> = expected.difference(&found).collect();
     let unexpected: Vec<_> = found.difference(&expected).collect();
-    assert!(missing.is_empty() && unexpected.is_empty(), "missing: {missing:?}, unexpected: {unexpected:?}");
+    assert!(missing.is_empty(), "missing: {missing:?}, unexpected: {unexpected:?}");
+    assert!(unexpected.is_empty(), "missing: {missing:?}, unexpected: {unexpected:?}");
 }
 
 #[test]

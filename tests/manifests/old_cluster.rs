@@ -41,7 +41,8 @@ fn an_old_cluster_gets_a_clear_no_and_no_role() {
         ("secrets/restarts.md", "restarts"),
     ] {
         let output = follow(&cluster, page, &format!("apply -k manifests/{folder}"));
-        assert!(!output.is_success() && !has_role_of_covenant(&cluster), "{page}: {output:?}");
+        assert!(!output.is_success(), "{page}: {output:?}");
+        assert!(!has_role_of_covenant(&cluster), "{page}: {output:?}");
         assert!(
             output.stderr.contains("needs Kubernetes 1.34 or newer, and this cluster has 1.32"),
             "{output:?}"
@@ -51,7 +52,8 @@ fn an_old_cluster_gets_a_clear_no_and_no_role() {
     // Without the check, the policy is refused and the role stays. The manual says how to remove it.
     let restarts = repository().join("manifests/restarts");
     let output = cluster.kubectl(&["apply", "-k", restarts.to_str().unwrap()], None).unwrap();
-    assert!(output.stderr.contains("covenant-restarts") && has_role_of_covenant(&cluster), "{output:?}");
+    assert!(output.stderr.contains("covenant-restarts"), "{output:?}");
+    assert!(has_role_of_covenant(&cluster), "{output:?}");
     follow(&cluster, "details/clusters.md", "delete -k manifests/restarts").success();
     assert!(!has_role_of_covenant(&cluster));
 }

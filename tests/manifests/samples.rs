@@ -130,7 +130,8 @@ fn ready_status_matches_each_samples_header() {
             .unwrap();
         let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
         let ready = text(&report, "/results/0/ready");
-        assert!(claim.starts_with(ready) && !ready.is_empty(), "{}: {report:#}", path.display());
+        assert!(claim.starts_with(ready), "{}: {report:#}", path.display());
+        assert!(!ready.is_empty(), "{}: {report:#}", path.display());
         checked += 1;
     }
     assert_eq!(checked, 2);

@@ -21,7 +21,8 @@ fn a_release_is_tested_upgraded_rolled_back_and_removed() {
     on_node(|| {
         install("");
         let log = sh("kubectl -n platform logs -l app.kubernetes.io/name=covenant --tail -1");
-        assert!(!log.contains("\"ERROR\"") && !log.contains("untrusted"), "{log}");
+        assert!(!log.contains("\"ERROR\""), "{log}");
+        assert!(!log.contains("untrusted"), "{log}");
         sh("kubectl label namespace platform pod-security.kubernetes.io/enforce=restricted
             helm -n platform test covenant");
         let server = start_postgresql();

@@ -118,7 +118,8 @@ fn arrive_in_any_order() {
 fn no_value_is_shown() {
     let shown = sh("kubectl get pods,sctr,events -A -o json
         kubectl -n platform logs -l app.kubernetes.io/name=covenant --tail -1");
-    assert!(shown.contains(r#""kind":"Pod""#) && !shown.contains(PASSWORD));
+    assert!(shown.contains(r#""kind":"Pod""#));
+    assert!(!shown.contains(PASSWORD));
 }
 
 fn wait_while_the_webhook_is_stopped() {

@@ -130,7 +130,8 @@ fn each_change_reaches_all_pods_with_one_restart_and_nothing_else_restarts() {
 
         let all_output = sh("kubectl get sctr,all,controllerrevisions,events -o json --show-managed-fields
             cat $TMPDIR/controller.log; busybox wget -qO- 127.0.0.1:8080/metrics; covenant status");
-        assert!(all_output.contains("RestartStarted") && all_output.contains("covenant_restarts_total"));
+        assert!(all_output.contains("RestartStarted"));
+        assert!(all_output.contains("covenant_restarts_total"));
         let traces =
             sh("for f in cat base64 md5sum sha1sum sha256sum; do printf canary-3 | $f | cut -c1-10; done");
         for trace in traces.lines() {

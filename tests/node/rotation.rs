@@ -181,7 +181,8 @@ fn delivered_login() -> [String; 2] {
 fn assert_refused(server: &PostgreSql, [user, password]: &[String; 2]) {
     let refusals = fatal_errors(server, "28P01");
     let login = server.psql_as(user, password, "orders", "SELECT 1");
-    assert!(!login.is_success() && fatal_errors(server, "28P01") > refusals, "{user}: {}", login.stderr);
+    assert!(!login.is_success(), "{user}: {}", login.stderr);
+    assert!(fatal_errors(server, "28P01") > refusals, "{user}: {}", login.stderr);
 }
 
 #[test]
@@ -202,7 +203,8 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
             eprintln!("rotation {round}: no replica could log in for {:.1} s", longest_gap(&attempts));
         }
         let statuses = sh("cat $TMPDIR/contracts.json");
-        assert!(statuses.contains("RestartRunning") && !statuses.contains("the restart waits until"));
+        assert!(statuses.contains("RestartRunning"));
+        assert!(!statuses.contains("the restart waits until"));
     });
 }
 

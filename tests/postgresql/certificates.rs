@@ -148,13 +148,14 @@ async fn an_expired_ca_is_not_trusted_and_the_expiry_of_a_current_one_is_known()
         serve(&server, &pair.cert_pem, pair.key_pem.pem());
         // Also trust an unrelated CA that expires later. It must not hide the expiry of the CA that signed the certificate.
         match log_in(&server, SslMode::VerifyFull, &(ca.cert_pem() + &server.authority)).await {
-            Err(message) => assert!(
-                days < 0 && message.contains("the CA of the server's certificate has expired"),
-                "{message}"
-            ),
+            Err(message) => {
+                assert!(days < 0, "{message}");
+                assert!(message.contains("the CA of the server's certificate has expired"), "{message}");
+            }
             Ok(session) => {
                 let expiry = session.server_info().await.unwrap().ca_expiry.unwrap();
-                assert!(days > 0 && (in_days(9)..in_days(11)).contains(&expiry), "{expiry}");
+                assert!(days > 0, "{expiry}");
+                assert!((in_days(9)..in_days(11)).contains(&expiry), "{expiry}");
             }
         }
     }

@@ -16,7 +16,8 @@ async fn database_in_use_is_renamed_and_dropped_and_its_names_are_free() {
         assert_eq!(kind(application.installed_extensions().await), PgErrorKind::Closed);
         assert!(application.is_closed());
         let found = administrator.inspect(database, role, uid).await.unwrap();
-        assert!(found.database.is_none() && found.role.is_none());
+        assert!(found.database.is_none());
+        assert!(found.role.is_none());
         assert_eq!(found.renamed_database.unwrap().oid, identity.database_oid);
         assert_eq!(found.renamed_role.unwrap().oid, identity.role_oid);
 
@@ -28,7 +29,8 @@ async fn database_in_use_is_renamed_and_dropped_and_its_names_are_free() {
             administrator.drop_renamed_role(uid).await.unwrap();
         }
         let found = administrator.inspect(database, role, uid).await.unwrap();
-        assert!(found.renamed_database.is_none() && found.renamed_role.is_none());
+        assert!(found.renamed_database.is_none());
+        assert!(found.renamed_role.is_none());
         server.login(role, password, database).await.unwrap();
     }
 }
@@ -146,7 +148,8 @@ async fn an_imported_database_is_dropped_by_its_own_role() {
         let own = server.login("legacy", "legacy-secret", "postgres").await.unwrap();
         let found = own.inspect("Legacy", "legacy", "uid-import").await.unwrap();
         let (role, database) = (found.role.unwrap(), found.database.unwrap());
-        assert!(role.comment.is_none() && database.is_public);
+        assert!(role.comment.is_none());
+        assert!(database.is_public);
         let identity = ServerIdentity {
             system_identifier: found.server,
             database_oid: database.oid,

@@ -16,7 +16,8 @@ async fn the_team_owns_an_extension_that_its_role_may_add() {
             team.create_extension("pg_trgm").await.unwrap();
         }
         let installed = inside.installed_extensions().await.unwrap();
-        assert!(installed.contains("pg_trgm") && installed.contains("plpgsql"), "{installed:?}");
+        assert!(installed.contains("pg_trgm"), "{installed:?}");
+        assert!(installed.contains("plpgsql"), "{installed:?}");
         let owner =
             server.sql(database, "SELECT extowner::regrole FROM pg_extension WHERE extname = 'pg_trgm'");
         assert!(owner.contains("O'Neil"), "{owner}");

@@ -10,7 +10,8 @@ async fn a_database_is_created_closed_and_then_opened_only_to_its_owner() {
         let administrator = server.administrator().await;
         let names @ Names { database, role, uid, password } = &Names::of("made");
         let before = administrator.inspect(database, role, uid).await.unwrap();
-        assert!(before.role.is_none() && before.database.is_none());
+        assert!(before.role.is_none());
+        assert!(before.database.is_none());
 
         administrator.create_role(role, password, &marker(uid)).await.unwrap();
         let missing = server.login(role, password, database).await;
@@ -18,16 +19,22 @@ async fn a_database_is_created_closed_and_then_opened_only_to_its_owner() {
 
         administrator.create_database(database, role, &Locale::default()).await.unwrap();
         let closed = administrator.inspect(database, role, uid).await.unwrap().database.unwrap();
-        assert!(!closed.allows_connections && closed.owner == *role);
+        assert!(!closed.allows_connections);
+        assert_eq!(closed.owner, *role);
         assert_eq!(kind(server.login(role, password, database).await), PgErrorKind::DatabaseClosed);
 
         administrator.open_database(database, role).await.unwrap();
         let found = administrator.inspect(database, role, uid).await.unwrap();
         let (found_role, open) = (found.role.unwrap(), found.database.unwrap());
-        assert!(open.allows_connections && !open.is_public && !open.is_template && !open.is_half_dropped);
+        assert!(open.allows_connections);
+        assert!(!open.is_public);
+        assert!(!open.is_template);
+        assert!(!open.is_half_dropped);
         assert_eq!(open.owner_comment, Some(marker(uid)));
         assert_eq!(found_role.comment, Some(marker(uid)));
-        assert!(found_role.can_login && !found_role.is_expired && !found_role.is_privileged);
+        assert!(found_role.can_login);
+        assert!(!found_role.is_expired);
+        assert!(!found_role.is_privileged);
         assert!(!server.login(role, password, database).await.unwrap().is_closed());
 
         let other = Names::of("made for others");
@@ -80,8 +87,12 @@ async fn server_info_describes_the_server_and_its_contents() {
         assert_eq!(info.version_number / 10_000, i32::try_from(server.major).unwrap());
         assert!(info.version.starts_with(&server.major.to_string()));
         assert_eq!(info.user, server.administrator);
-        assert!(info.may_create_databases && info.may_create_roles && info.inherits);
-        assert!(!info.is_superuser && !info.is_standby && !info.is_read_only);
+        assert!(info.may_create_databases);
+        assert!(info.may_create_roles);
+        assert!(info.inherits);
+        assert!(!info.is_superuser);
+        assert!(!info.is_standby);
+        assert!(!info.is_read_only);
         let offer = |name| info.extensions.iter().find(|offer| offer.name == name).map(|offer| offer.trusted);
         assert_eq!(
             (offer("pg_trgm"), offer("postgres_fdw"), offer("no such")),
@@ -150,7 +161,8 @@ async fn the_servers_log_has_no_password() {
             log.contains(&format!("ALTER ROLE \"{role}\" PASSWORD 'SCRAM-SHA-256$")),
             "every statement is logged"
         );
-        assert!(!log.contains(first) && !log.contains(second));
+        assert!(!log.contains(first));
+        assert!(!log.contains(second));
     }
 }
 

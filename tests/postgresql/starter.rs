@@ -46,9 +46,11 @@ fn a_server_has_tls_scram_and_an_administrator_without_superuser() {
 
         let refused = server.psql_as(&server.administrator, "wrong", "postgres", "SELECT 1");
         let log = server.log();
-        assert!(!refused.is_success() && log.contains("28P01"), "{refused:#?}");
+        assert!(!refused.is_success(), "{refused:#?}");
+        assert!(log.contains("28P01"), "{refused:#?}");
         assert!(log.contains("SHOW max_connections"), "{log}");
-        assert!(!log.contains(password) && !log.contains(&server.superuser_password), "a password is logged");
+        assert!(!log.contains(password), "a password is logged");
+        assert!(!log.contains(&server.superuser_password), "a password is logged");
     }
 }
 
@@ -105,7 +107,8 @@ fn a_frozen_server_answers_nobody_until_it_is_thawed() {
         server.write("released", "").unwrap();
         let new = scope.spawn(|| server.psql("postgres", "SELECT 'new'"));
         std::thread::sleep(Duration::from_secs(5));
-        assert!(!old.is_finished() && !new.is_finished(), "a frozen server answered");
+        assert!(!old.is_finished(), "a frozen server answered");
+        assert!(!new.is_finished(), "a frozen server answered");
         drop(frozen);
         assert_eq!(rows(old.join().unwrap()), "old\n");
         assert_eq!(rows(new.join().unwrap()), "new\n");

@@ -93,7 +93,8 @@ mod tests {
 
     #[test]
     fn one_unexpected_result_is_singular() {
-        assert!(unexpected(1).starts_with("1 thing was ") && unexpected(2).starts_with("2 things were "));
+        assert!(unexpected(1).starts_with("1 thing was "));
+        assert!(unexpected(2).starts_with("2 things were "));
     }
 
     #[test]

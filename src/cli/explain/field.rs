@@ -196,10 +196,8 @@ mod tests {
                 let description = description(field, steps(&path).last().as_ref());
                 let text = explain(kind, &path).unwrap_or_else(|error| panic!("{error}"));
                 let flat = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-                assert!(
-                    !description.is_empty() && flat(&text).contains(&flat(&description)),
-                    "{kind}.{path}: {text}"
-                );
+                assert!(!description.is_empty(), "{kind}.{path}: {text}");
+                assert!(flat(&text).contains(&flat(&description)), "{kind}.{path}: {text}");
             }
         }
     }
@@ -213,11 +211,10 @@ mod tests {
             ),
             "{text}"
         );
-        assert!(text.contains("Items: at most 256.") && text.contains("Each name once."), "{text}");
-        assert!(
-            text.contains("\n    name  string, required\n") && text.contains("\n    minLength  integer\n"),
-            "{text}"
-        );
+        assert!(text.contains("Items: at most 256."), "{text}");
+        assert!(text.contains("Each name once."), "{text}");
+        assert!(text.contains("\n    name  string, required\n"), "{text}");
+        assert!(text.contains("\n    minLength  integer\n"), "{text}");
         let format = explain(Kind::SecretContract, "spec.requiredKeys.format").unwrap();
         assert!(format.contains("One of: \"None\", \"JSON\", \"URI\", \"PEM\"."), "{format}");
         let error = explain(Kind::SecretContract, "spec.requiredKey").unwrap_err().to_string();

@@ -123,7 +123,8 @@ mod tests {
             for spelling in [word.word.clone(), word.word.to_lowercase()] {
                 let text = explain(Some(&spelling)).unwrap_or_else(|error| panic!("{error}"));
                 let flat = text.split_whitespace().collect::<Vec<_>>().join(" ");
-                assert!(flat.contains(&word.meaning) && flat.contains(&word.of), "{word:?}: {text}");
+                assert!(flat.contains(&word.meaning), "{word:?}: {text}");
+                assert!(flat.contains(&word.of), "{word:?}: {text}");
                 // The manifests of an example cannot be wrapped.
                 let mut prose =
                     text.split("\n\n").filter(|part| !part.contains("$ covenant ")).flat_map(str::lines);
@@ -152,7 +153,8 @@ mod tests {
     fn every_finding_has_an_example_or_a_fix() {
         for reason in crate::rules::scan::ScanReason::ALL {
             let example = reference::example(reason.as_str(), Style::of_output().width).unwrap();
-            assert!(example.len() > 40 && !example.contains("```"), "{reason}: {example}");
+            assert!(example.len() > 40, "{reason}: {example}");
+            assert!(!example.contains("```"), "{reason}: {example}");
             assert!(explain(Some(reason.as_str())).unwrap().contains(&example), "{reason}");
         }
     }
@@ -200,7 +202,8 @@ mod tests {
             ("nonsense-beyond-repair", "covenant explain lists them"),
         ] {
             let error = explain(Some(topic)).unwrap_err().to_string();
-            assert!(error.contains(proposal) && error.lines().count() == 1, "{error}");
+            assert!(error.contains(proposal), "{error}");
+            assert_eq!(error.lines().count(), 1, "{error}");
         }
         assert!(explain(Some(ContractReason::Pending.as_str())).unwrap().starts_with("Pending  (reason of"));
     }

@@ -99,8 +99,11 @@ mod tests {
         let waits = |state, reason| {
             awaited(&Subject::new(Kind::PostgreSQLTenant, owner(state, reason, ""))).is_some()
         };
-        assert!(waits("Ending", "AccessRemains") && waits("Waiting", "Preparing"));
-        assert!(waits("Waiting", "GrantFailed") && waits("Waiting", "PublicCanCreate"));
-        assert!(!waits("Active", "Granted") && !waits("Waiting", "NoConsent"));
+        assert!(waits("Ending", "AccessRemains"));
+        assert!(waits("Waiting", "Preparing"));
+        assert!(waits("Waiting", "GrantFailed"));
+        assert!(waits("Waiting", "PublicCanCreate"));
+        assert!(!waits("Active", "Granted"));
+        assert!(!waits("Waiting", "NoConsent"));
     }
 }

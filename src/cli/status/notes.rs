@@ -252,7 +252,8 @@ mod tests {
         for key in [ABANDON_ANNOTATION, HAND_BACK_ANNOTATION] {
             assert!(found(Kind::PostgreSQLDatabase, "annotations", key, "").is_empty());
             let found = found(Kind::PostgreSQLTenant, "annotations", key, "true");
-            assert!(!found[0].is_request && found[0].text.ends_with("on the PostgreSQLDatabase"));
+            assert!(!found[0].is_request);
+            assert!(found[0].text.ends_with("on the PostgreSQLDatabase"));
         }
     }
 

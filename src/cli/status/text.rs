@@ -310,11 +310,13 @@ mod tests {
         assert_eq!(of_contract(&object, 100), ("SecretContract shop/web is Ready\n".to_owned(), true));
         object["metadata"]["generation"] = json!(3);
         let (text, ready) = of_contract(&object, 100);
-        assert!(!ready && text.contains("older version of the spec"), "{text}");
+        assert!(!ready, "{text}");
+        assert!(text.contains("older version of the spec"), "{text}");
         assert!(text.starts_with("SecretContract shop/web was Ready before its last change\n"), "{text}");
         object["status"] = json!({});
         let (text, ready) = of_contract(&object, 100);
-        assert!(!ready && text.contains("kubectl get deployment -A"), "{text}");
+        assert!(!ready, "{text}");
+        assert!(text.contains("kubectl get deployment -A"), "{text}");
     }
 
     #[test]
@@ -337,6 +339,7 @@ mod tests {
     fn control_characters_are_escaped() {
         let ready = json!([condition("Ready", "False", "SecretNotFound", "\u{1b}[31m no\u{202e}")]);
         let (text, _) = of_contract(&contract(&ready, &json!({})), 100);
-        assert!(text.contains(r"\x1b[31m no\u202e") && !text.contains('\u{1b}'), "{text}");
+        assert!(text.contains(r"\x1b[31m no\u202e"), "{text}");
+        assert!(!text.contains('\u{1b}'), "{text}");
     }
 }

@@ -21,7 +21,8 @@ fn facts_omit_the_last_applied_annotation() {
     assert_eq!((secret.uid.as_str(), secret.resource_version.as_str()), ("u", "7"));
     assert_eq!((secret.value("A"), secret.type_.as_str()), (Some(&b"hello"[..]), "Opaque"));
     assert_eq!((secret.value("empty"), secret.value("none")), (Some(&b""[..]), Some(&b""[..])));
-    assert!(secret.immutable && !secret.terminating);
+    assert!(secret.immutable);
+    assert!(!secret.terminating);
     assert_eq!(secret.annotations.keys().collect::<Vec<_>>(), ["secrets.codepop.tech/rotated-at"]);
     assert!(secret.owner_references[0].controller);
 }

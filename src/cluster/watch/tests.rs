@@ -131,13 +131,15 @@ async fn forbidden_passes_readiness_but_other_errors_fail_it() {
     assert_eq!(observed(&[denied, denied]).await, (vec![], Ok(())));
     assert_eq!(observed(&[denied, denied, ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
     let (seen, check) = observed(&[("list v1", (500, ""))]).await;
-    assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+    assert!(seen.is_empty());
+    assert!(check.unwrap_err().starts_with("cannot list things of g/v1: "));
     assert_eq!(observed(&[("list v1", (500, "")), ("list v1", (200, LIST))]).await, (vec!["listed"], Ok(())));
     assert_eq!(observed(&[]).await, (vec![], Err("not listed yet".to_owned())));
     let busy = [("list v1", (429, ""))];
     assert_eq!(observed(&busy.repeat(4)).await, (vec![], Err("not listed yet".to_owned())));
     let (seen, check) = observed(&busy.repeat(5)).await;
-    assert!(seen.is_empty() && check.unwrap_err().starts_with("cannot list things of g/v1: "));
+    assert!(seen.is_empty());
+    assert!(check.unwrap_err().starts_with("cannot list things of g/v1: "));
 }
 
 #[tokio::test]
@@ -159,7 +161,8 @@ async fn only_a_failed_first_list_fails_readiness() {
         let failures = [("list v1", answer); 6];
         for cause in [&[("watch v1", UNREACHABLE); 4][..], &[("watch v1", EXPIRED)]] {
             let check = Checks::new().register("things", "not listed yet");
-            assert!(run(&failures, false, &check).await.is_empty() && !check.is_passing(), "{answer:?}");
+            assert!(run(&failures, false, &check).await.is_empty(), "{answer:?}");
+            assert!(!check.is_passing(), "{answer:?}");
 
             let steps = [&listed[..], cause, &failures].concat();
             assert_eq!(run(&steps, false, &check).await, ["listed"]);
@@ -201,7 +204,9 @@ async fn the_loss_of_a_quiet_watch_ends_only_when_a_watch_is_accepted() {
     let lost =
         [("list v1", (200, LIST)), ("watch v1", FORBIDDEN), ("watch v1", QUIET), ("watch v1", FORBIDDEN)];
     let logged = probed(&lost, &check, |_| false).await;
-    assert!(logged.unwrap().contains("403") && check.has_trouble() && check.is_passing());
+    assert!(logged.unwrap().contains("403"));
+    assert!(check.has_trouble());
+    assert!(check.is_passing());
 
     let resumed = [&lost[..], &[("watch v1", (200, ""))]].concat();
     let is_over = |script: &Script| script.steps.lock().unwrap().is_empty() && !check.has_trouble();

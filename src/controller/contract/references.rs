@@ -167,7 +167,8 @@ mod tests {
         set("n", "b", &[]);
         set("n", "a", &[]);
         set("n", "never", &[]);
-        assert!(index.contracts("n", secret("s")).is_empty() && index.contracts("n", secret("t")).is_empty());
+        assert!(index.contracts("n", secret("s")).is_empty());
+        assert!(index.contracts("n", secret("t")).is_empty());
         assert_eq!(index.contracts("m", secret("s")), [key("m", "a")]);
         assert_eq!(index.contracts_of_kind(SECRET), [key("m", "a")]);
         let maps = index.maps.read();

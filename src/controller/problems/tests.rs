@@ -107,9 +107,12 @@ fn the_limit_on_series_hides_no_reason() {
     problems.see(SecretContract, "late", status(&[("PodsCurrent", "RestartBlocked")]), 70);
     let has = |name: &str| problems.series(at(80)).iter().any(|labels| labels[2].1 == name);
     assert_eq!(problems.series(at(80)).len(), 50);
-    assert!(has("late") && has("48") && !has("49"));
+    assert!(has("late"));
+    assert!(has("48"));
+    assert!(!has("49"));
     problems.forget(SecretContract, &ObjectName::new("team", "0"));
-    assert!(has("49") && !has("0"));
+    assert!(has("49"));
+    assert!(!has("0"));
 }
 
 #[test]

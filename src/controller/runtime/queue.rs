@@ -114,7 +114,9 @@ mod tests {
         for number in 0..100 {
             assert_eq!(queue.next(true).await.object, key(number));
         }
-        assert!(queue.urgent.is_empty() && queue.routine.is_empty() && queue.due.is_empty());
+        assert!(queue.urgent.is_empty());
+        assert!(queue.routine.is_empty());
+        assert!(queue.due.is_empty());
     }
 
     #[tokio::test]

@@ -215,12 +215,11 @@ mod tests {
     fn surrogates_and_unassigned_belong_to_other() {
         assert_eq!(find("Cs", false), Some(&[(0xD800, 0xDFFF)][..]));
         let other = find("C", false).unwrap_or_default();
-        assert!(
-            unicode::contains(other, 0xD900)
-                && unicode::contains(other, 0x378)
-                && unicode::contains(other, 0)
-        );
+        assert!(unicode::contains(other, 0xD900));
+        assert!(unicode::contains(other, 0x378));
+        assert!(unicode::contains(other, 0));
         let assigned = find("Assigned", false).unwrap_or_default();
-        assert!(!unicode::contains(assigned, 0x378) && unicode::contains(assigned, 0x41));
+        assert!(!unicode::contains(assigned, 0x378));
+        assert!(unicode::contains(assigned, 0x41));
     }
 }

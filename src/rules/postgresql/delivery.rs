@@ -221,7 +221,8 @@ mod tests {
             (json!({"annotations": {"secrets.codepop.tech/rotated-at": ""}}), "is reserved"),
         ] {
             let found = lines(delivery);
-            assert!(found.len() == 1 && found[0].contains(expected), "{expected}: {found:?}");
+            assert_eq!(found.len(), 1, "{expected}: {found:?}");
+            assert!(found[0].contains(expected), "{expected}: {found:?}");
         }
     }
 
@@ -238,10 +239,8 @@ mod tests {
             let mut findings = Findings::new();
             validate(Some(&json!({"keys": {"a": value}})), &mut findings);
             let line = findings.warnings().next().expect(value).line();
-            assert!(
-                line.ends_with(&format!("did you mean ${{{name}}}?")) && !line.contains("canary"),
-                "{line}"
-            );
+            assert!(line.ends_with(&format!("did you mean ${{{name}}}?")), "{line}");
+            assert!(!line.contains("canary"), "{line}");
             assert_eq!(findings.errors().count(), 0);
         }
         for value in ["database", "$hostname", "$(PORT)", "{{ .other }}", "$"] {
@@ -268,10 +267,8 @@ mod tests {
         ] {
             let found = warnings(template, json!({}));
             let [line] = found.as_slice() else { panic!("{template}: {found:?}") };
-            assert!(
-                line.contains("keys[URL]") && line.ends_with("${username-encoded} as its user"),
-                "{line}"
-            );
+            assert!(line.contains("keys[URL]"), "{line}");
+            assert!(line.ends_with("${username-encoded} as its user"), "{line}");
             assert!(!line.contains("canary"), "{line}");
             assert_eq!(warnings(template, Value::Null), [""; 0]);
         }

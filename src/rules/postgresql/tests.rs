@@ -226,21 +226,18 @@ fn instances() {
     }
     for host in ["DB.example.com", "db.", "db_1", "::1", "-a", &"a".repeat(64)] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec(host, "::1"), &Installation::default());
-        assert!(
-            found.len() == 1 && found[0].starts_with("spec.endpoint.host: Invalid value: "),
-            "{host}: {found:?}"
-        );
+        assert_eq!(found.len(), 1, "{host}: {found:?}");
+        assert!(found[0].starts_with("spec.endpoint.host: Invalid value: "), "{host}: {found:?}");
     }
     for host in ["192.0.2.1", "1.2.3"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec(host, "::1"), &Installation::default());
-        assert!(found.len() == 1 && found[0].contains("put an IP address in hostaddr"), "{host}: {found:?}");
+        assert_eq!(found.len(), 1, "{host}: {found:?}");
+        assert!(found[0].contains("put an IP address in hostaddr"), "{host}: {found:?}");
     }
     for address in ["010.0.0.1", "10.0.0.256", "fe80::1%eth0", "[::1]", "10.0.0.1:5432", "db"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec("db", address), &Installation::default());
-        assert!(
-            found.len() == 1 && found[0].starts_with("spec.endpoint.hostaddr: Invalid value: "),
-            "{address}: {found:?}"
-        );
+        assert_eq!(found.len(), 1, "{address}: {found:?}");
+        assert!(found[0].starts_with("spec.endpoint.hostaddr: Invalid value: "), "{address}: {found:?}");
     }
 }
 

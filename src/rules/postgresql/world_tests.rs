@@ -124,7 +124,8 @@ fn terminating_holders_and_restored_bindings_only_warn() {
     let others = [instance("postgres"), dynamic("orders"), holder.clone()];
     let restored = bound_to(database("restored", "orders", "orders"), "dead");
     let lines = found(DATABASE, &restored, None, &others);
-    assert!(!lines.is_empty() && lines.iter().all(|line| line.starts_with("warning")), "{lines:?}");
+    assert!(!lines.is_empty(), "{lines:?}");
+    assert!(lines.iter().all(|line| line.starts_with("warning")), "{lines:?}");
     let own = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
     assert!(found(DATABASE, &own, None, &[instance("postgres"), dynamic("orders")]).is_empty());
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
@@ -317,10 +318,8 @@ fn objects_in_use_cannot_be_deleted() {
     let held = bound_to(database("legacy", "a", "a"), "shop");
     let user = with(existing("shop", "legacy"), json!({"status": {"databaseRef": {"uid": "uid-legacy"}}}));
     let message = refused(DATABASE, &held, std::slice::from_ref(&user)).unwrap();
-    assert!(
-        message.starts_with("PostgreSQLDatabase \"legacy\" is bound") && !message.contains("shop"),
-        "{message}"
-    );
+    assert!(message.starts_with("PostgreSQLDatabase \"legacy\" is bound"), "{message}");
+    assert!(!message.contains("shop"), "{message}");
     assert!(message.contains("the PostgreSQLTenant that spec.tenantRef names"), "{message}");
     // Here `spec.tenantRef` does not name the Tenant that uses the Database. The message must give a command that finds that
     // Tenant.

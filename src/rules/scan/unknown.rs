@@ -170,11 +170,13 @@ mod tests {
     fn only_the_placeholder_of_a_text_is_unknown() {
         for text in ["${ENV}-db", "{{ .env }}-db", "$(ENV)-db", "<env>-db", "prod-$APP", "p${A}-${B:=x}b"] {
             assert!(is_unknown(text), "{text}");
-            assert!(may_be(text, "prod-db") && may_be("prod-db", text), "{text}");
+            assert!(may_be(text, "prod-db"), "{text}");
+            assert!(may_be("prod-db", text), "{text}");
             assert!(!may_be(text, "mail"), "{text}");
         }
         assert!(may_be("ENC[AES256_GCM,data:x]", "mail"));
-        assert!(!is_unknown("prod-db") && !may_be("prod-db", "prod"));
+        assert!(!is_unknown("prod-db"));
+        assert!(!may_be("prod-db", "prod"));
         assert!(!may_be("db-${A}-db", "db-db"), "the two ends do not overlap");
     }
 

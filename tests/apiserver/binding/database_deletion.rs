@@ -208,10 +208,9 @@ fn a_pending_tenant_holds_an_instance_and_a_terminating_one_does_not() {
     lab.until(INSTANCE, "main", "without the Database", |instance| !message(instance).contains(kept));
     lab.assert_invariants();
     let one = message(&lab.get(INSTANCE, "main"));
-    assert!(
-        one.contains("/waits") && !one.contains("PostgreSQLDatabase (") && !one.contains("goes"),
-        "{one}"
-    );
+    assert!(one.contains("/waits"), "{one}");
+    assert!(!one.contains("PostgreSQLDatabase ("), "{one}");
+    assert!(!one.contains("goes"), "{one}");
     lab.delete(TENANT, "waits");
     lab.until_gone(INSTANCE, "main");
     assert!(lab.find(TENANT, "goes").is_some(), "the terminating Tenant must outlive the Instance");

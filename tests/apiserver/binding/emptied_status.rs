@@ -182,14 +182,19 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert_eq!(shop["status"]["phase"], "Bound");
     assert_eq!(shop["status"]["databaseRef"], json!({"name": name, "uid": before}));
     let text = message(&shop);
-    assert!(text.contains("stays bound") && text.contains(&name) && !text.contains("other\""), "{text}");
+    assert!(text.contains("stays bound"), "{text}");
+    assert!(text.contains(&name), "{text}");
+    assert!(!text.contains("other\""), "{text}");
     // The status messages of both Databases must advise deleting the Lease. Deleting the Database `other` is unnecessary: it
     // holds the Lease, but does not use the reserved name.
     let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
-    assert!(text.contains(&lease) && text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
-    assert!(text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"), "{text}");
+    assert!(text.contains(&lease), "{text}");
+    assert!(text.contains("its holder is PostgreSQLDatabase \"other\""), "{text}");
+    assert!(text.contains("delete that Lease"), "{text}");
+    assert!(!text.contains("delete the PostgreSQLDatabase"), "{text}");
     let text = message(&lab.until_reason(DATABASE, "other", "InstanceIdentityChanged"));
-    assert!(text.contains(&lease) && text.contains("delete these Leases"), "{text}");
+    assert!(text.contains(&lease), "{text}");
+    assert!(text.contains("delete these Leases"), "{text}");
     assert_claim_is_restored(&lab, &lease, &name, &before);
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
@@ -315,7 +320,8 @@ fn claim_without_database_name_blocks_until_deleted() {
     lab.start();
     let database = lab.until_reason(DATABASE, &name, "Conflict");
     let text = message(&database);
-    assert!(text.contains(&lease) && text.contains("its holder is not named there"), "{text}");
+    assert!(text.contains(&lease), "{text}");
+    assert!(text.contains("its holder is not named there"), "{text}");
     assert!(text.contains("delete that Lease"), "{text}");
     lab.until_quiet();
     lab.delete_lease(&lease);

@@ -93,7 +93,8 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.start();
     gate.until_holding();
     let early = lab.until(TENANT, "shop", "evaluated", |tenant| ready(tenant).is_some());
-    assert!(lab.claims().is_empty() && early["status"]["databaseRef"].is_null());
+    assert!(lab.claims().is_empty());
+    assert!(early["status"]["databaseRef"].is_null());
     gate.open();
     lab.until_bound("shop");
     lab.assert_invariants();

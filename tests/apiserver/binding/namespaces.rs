@@ -115,10 +115,8 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     wait_until("the controller reads the namespace", || lab.proxy.hits(asked) > 0);
     let new = lab.get(TENANT, "doomed-first/new");
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "the new Tenant must not be terminating yet");
-    assert!(
-        new["status"]["phase"].is_null() && new["metadata"]["finalizers"].is_null(),
-        "binding must not begin: {new:#}"
-    );
+    assert!(new["status"]["phase"].is_null(), "binding must not begin: {new:#}");
+    assert!(new["metadata"]["finalizers"].is_null(), "binding must not begin: {new:#}");
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
     lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");

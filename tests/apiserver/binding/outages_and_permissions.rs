@@ -129,7 +129,8 @@ fn a_tenant_gets_the_same_message_for_a_bound_released_or_absent_database() {
             lab.tenant_for(tenant, database);
             let found = lab.until(TENANT, tenant, "reconciled", |tenant| ready(tenant).is_some());
             let text = message(&found);
-            assert!(!text.contains(&uid(&owner)) && !text.contains("owner"), "{text}");
+            assert!(!text.contains(&uid(&owner)), "{text}");
+            assert!(!text.contains("owner"), "{text}");
             text.replace(database, "x")
         })
         .collect();

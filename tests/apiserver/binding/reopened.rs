@@ -52,7 +52,8 @@ fn a_terminating_tenant_keeps_its_database() {
     lab.delete(TENANT, "shop");
     lab.until_phase(DATABASE, "orders", "Releasing");
     let text = denied(lab.reopen("orders", &first));
-    assert!(text.contains("covenant-database-reopen") && text.contains("being released"), "{text}");
+    assert!(text.contains("covenant-database-reopen"), "{text}");
+    assert!(text.contains("being released"), "{text}");
     // The controller must notice that the Tenant still exists, even if the Database's status says otherwise. Forge the phase
     // Released, so that the admission policy allows removing `spec.tenantRef`.
     lab.kill();
@@ -83,7 +84,8 @@ fn a_terminating_database_is_not_reopened() {
     lab.delete(DATABASE, "orders");
     lab.until_only_finalizer(DATABASE, "orders", HOLD);
     let text = denied(lab.reopen("orders", &first));
-    assert!(text.contains("covenant-database-reopen") && text.contains("being deleted"), "{text}");
+    assert!(text.contains("covenant-database-reopen"), "{text}");
+    assert!(text.contains("being deleted"), "{text}");
     lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.assert_invariants();
@@ -122,7 +124,8 @@ fn one_of_many_concurrent_reopens_succeeds() {
         Some(lab.events_in("default")).filter(|events| events.iter().any(|event| of_this(&event)))
     });
     let reopened: Vec<&Value> = events.iter().filter(of_this).collect();
-    assert!(reopened.len() == 1 && reopened[0]["series"].is_null(), "opened once: {reopened:?}");
+    assert_eq!(reopened.len(), 1, "opened once: {reopened:?}");
+    assert!(reopened[0]["series"].is_null(), "opened once: {reopened:?}");
 }
 
 #[test]

@@ -302,7 +302,8 @@ fn server_messages_are_sanitized_and_truncated() {
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
     assert_sanitized(instance["status"]["postgresqlVersion"].as_str().unwrap());
     let identifier = instance["status"]["systemIdentifier"].as_str().unwrap();
-    assert!(identifier.starts_with("7031mrmrf11") && identifier.len() == 64, "{identifier:?}");
+    assert!(identifier.starts_with("7031mrmrf11"), "{identifier:?}");
+    assert_eq!(identifier.len(), 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
     // Denial messages from admission are sanitized too.
     lab.proxy.on_writes(usize::MAX, Fault::Say(403, hostile_text()), |write| {

@@ -89,9 +89,8 @@ fn controller_recovers_from_a_crash_at_any_write() {
     let second = setup.value(AUTHORITY, "tls.crt");
     assert_eq!(setup.entries()[0].0, format!("{first}{second}"), "the old leaf may still be shown");
     assert!(!setup.value(AUTHORITY, "ca-former-until").is_empty());
-    assert!(
-        setup.value(AUTHORITY, "ca-next.crt").is_empty() && setup.value(AUTHORITY, "ca-next.key").is_empty()
-    );
+    assert!(setup.value(AUTHORITY, "ca-next.crt").is_empty());
+    assert!(setup.value(AUTHORITY, "ca-next.key").is_empty());
     eventually("the webhook serves it", || setup.shown(&second).ok());
     wait_until("enough requests are answered", || steady.asked() > 50);
     steady.check(&setup);

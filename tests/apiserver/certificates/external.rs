@@ -39,7 +39,8 @@ fn external_bundle_is_kept_and_canary_sets_failure_policy() {
     let managers = configuration["metadata"]["managedFields"].as_array().unwrap();
     let mine = managers.iter().find(|manager| manager["manager"] == "covenant-controller").unwrap();
     let fields = mine["fieldsV1"].to_string();
-    assert!(fields.contains("f:failurePolicy") && !fields.contains("f:caBundle"), "{fields}");
+    assert!(fields.contains("f:failurePolicy"), "{fields}");
+    assert!(!fields.contains("f:caBundle"), "{fields}");
     assert!(entries(&configuration).iter().all(|(found, _)| *found == ours.cert_pem()));
 
     // Clear a `caBundle` and change a `failurePolicy`. The controller must revert only the policy.

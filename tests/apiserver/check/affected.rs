@@ -40,7 +40,7 @@ fn check(namespace: &str, flags: &[&str], input: &str) -> Run {
         &[&["check", "--server", "-n", namespace, "-"], flags].concat(),
         input,
     );
-    assert!(!run.out.contains("CANARY") && !run.out.contains("unrelated"), "{}", run.out);
+    run.assert_stdout_lacks("CANARY").assert_stdout_lacks("unrelated");
     run
 }
 
@@ -50,7 +50,7 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
     let with_password =
         |password: &str| secret(namespace, "web", &json!({"user": "shop", "password": password}));
     let without_flag = check(namespace, &["--strict"], &with_password("CANARY"));
-    assert!(without_flag.code == 0 && without_flag.out.contains("--affected"), "{}", without_flag.out);
+    without_flag.assert_code(0).assert_prints("--affected");
 
     let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "source"},
         "spec": {"target": {"name": "web"}, "data": [{"secretKey": "renamed", "remoteRef": {"key": "web"}}]}});
@@ -62,7 +62,8 @@ fn a_secret_or_workload_alone_is_checked_against_the_stored_contract() {
         (with_password("CANARY-stored-value"), 0, "contracts: 1 Ready"),
     ] {
         let run = check(namespace, &["--affected"], &input);
-        assert!(run.code == code && run.out.contains(text), "{text}: {}{}", run.out, run.err);
+        assert_eq!(run.code, code, "{text}: {}{}", run.out, run.err);
+        assert!(run.out.contains(text), "{text}: {}{}", run.out, run.err);
     }
 
     let renamed = secret(namespace, "web", &json!({"renamed": "CANARY"}))
@@ -133,7 +134,8 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
     };
     let unchanged = external(&["password"], "web");
     let run = check(namespace, &["--affected"], &unchanged);
-    assert!(run.code == 0 && run.out.contains("1 Unknown"), "a new one replaces the values: {}", run.out);
+    assert_eq!(run.code, 0, "a new one replaces the values: {}", run.out);
+    assert!(run.out.contains("1 Unknown"), "a new one replaces the values: {}", run.out);
 
     apply(&unchanged.replace("\"1h\"", "\"1h0m0s\""));
     let mail = contract(
@@ -149,7 +151,8 @@ fn a_changed_external_secret_counts_instead_of_the_stored_secret() {
         (unchanged + &mail, 1, "\"mail\" is missing"),
     ] {
         let run = check(namespace, &["--affected"], &input);
-        assert!(run.code == code && run.out.contains(text), "{input}: {}{}", run.out, run.err);
+        assert_eq!(run.code, code, "{input}: {}{}", run.out, run.err);
+        assert!(run.out.contains(text), "{input}: {}{}", run.out, run.err);
     }
 }
 
@@ -185,10 +188,6 @@ mod nightly {
         let external = json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "web"},
             "spec": {"dataFrom": [{"extract": {"key": "web"}}]}});
         let run = check(namespace, &["--affected", "-o", "json"], &external.to_string());
-        assert!(
-            run.out.contains("is expected to make it") && !run.out.contains("create the Secret yourself"),
-            "{}",
-            run.out
-        );
+        run.assert_prints("is expected to make it").assert_stdout_lacks("create the Secret yourself");
     }
 }

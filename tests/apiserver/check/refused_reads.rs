@@ -33,9 +33,12 @@ fn an_affected_contract_gets_no_wrong_result_when_each_read_is_refused() {
             }
             // Without its result, the check must not pass, and must not blame the objects.
             let is_undecided = run.code == 2 || (run.code == 1 && run.out.contains("1 Unknown"));
-            assert!(!round.is_recorded() && is_undecided && names_a_refusal(&said), "{round}: {said}");
+            assert!(!round.is_recorded(), "{round}: {said}");
+            assert!(is_undecided, "{round}: {said}");
+            assert!(names_a_refusal(&said), "{round}: {said}");
             let again = covenant(&proxy.kubeconfig, &arguments, input);
-            assert!(again.code == *code && again.out.contains(result), "{round}: {}{}", again.out, again.err);
+            assert_eq!(again.code, *code, "{round}: {}{}", again.out, again.err);
+            assert!(again.out.contains(result), "{round}: {}{}", again.out, again.err);
         }
     });
 }

@@ -33,22 +33,22 @@ fn tenant_ref_must_name_an_existing_tenant_that_requests_it() {
     }
     // With `-v=8`, kubectl prints the raw response. Check the status code and cause type that an API client would see.
     let answer = covenant.patch(&legacy, &bind(&asks, gone), &["-v=8"]).failure();
-    assert!(answer.contains("FieldValueNotFound") && answer.contains("422"), "{answer}");
+    assert!(answer.contains("FieldValueNotFound"), "{answer}");
+    assert!(answer.contains("422"), "{answer}");
     let waits = eventually("the reviews are logged", || {
         let updates =
             covenant.logged_reviews("truth-legacy").into_iter().filter(|line| line["operation"] == "update");
         let waits: Vec<f64> = updates.map(|line| line["seconds"].as_f64().unwrap()).collect();
         (waits.len() >= 4).then_some(waits)
     });
-    assert!(
-        waits.len() == 4 && waits.iter().all(|wait| *wait >= 1.0),
-        "the Tenant was waited for: {waits:?}"
-    );
+    assert_eq!(waits.len(), 4, "the Tenant was waited for: {waits:?}");
+    assert!(waits.iter().all(|wait| *wait >= 1.0), "the Tenant was waited for: {waits:?}");
 
     covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
     let stays = "may be added or removed as a whole, but never changed";
     let printed = covenant.patch(&legacy, &bind(&other, &other_uid), &[]).failure();
-    assert!(printed.contains("spec.tenantRef") && printed.contains(stays), "{printed}");
+    assert!(printed.contains("spec.tenantRef"), "{printed}");
+    assert!(printed.contains(stays), "{printed}");
 }
 
 #[test]
@@ -160,7 +160,8 @@ fn targets_are_frozen_from_phase_binding_on() {
             // The CRD's CEL rule rejects the edit before the webhook sees it. The rule has the same message as the webhook,
             // but without "Forbidden".
             let (field, words) = line.split_once(": Forbidden: ").unwrap();
-            assert!(printed.contains(field) && printed.contains(words), "{phase}: {printed}");
+            assert!(printed.contains(field), "{phase}: {printed}");
+            assert!(printed.contains(words), "{phase}: {printed}");
         }
     }
     // A Tenant's database and Secret name become immutable as soon as a Database refers to the Tenant in `spec.tenantRef`.

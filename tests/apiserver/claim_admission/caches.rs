@@ -41,7 +41,8 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     covenant.wait_until_asked();
     let shop = covenant.namespace("half");
     let output = covenant.dry_run(&dynamic(&shop, "orders", "missing"));
-    assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
+    assert!(output.is_success(), "{output:?}");
+    assert!(output.stderr.is_empty(), "{output:?}");
     let printed = covenant.dry_run(&database("new", "main", "old", "free")).failure();
     assert!(printed.contains("spec.database: Duplicate value"), "{printed}");
     covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));

@@ -143,14 +143,16 @@ fn deletion_protection_covers_used_objects_and_fails_open() {
         |policy| covenant.patch(&free, &json!({"spec": {"reclaimPolicy": policy}}), &[]).success();
     set_policy("Delete");
     let dropped = covenant.delete(&["postgresqldatabase", "free", "--dry-run=server"]);
-    assert!(dropped.is_success() && dropped.stderr.is_empty(), "{dropped:?}");
+    assert!(dropped.is_success(), "{dropped:?}");
+    assert!(dropped.stderr.is_empty(), "{dropped:?}");
     set_policy("Retain");
     let kept = covenant.delete(&["postgresqldatabase", "free"]);
     let warning = format!(
         "Warning: spec.database: deleting this object does not drop the database \"{longest}\", and its password may still \
          work; to use or drop it later, see covenant explain former-uid\n"
     );
-    assert!(kept.is_success() && kept.stderr == warning, "{kept:?}");
+    assert!(kept.is_success(), "{kept:?}");
+    assert_eq!(kept.stderr, warning, "{kept:?}");
     wait_until("the warning is logged with its rule", || {
         covenant.logged_reviews("free").iter().any(|review| review["rules"] == "database/deletion")
     });

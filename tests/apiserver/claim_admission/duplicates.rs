@@ -76,7 +76,8 @@ fn names_on_a_server_are_taken_once() {
     );
     for free in [dynamic(&other, "orders", "second"), database("new", "second", "old", "owner")] {
         let output = covenant.dry_run(&free);
-        assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
+        assert!(output.is_success(), "{output:?}");
+        assert!(output.stderr.is_empty(), "{output:?}");
     }
 }
 
@@ -209,5 +210,6 @@ fn missing_database_or_instance_is_only_a_warning() {
         assert_eq!(output.stderr, format!("Warning: {warning}\n"));
     }
     let output = covenant.create(&instance("main"));
-    assert!(output.is_success() && output.stderr.is_empty(), "{output:?}");
+    assert!(output.is_success(), "{output:?}");
+    assert!(output.stderr.is_empty(), "{output:?}");
 }

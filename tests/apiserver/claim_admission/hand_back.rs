@@ -120,5 +120,6 @@ fn a_tenant_that_is_a_hook_is_admitted_with_a_warning() {
     let mut tenant = dynamic(&covenant.namespace("hook"), "shop", "main");
     tenant["metadata"]["annotations"] = serde_json::json!({"argocd.argoproj.io/hook": "PreSync"});
     let output = covenant.dry_run(&tenant);
-    assert!(output.is_success() && output.stderr.contains("Argo CD deletes a hook"), "{output:?}");
+    assert!(output.is_success(), "{output:?}");
+    assert!(output.stderr.contains("Argo CD deletes a hook"), "{output:?}");
 }

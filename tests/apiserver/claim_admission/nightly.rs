@@ -28,7 +28,8 @@ fn each_layer_refuses_the_policy_of_a_released_database_with_the_same_advice() {
         assert!(printed.contains(&FROZEN_POLICY.to_string()), "{printed}");
         printed
     };
-    assert!(!refusal().contains("ValidatingAdmissionPolicy") && !is_refused_by_webhook());
+    assert!(!refusal().contains("ValidatingAdmissionPolicy"));
+    assert!(!is_refused_by_webhook());
 
     let rules =
         json!([{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations"}]);

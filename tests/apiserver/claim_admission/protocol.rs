@@ -111,7 +111,8 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let releasing =
         covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Releasing");
     let printed = reopen(&covenant, &name).failure();
-    assert!(printed.contains("covenant-database-reopen") && printed.contains("being released"), "{printed}");
+    assert!(printed.contains("covenant-database-reopen"), "{printed}");
+    assert!(printed.contains("being released"), "{printed}");
     // Set the Database's phase to Released, which falsely claims that its Tenant is gone. The webhook must still refuse to
     // let `spec.tenantRef` be removed.
     drop(controller);
@@ -226,5 +227,6 @@ fn a_credential_location_belongs_to_one_database() {
     let mut restored = import("path-restored", "kv", "team/orders");
     restored["spec"]["tenantRef"] = tenant_ref(&gone, "00000000-0000-4000-8000-000000000000");
     let output = covenant.dry_run(&restored);
-    assert!(output.is_success() && output.stderr.contains("spec.credentialRef.path"), "{output:?}");
+    assert!(output.is_success(), "{output:?}");
+    assert!(output.stderr.contains("spec.credentialRef.path"), "{output:?}");
 }

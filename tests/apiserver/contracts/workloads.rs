@@ -257,6 +257,7 @@ fn jobs_are_watched_only_once_a_contract_names_one() {
     until(&object, "Ready", "False", "ReferenceMissing");
     cluster().kubectl(&["delete", "job", "migrate", "-n", namespace]).success();
     until(&object, "Ready", "True", "ContractSatisfied");
-    assert!(was_requested("jobs") && !was_requested("cronjobs"));
+    assert!(was_requested("jobs"));
+    assert!(!was_requested("cronjobs"));
     assert_eq!(controller.stop(), Some(0));
 }

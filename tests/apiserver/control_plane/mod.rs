@@ -130,10 +130,8 @@ fn audit_log_records_writes_without_secret_values() {
     assert_eq!(writes, [("kubernetes-admin".to_owned(), "login".to_owned())]);
     let raw = std::fs::read_to_string(cluster.folder().join("audit.log")).unwrap();
     let encoded = "bmV2ZXItaW4tdGhlLWF1ZGl0LWxvZw";
-    assert!(
-        !raw.contains("never-in-the-audit-log") && !raw.contains(encoded),
-        "the audit log holds a Secret"
-    );
+    assert!(!raw.contains("never-in-the-audit-log"), "the audit log holds a Secret");
+    assert!(!raw.contains(encoded), "the audit log holds a Secret");
 }
 
 #[test]

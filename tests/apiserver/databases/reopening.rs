@@ -68,7 +68,8 @@ fn a_deleted_tenant_that_a_foreign_finalizer_holds_is_not_ready() {
     lab.delete(TENANT, "shop");
 
     let held = lab.until_reason(TENANT, "shop", "Releasing");
-    assert!(held["status"]["phase"] == "Releasing" && message(&held).contains("example.com/hold"), "{held}");
+    assert_eq!(held["status"]["phase"], "Releasing", "{held}");
+    assert!(message(&held).contains("example.com/hold"), "{held}");
     lab.until_quiet();
 }
 
@@ -109,7 +110,8 @@ fn an_available_database_points_to_its_unready_instance() {
         lab.delete(TENANT, name);
         text.replace(name, "NAME")
     });
-    assert!(existing == missing && existing.contains("covenant explain NotAvailable"), "{existing}");
+    assert_eq!(existing, missing, "{existing}");
+    assert!(existing.contains("covenant explain NotAvailable"), "{existing}");
     set_secret("main");
     lab.until(DATABASE, "spare", "without the note", |database| message(database) == before);
 }

@@ -86,7 +86,8 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     let login = credential("ours");
     let Err(DeliveryError::NameTaken(why)) = team.deliver(&login) else { panic!("not taken") };
     let remedy = format!("kubectl delete secret {SECRET} --namespace {}", team.namespace);
-    assert!(why.contains("was not made by Covenant") && why.ends_with(&remedy), "{why}");
+    assert!(why.contains("was not made by Covenant"), "{why}");
+    assert!(why.ends_with(&remedy), "{why}");
     assert_eq!(team.secret(), before);
     // Delete the conflicting Secret, as the error message suggests.
     cluster().kubectl(&["delete", "secret", SECRET, "--namespace", &team.namespace]).success();

@@ -52,7 +52,8 @@ fn credential_is_stored_with_its_identity_and_stale_writes_conflict() {
         let object = cluster()
             .kubectl(&["get", "secret", owner.uid, "--namespace", NAMESPACE, "-o", "json"])
             .success();
-        assert!(!object.contains("ownerReferences") && !object.contains("next-password"), "{object}");
+        assert!(!object.contains("ownerReferences"), "{object}");
+        assert!(!object.contains("next-password"), "{object}");
         store.remove(owner.uid).await.unwrap();
         assert!(store.read(owner.uid).await.unwrap().is_none());
         store.remove(owner.uid).await.unwrap();

@@ -41,10 +41,8 @@ fn the_report_has_the_logs_and_requests_of_its_own_test_and_no_password() {
         let secret = cluster.get("secret", namespace, name);
         let encoded = secret["data"]["password"].as_str().unwrap();
         let password = String::from_utf8(STANDARD.decode(encoded).unwrap()).unwrap();
-        assert!(
-            !text.contains(encoded) && !text.contains(&password),
-            "the report has the password of {name}"
-        );
+        assert!(!text.contains(encoded), "the report has the password of {name}");
+        assert!(!text.contains(&password), "the report has the password of {name}");
     }
     assert_eq!(thread::spawn(report::text).join().unwrap(), "");
     drop(world);
@@ -115,7 +113,8 @@ fn a_failed_wait_prints_the_last_status_and_no_secret_value() {
             "finalizers": ["example.com/keep"]}}));
 
     let secret = timeout_message(|| cluster.find("secret", &lab.namespace, "login"));
-    assert!(!secret.contains("hunter2") && !secret.contains(&STANDARD.encode("hunter2")), "{secret}");
+    assert!(!secret.contains("hunter2"), "{secret}");
+    assert!(!secret.contains(&STANDARD.encode("hunter2")), "{secret}");
     for (message, expected) in [
         (secret, "example.com/keep"),
         (timeout_message(|| lab.find(TENANT, "shop")), "PostgreSQLTenant shop: \"shop\" exists, status"),

@@ -52,7 +52,8 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     world.lab.set_reclaim_policy(&database, "Delete");
     lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
     let table = world.kubectl_in_namespace(&["get", "pgt"]);
-    assert!(table.contains(" POLICY ") && table.contains(" Delete "), "{table}");
+    assert!(table.contains(" POLICY "), "{table}");
+    assert!(table.contains(" Delete "), "{table}");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
     let changes =

@@ -67,7 +67,8 @@ fn the_log_of_a_tenants_life_has_each_decision_and_no_secret() {
 
     for duty in ["provision and verify", "grant access", "start rotation", "revoke", "set password", "drop"] {
         let line = until_decision(controller, database, json!({"duty": duty, "outcome": "succeeded"}));
-        assert!(line["action"].is_string() && line["duration_ms"].is_u64(), "{line}");
+        assert!(line["action"].is_string(), "{line}");
+        assert!(line["duration_ms"].is_u64(), "{line}");
     }
     until_decision(controller, database, json!({"message": "RemoveDatabaseFinalizer done"}));
     for message in ["reconcile started", "reconcile finished"] {
@@ -78,7 +79,8 @@ fn the_log_of_a_tenants_life_has_each_decision_and_no_secret() {
     secrets.push(world.administrator());
     for secret in &secrets {
         let password = secret["password"].as_str().unwrap();
-        assert!(!log.contains(password) && !log.contains(&STANDARD.encode(password)));
+        assert!(!log.contains(password));
+        assert!(!log.contains(&STANDARD.encode(password)));
     }
     // A verifier, a statement, a certificate, and the start of a service account's token.
     for text in ["SCRAM-SHA-256$", "CREATE ROLE", "BEGIN CERTIFICATE", "eyJhbGci"] {

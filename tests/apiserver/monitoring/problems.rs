@@ -66,7 +66,8 @@ fn the_log_tells_why_an_instance_failed_and_when_it_recovered() {
         let output = controller.output();
         let found: Vec<_> = output.lines().filter(|line| line.starts_with("covenant_problem{")).collect();
         assert_eq!(found, wanted.as_slice());
-        assert!(!output.contains("canary") && !output.contains(&server.administrator_password));
+        assert!(!output.contains("canary"));
+        assert!(!output.contains(&server.administrator_password));
     };
     wait_until("the controller answers", || controller.answers());
     step("password", "WARN CredentialRefused");

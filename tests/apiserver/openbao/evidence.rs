@@ -16,7 +16,8 @@ fn a_revocation_whose_password_is_not_delivered_stays_not_ready_while_vault_is_s
     world.annotate(TENANT, "shop", "revoke", "1");
     let reported = world.lab.until_reason(TENANT, "shop", "DeliveryPending");
     world.check_again("shop");
-    assert!(world.secret("shop") == leaked && !world.logs_in(&leaked));
+    assert_eq!(world.secret("shop"), leaked);
+    assert!(!world.logs_in(&leaked));
 
     platform.vault.seal();
     let _operator = platform.operator();

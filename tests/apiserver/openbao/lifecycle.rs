@@ -69,5 +69,6 @@ fn a_tenant_is_ready_when_the_operator_has_delivered_and_a_rotation_moves_its_pa
     world.lab.set_reclaim_policy(&database, "Delete");
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
-    assert!(platform.places(&id).is_empty() && platform.object("externalsecret", DELIVERED).is_null());
+    assert!(platform.places(&id).is_empty());
+    assert!(platform.object("externalsecret", DELIVERED).is_null());
 }

@@ -25,7 +25,8 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         platform.vault.seal();
         world.annotate(kind, name, "revoke", "leak");
         let message = world.until_message(TENANT, "shop", HALF_DONE);
-        assert!(message.contains("sealed") && !message.contains("may still work"), "{message}");
+        assert!(message.contains("sealed"), "{message}");
+        assert!(!message.contains("may still work"), "{message}");
         assert_eq!((world.open_logins().as_str(), world.session_count().as_str()), ("", "0"));
         assert_eq!(world.status_of_shop_within("0s").code, 1);
         // A revocation that has started must finish, even if the `revoke` annotation is removed and the controller restarts.
@@ -35,7 +36,8 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         platform.vault.unseal();
         world.start();
         assert_eq!(world.status_of_shop_within("2m").code, 0);
-        assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
+        assert!(world.logs_in(&world.secret("shop")));
+        assert!(!logins.iter().any(|login| world.logs_in(login)));
         world.lab.until(DATABASE, &database, "cleared", |found| found["status"]["loginWasOpen"].is_null());
     }
 }
@@ -58,7 +60,8 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
     let current = world.secret("shop");
-    assert!(world.logs_in(&current) && !world.logs_in(&leaked));
+    assert!(world.logs_in(&current));
+    assert!(!world.logs_in(&leaked));
 
     // The controller must not revoke the password again because of the old `revoke` annotation. Only the Database's status
     // and Vault record that the revocation is done. Hide both records: clear the status fields and seal Vault.
@@ -70,7 +73,8 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     assert!(world.logs_in(&current));
     platform.vault.unseal();
     let bound = world.until_answered(DATABASE, &database, "revocation", "leak");
-    assert!(ready(&bound).unwrap().0 == "True" && world.logs_in(&current));
+    assert_eq!(ready(&bound).unwrap().0, "True");
+    assert!(world.logs_in(&current));
 }
 
 /// Vault is not restored with the cluster, so the restored Database finds the successor's working password there.

@@ -21,10 +21,13 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     drop(operator);
     world.annotate(TENANT, "shop", "rotate", "1");
     world.lab.until_reason(TENANT, "shop", "DeliveryPending");
-    assert!(world.logs_in(&first) && world.open_logins() == "_shop shop");
+    assert!(world.logs_in(&first));
+    assert_eq!(world.open_logins(), "_shop shop");
     let operator = platform.operator();
     let second = world.until_rotated("shop", "1");
-    assert!(second["username"] == "_shop" && world.logs_in(&second) && !world.logs_in(&first));
+    assert_eq!(second["username"], "_shop");
+    assert!(world.logs_in(&second));
+    assert!(!world.logs_in(&first));
 
     // Only a running operator reports that the store is broken.
     operator::break_store(&world.lab);
@@ -52,10 +55,8 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());
     world.start();
-    assert!(
-        world.until_message(TENANT, "shop", "refuses the credentials").contains("sealed")
-            && !world.logs_in(&first)
-    );
+    assert!(world.until_message(TENANT, "shop", "refuses the credentials").contains("sealed"));
+    assert!(!world.logs_in(&first));
     platform.vault.unseal();
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.logs_in(&world.secret("shop")));

@@ -85,10 +85,8 @@ fn creating_a_bound_or_reserved_database_requires_bind() {
     let mut generated = database("", None);
     generated["metadata"] = json!({"generateName": "tenant-"});
     let answer = create(&admin, &generated).failure();
-    assert!(
-        answer.contains(&denied_by("covenant-database-bind")) && answer.trim_end().ends_with(reserved),
-        "{answer}"
-    );
+    assert!(answer.contains(&denied_by("covenant-database-bind")), "{answer}");
+    assert!(answer.trim_end().ends_with(reserved), "{answer}");
 
     create(&admin, &database("bind-create-2", None)).success();
     create(&admin, &database("my-tenant-1", None)).success();

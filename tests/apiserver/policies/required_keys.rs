@@ -47,14 +47,16 @@ fn a_secret_without_a_required_key_is_written_with_a_warning() {
     install_policy(cluster);
     let warning = |object: &Value, flags: &[&str]| {
         let output = apply(cluster, object, flags);
-        assert!(output.is_success() && !output.stderr.contains("canary"), "{}", output.stderr);
+        assert!(output.is_success(), "{}", output.stderr);
+        assert!(!output.stderr.contains("canary"), "{}", output.stderr);
         output.stderr
     };
     let mut incomplete = secret("web", &json!({"user": "canary"}));
     for flags in [&["--dry-run=server"][..], &[]] {
         let text = warning(&incomplete, flags);
         let expected = "Secret \"web\" lacks keys that SecretContract \"web\" requires: \"password\"\n";
-        assert!(text.starts_with("Warning: ") && text.ends_with(expected), "{text}");
+        assert!(text.starts_with("Warning: "), "{text}");
+        assert!(text.ends_with(expected), "{text}");
     }
     incomplete["metadata"]["labels"] = json!({"team": "web"});
     assert_eq!(warning(&incomplete, &[]), "", "only a label changes");

@@ -54,7 +54,8 @@ fn only_a_reader_of_the_secret_may_give_more_access() {
         json!({"grants": [grant(None, "reports", "ReadOnly")]}),
         json!({"provision": {"database": "other"}}),
     ] {
-        assert!(!may(&editor, &wider) && may(&owner, &wider), "{wider}");
+        assert!(!may(&editor, &wider), "{wider}");
+        assert!(may(&owner, &wider), "{wider}");
     }
     // These edits lead to another Secret, which `owner` may not read.
     for other_secret in

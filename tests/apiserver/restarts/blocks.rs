@@ -84,7 +84,8 @@ fn an_emptied_key_blocks_the_other_contract_and_one_restart_follows_the_repair()
         &json!({"message": "restarting workload", "cause": "the Secret changed"}),
     );
     // The second text is the first in base64.
-    assert!(!controller.log().contains("marked") && !controller.log().contains("bWFya2Vk"));
+    assert!(!controller.log().contains("marked"));
+    assert!(!controller.log().contains("bWFya2Vk"));
 }
 
 #[test]

@@ -66,10 +66,8 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     assert_eq!(app.until_message(ANSWER)["reason"], "NotEvaluated");
     let condition = app.pods_current();
     let named = format!("Deployment \"web\": it cannot be read: {ANSWER}");
-    assert!(
-        condition["status"] != "True" && condition["message"].as_str().unwrap().contains(&named),
-        "{condition}"
-    );
+    assert_ne!(condition["status"], "True", "{condition}");
+    assert!(condition["message"].as_str().unwrap().contains(&named), "{condition}");
 
     proxy.clear();
     app.start_pod(LONG_AGO);

@@ -26,7 +26,8 @@ impl Application {
         let mail =
             until(&["sctr", &self.namespace, "mail"], "PodsCurrent", "Unknown", "ImmutableSecretReplaced");
         let workload = &mail["status"]["workloads"][0];
-        assert!(workload["restart"].is_null() && workload["outdatedPods"].is_null(), "{workload:#}");
+        assert!(workload["restart"].is_null(), "{workload:#}");
+        assert!(workload["outdatedPods"].is_null(), "{workload:#}");
     }
 
     #[track_caller]

@@ -36,7 +36,8 @@ impl Application {
     fn assert_advice(&self, advice: &str) {
         let scan = covenant(self.cluster.kubeconfig(), &["scan", "--server", "-n", &self.namespace], "");
         for report in [self.status(&[]).out, scan.out].map(|report| unwrapped(&report)) {
-            assert!(report.contains(advice) && !report.contains("rollout restart"), "{report}");
+            assert!(report.contains(advice), "{report}");
+            assert!(!report.contains("rollout restart"), "{report}");
         }
     }
 }

@@ -181,7 +181,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     controller.kill();
     app.set_key("password", "third");
     let stale = app.status(&["--wait=0s"]);
-    assert!(stale.code == 1 && stale.err.contains("has not seen the latest Secret"), "{}", stale.err);
+    stale.assert_code(1).assert_stderr_has("has not seen the latest Secret");
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
-    assert!(waited.code == 1 && waited.err.contains("a key that the Secret lacks"), "{}", waited.err);
+    waited.assert_code(1).assert_stderr_has("a key that the Secret lacks");
     app.set_key("token", "present");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     controller.kill();
@@ -284,11 +284,8 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
         unwrapped(&run.out)
     };
     let first = Controller::start(&app.namespace, &app.flags());
-    assert!(
-        report().contains("restartOnChange has no effect") && report().contains("restarts.enabled"),
-        "{}",
-        report()
-    );
+    assert!(report().contains("restartOnChange has no effect"), "{}", report());
+    assert!(report().contains("restarts.enabled"), "{}", report());
     app.allow_restarts();
     app.touch_secret("1");
     assert!(!report().contains("restartOnChange"), "{}", report());

@@ -248,7 +248,8 @@ fn a_pod_on_a_dead_node_is_named_and_blocks_only_a_recreate_restart() {
         app.until_pods_current("False", "RestartBlocked");
         let report = unwrapped(&app.status(&[]).out);
         assert!(report.contains(&format!("Pod \"{pod}\" {OVERDUE}")), "{report}");
-        assert!(!report.contains("rollout") && !report.contains("delete"), "{report}");
+        assert!(!report.contains("rollout"), "{report}");
+        assert!(!report.contains("delete"), "{report}");
     }
 
     rolling.revoke();

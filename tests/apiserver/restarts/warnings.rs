@@ -56,7 +56,8 @@ fn status_notes_a_workload_without_a_probe_before_any_change() {
     let first_line = format!("SecretContract {}/web is Ready\n", app.namespace);
     for flags in [&["--wait=2m"][..], &[]] {
         let run = app.status(flags);
-        assert!(run.code == 0 && run.out.starts_with(&first_line), "{}{}", run.out, run.err);
+        run.assert_code(0);
+        assert!(run.out.starts_with(&first_line), "{}{}", run.out, run.err);
         assert!(unwrapped(&run.out).contains(NOTE), "{}", run.out);
     }
 
@@ -69,7 +70,7 @@ fn status_notes_a_workload_without_a_probe_before_any_change() {
     .success();
     let reader = app.cluster.kubeconfig_of(&app.namespace, "reader");
     let run = covenant(&reader, &["status", "sctr/web", "-n", &app.namespace], "");
-    assert!(run.code == 0 && !run.out.contains("minReadySeconds"), "{}{}", run.out, run.err);
+    run.assert_code(0).assert_stdout_lacks("minReadySeconds");
 
     app.change_deployment(&json!({"minReadySeconds": 20}));
     assert!(!app.status(&[]).out.contains("minReadySeconds"));

@@ -119,7 +119,7 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
         .success();
 
     let run = covenant(cluster.kubeconfig(), &["scan", "--server", "-A", "-o", "json"], "");
-    assert!(!run.out.contains("CANARY") && !run.out.contains("hunter2"), "{}", run.out);
+    run.assert_stdout_lacks("CANARY").assert_stdout_lacks("hunter2");
     let (found, messages) = findings(&run.json());
     let mut expected = vec![
         "error KeyNotMade deep",
@@ -159,7 +159,9 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
     let requests: Vec<_> =
         audit(cluster).into_iter().filter(|it| it.user_agent.starts_with("covenant")).collect();
     let has = |part: &str| requests.iter().any(|it| it.request_uri.contains(part));
-    assert!(has("/apps?limit=") && !has("/quotas") && !has("hunter2"));
+    assert!(has("/apps?limit="));
+    assert!(!has("/quotas"));
+    assert!(!has("hunter2"));
 }
 
 fn failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster: &Cluster) {

@@ -38,7 +38,8 @@ fn start(cluster: &Cluster, namespace: &str, objects: &[Value]) {
 /// Runs `covenant` in `namespace`, and returns its JSON output.
 fn run(cluster: &Cluster, namespace: &str, arguments: &[&str], input: &str) -> Value {
     let run = covenant(cluster.kubeconfig(), &[arguments, &["-n", namespace, "-o", "json"]].concat(), input);
-    assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
+    run.assert_stdout_lacks("CANARY");
+    assert!(!run.err.contains("CANARY"), "{}{}", run.out, run.err);
     run.json()
 }
 
@@ -229,15 +230,18 @@ fn changed_database_password_gets_its_own_advice(cluster: &Cluster) {
         |secret: Value| findings(&run(cluster, "drawn", &["scan", "--server", "-"], &secret.to_string()));
     assert_eq!(before(values("CANARY-1", "CANARY-1")).0, [""; 0]);
     let (found, messages) = before(values("CANARY-2", "CANARY-1"));
-    assert!(found == ["note ValueChanges db"] && messages.contains(ADVICE), "{messages}");
+    assert_eq!(found, ["note ValueChanges db"], "{messages}");
+    assert!(messages.contains(ADVICE), "{messages}");
     let (found, messages) = before(values("CANARY-1", "CANARY-2"));
-    assert!(found == ["note ValueChanges db"] && !messages.contains(ADVICE), "{messages}");
+    assert_eq!(found, ["note ValueChanges db"], "{messages}");
+    assert!(!messages.contains(ADVICE), "{messages}");
 
     let container = json!({"name": "app", "image": "example.com/app", "imageID": "", "ready": true, "restartCount": 0,
         "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}});
     set_status(cluster, "drawn", "pod/client", json!({"phase": "Running", "containerStatuses": [container]}));
     let (found, messages) = scan(cluster, "drawn");
-    assert!(found == ["note StalePods client"] && messages.contains(ADVICE), "{messages}");
+    assert_eq!(found, ["note StalePods client"], "{messages}");
+    assert!(messages.contains(ADVICE), "{messages}");
 
     let conditions = [condition("Ready", "True", "AllChecksPassed", "fine")];
     let workload = json!({"kind": "Deployment", "name": "db", "reason": "PodsOutdated", "message": "old"});

@@ -29,7 +29,8 @@ fn the_scan_finds_pods_that_will_not_start_again() {
     let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
     for part in ["does not have Secret \"other\"", "Deployment \"key\" takes the key \"login\"", "; 2 errors"]
     {
-        assert!(run.code == 1 && run.out.contains(part), "{part:?} is not in {}{}", run.out, run.err);
+        assert_eq!(run.code, 1, "{part:?} is not in {}{}", run.out, run.err);
+        assert!(run.out.contains(part), "{part:?} is not in {}{}", run.out, run.err);
     }
     assert!(!run.out.contains("CANARY"));
     // Pass a new version of the Secret on stdin. The scan must check it against the workloads in the cluster.
@@ -42,7 +43,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
     // A contract must not approve a Secret whose values are all empty.
     apply(&secret(json!({"token": ""})).to_string());
     let run = covenant(cluster().kubeconfig(), &["scan", "--server", "--contracts", "-n", namespace], "");
-    assert!(run.out.contains("name: token") && !run.out.contains("nonEmpty"), "{}{}", run.out, run.err);
+    run.assert_prints("name: token").assert_stdout_lacks("nonEmpty");
 }
 
 mod nightly {
@@ -76,7 +77,8 @@ mod nightly {
                 "metadata": {"name": "web", "namespace": namespace},
                 "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": template}}));
             let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
-            assert!(run.code == 1 && run.out.contains(said), "{said:?} is not in {}{}", run.out, run.err);
+            assert_eq!(run.code, 1, "{said:?} is not in {}{}", run.out, run.err);
+            assert!(run.out.contains(said), "{said:?} is not in {}{}", run.out, run.err);
         }
     }
 }

@@ -104,7 +104,7 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     assert!(!scan().out.contains("started before"), "the Pod does not use the key that was written");
     let written = write("password");
     let run = scan();
-    assert!(run.code == 0 && run.out.contains(note) && !run.out.contains("CANARY"), "{}{}", run.out, run.err);
+    run.assert_code(0).assert_prints(note).assert_stdout_lacks("CANARY");
     assert!(run.out.contains("rollout restart deployment/store"), "{}", run.out);
     start(&written);
     assert!(!scan().out.contains("started before"));
@@ -112,7 +112,8 @@ fn pods_that_started_before_their_key_was_written_get_a_note() {
     start(&started);
     let advises_against = |obstacle: &str| {
         let text = scan().out;
-        assert!(text.contains(obstacle) && !text.contains("rollout restart"), "{obstacle}: {text}");
+        assert!(text.contains(obstacle), "{obstacle}: {text}");
+        assert!(!text.contains("rollout restart"), "{obstacle}: {text}");
     };
     apply(&contract(namespace, "login", &json!({"secretRef": {"name": "auth"}})));
     advises_against("SecretContract \"login\" is not Ready");

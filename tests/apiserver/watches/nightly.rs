@@ -164,7 +164,8 @@ fn the_caches_stay_whole_while_a_returning_api_server_fails_their_lists() {
     for count in [1, 2] {
         wait_until("another list hangs", || {
             site.assert_webhook_is_ready();
-            assert!(!misses_instance(site.cluster(), "second") && site.counts(2));
+            assert!(!misses_instance(site.cluster(), "second"));
+            assert!(site.counts(2));
             held.iter().all(|(proxy, rule)| proxy.hits(*rule) >= count)
         });
     }

@@ -185,14 +185,15 @@ fn existing_error_does_not_block_updates() {
     edit(json!({"metadata": {"labels": {"a": "b"}}})).success();
     // An unrelated edit passes, with a warning about the existing error.
     let output = edit(json!({"spec": {"secretRef": {"name": "other"}}}));
+    assert!(output.is_success(), "{output:?}");
     assert!(
-        output.is_success()
-            && output.stderr.contains("Warning: spec.requiredKeys[0].envName: Invalid value: \"9BAD\""),
+        output.stderr.contains("Warning: spec.requiredKeys[0].envName: Invalid value: \"9BAD\""),
         "{output:?}"
     );
     let worse = json!({"spec": {"requiredKeys": [{"name": "a", "envName": "9BAD"}, {"name": "b", "envName": "8BAD"}]}});
     let printed = edit(worse).failure();
-    assert!(printed.contains("8BAD") && !printed.contains("* spec.requiredKeys[0]"), "{printed}");
+    assert!(printed.contains("8BAD"), "{printed}");
+    assert!(!printed.contains("* spec.requiredKeys[0]"), "{printed}");
     covenant.cluster.kubectl(&["-n", &namespace, "delete", "sctr", "old", "--wait=false"]).success();
     edit(json!({"metadata": {"finalizers": null}})).success();
     covenant.cluster.kubectl(&["-n", &namespace, "get", "sctr", "old"]).failure();

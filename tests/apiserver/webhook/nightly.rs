@@ -207,7 +207,8 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
     assert_eq!(long.len(), 3);
     assert!(long.iter().all(|line| line.len() <= 256), "{long:?}");
     let flood = warnings("flood");
-    assert!(!flood.is_empty() && flood.len() < 20, "{}", flood.len());
+    assert!(!flood.is_empty(), "{}", flood.len());
+    assert!(flood.len() < 20, "{}", flood.len());
     assert_eq!(
         warnings("control"),
         ["kept"],

@@ -184,7 +184,8 @@ fn assert_limit(files: &str, words: &str) {
     let [root] = repository.roots.as_slice() else { panic!("{} roots", repository.roots.len()) };
     let limit = root.problems.iter().find(|problem| problem.kind == ProblemKind::Limit).expect("a limit");
     assert!(limit.message.summary.contains(words), "{}", limit.message);
-    assert!(root.is_broken && root.objects().next().is_none());
+    assert!(root.is_broken);
+    assert!(root.objects().next().is_none());
 }
 
 /// Describes a test repository with folders named `0` to `depth`, in the format that `Fixture::new` reads. The last folder

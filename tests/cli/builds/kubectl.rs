@@ -116,7 +116,8 @@ fn build_with_file(fields: &str, file: &[u8]) -> (Option<String>, Vec<String>) {
 #[test]
 fn documents_that_kustomize_drops_from_utf_16_are_reported() {
     let (one, messages) = build_with_file("resources: [file]", &utf16(&format!("---\n{POD}---\n")));
-    assert!(one.is_some() && messages.is_empty(), "{messages:?}");
+    assert!(one.is_some(), "{messages:?}");
+    assert!(messages.is_empty(), "{messages:?}");
 
     let text = format!("{POD}---\n{}", POD.replace("web", "worker"));
     let (two, messages) = build_with_file("resources: [file]", &utf16(&text));

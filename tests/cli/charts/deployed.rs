@@ -45,7 +45,8 @@ fn each_values_file_of_an_app_of_apps_is_an_environment() {
     let report = repository.scan(&[]);
     report.assert(1, &["error KeyNotMade web/values.yaml:3"]);
     let roots = report.json["findings"][0]["roots"].to_string();
-    assert!(roots.contains("values-prod.yaml") && !roots.contains("values-test.yaml"), "{roots}");
+    assert!(roots.contains("values-prod.yaml"), "{roots}");
+    assert!(!roots.contains("values-test.yaml"), "{roots}");
 }
 
 #[test]
@@ -259,7 +260,7 @@ fn a_repository_can_ask_for_helm() {
     repository.scan_without_helm(&[]).assert(1, &["error KeyNotMade apps/web.yaml:9"]);
     repository.file(".covenant.yaml", "scan: {helm: ./program}\n");
     let run = repository.run(&["scan", "."]);
-    assert!(run.code == 2 && run.err.contains("scan.helm must be true or false"), "{}", run.err);
+    run.assert_code(2).assert_stderr_has("scan.helm must be true or false");
 }
 
 #[test]
@@ -279,11 +280,7 @@ spec:
     assert_eq!(repository.run(&["check", ".", "--helm"]).code, 0);
     repository.file("web/values-prod.yaml", "auth:\n  key: bearer\n");
     let run = repository.run(&["check", ".", "--helm"]);
-    assert!(
-        run.code == 1 && run.out.contains("values-prod.yaml:2: error: \"bearer\" is missing"),
-        "{}",
-        run.out
-    );
+    run.assert_code(1).assert_prints("values-prod.yaml:2: error: \"bearer\" is missing");
 }
 
 #[test]

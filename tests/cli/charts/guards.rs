@@ -117,7 +117,7 @@ fn nothing_is_fetched_and_no_plugin_runs() {
         ));
     let plugins = repository.path("../outside/plugins");
     let run = repository.run_with(&["scan", ".", "--helm"], &[("HELM_PLUGINS", plugins.to_str().unwrap())]);
-    assert!(run.code == 0 && run.out.contains("1 Pod template"), "{}", run.out);
+    run.assert_code(0).assert_prints("1 Pod template");
     assert!(run.out.contains("these Helm values are not in the repository"), "{}", run.out);
     server.assert_no_request();
     repository.assert_no_trap_ran();

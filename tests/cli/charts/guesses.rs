@@ -128,11 +128,8 @@ fn a_download_serves_only_the_revision_that_declares_its_version() {
         .package("../outside/cache", "web/charts");
     let report = repository.scan(BASE);
     let finding = &report.assert(0, &[]).json["findings"][0];
-    assert!(
-        finding["reason"] == "KeyNotMade" && finding.to_string().contains("may not be new"),
-        "{}",
-        report.json
-    );
+    assert_eq!(finding["reason"], "KeyNotMade", "{}", report.json);
+    assert!(finding.to_string().contains("may not be new"), "{}", report.json);
 }
 
 #[test]
@@ -163,5 +160,5 @@ fn check_takes_a_guessed_reference_as_rendered_and_says_so() {
         .file("web/templates/db.yaml", &secret("db", "token: s3cr3t-one"));
     assert_eq!(repository.scan(&[]).secrets(), ["shop/db KeysUnknown"]);
     let run = repository.run(&["check", ".", "--helm"]);
-    assert!(run.code == 0 && run.out.contains("some keys of this template depend on"), "{}", run.out);
+    run.assert_code(0).assert_prints("some keys of this template depend on");
 }

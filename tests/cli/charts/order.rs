@@ -83,7 +83,7 @@ fn a_temporary_copy_serves_the_hook_and_does_not_replace_the_secret() {
     for [first, second] in [[&copy, &original], [&original, &copy]] {
         repository.file("all.yaml", &format!("{users}{first}{second}"));
         let run = repository.run(&["scan", "all.yaml", "--complete", "--strict"]);
-        assert!(run.code == 0 && run.out.contains("1 of 2 references evaluated"), "{}", run.out);
+        run.assert_code(0).assert_prints("1 of 2 references evaluated");
     }
 }
 

@@ -25,11 +25,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
     fake_helm("helm", "v4.0.0");
     for command in ["scan", "check"] {
         let missing = run(&[command, ".", "--helm"]);
-        assert!(
-            missing.code == 2 && missing.err.contains("not on the PATH; install Helm 3.16"),
-            "{}",
-            missing.err
-        );
+        missing.assert_code(2).assert_stderr_has("not on the PATH; install Helm 3.16");
     }
     assert_eq!(run(&["scan", "."]).code, 0);
     for (version, error) in [
@@ -39,7 +35,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
     ] {
         fake_helm("../outside/helm", version);
         let old = run(&["scan", ".", "--helm"]);
-        assert!(old.code == 2 && old.err.contains(error), "{}", old.err);
+        old.assert_code(2).assert_stderr_has(error);
     }
     assert!(repository.temporary_files().is_empty());
 }

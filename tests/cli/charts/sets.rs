@@ -32,7 +32,8 @@ fn a_finding_names_the_application() {
     let report = repository.scan(&[]);
     report.assert(1, &["error KeyNotMade prod.yaml:3"]);
     let roots = report.json["findings"][0]["roots"].to_string();
-    assert!(roots.contains("web-prod") && !roots.contains("web-dev"), "{roots}");
+    assert!(roots.contains("web-prod"), "{roots}");
+    assert!(!roots.contains("web-dev"), "{roots}");
 }
 
 #[test]

@@ -32,11 +32,11 @@ spec:
         .file("web/templates/contract.yaml", contract)
         .file("web/templates/db.yaml", &secret("db", "password: {{ .Values.password }}"));
     let run = repository.run(&["check", ".", "--helm"]);
-    assert!(run.code == 0 && run.out.contains("values are not checked"), "{}", run.out);
+    run.assert_code(0).assert_prints("values are not checked");
 
     repository.deploy("{}");
     let run = repository.run(&["check", ".", "--helm"]);
-    assert!(run.code == 1 && run.out.contains("fewer than 16 bytes"), "{}", run.out);
+    run.assert_code(1).assert_prints("fewer than 16 bytes");
 }
 
 /// The two Secret names agree only if the release's name contains `web`, which would hide the mistake.

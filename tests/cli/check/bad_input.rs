@@ -59,10 +59,9 @@ fn unreadable_document_is_one_finding_with_its_line() {
         let findings = report["results"][0]["findings"].as_array().unwrap();
         assert_eq!((findings.len(), &report["summary"]["unreadable"]), (1, &json!(1)), "{text:?}: {report}");
         let message = findings[0]["message"].as_str().unwrap();
-        assert!(
-            message.contains(word) && message.lines().count() == 1 && message.len() < 140,
-            "{text:?}: {message}"
-        );
+        assert!(message.contains(word), "{text:?}: {message}");
+        assert_eq!(message.lines().count(), 1, "{text:?}: {message}");
+        assert!(message.len() < 140, "{text:?}: {message}");
         if *line > 0 {
             assert_eq!(report["results"][0]["line"], json!(line), "{text:?}: {message}");
         }
@@ -70,7 +69,8 @@ fn unreadable_document_is_one_finding_with_its_line() {
         let lines: Vec<_> = people.out.lines().collect();
         let is_reported =
             lines[1].starts_with("  -:") && lines[1].contains(": error: ") && (4..=6).contains(&lines.len());
-        assert!(is_reported && lines.iter().all(|line| line.len() <= 110), "{text:?}: {}", people.out);
+        assert!(is_reported, "{text:?}: {}", people.out);
+        assert!(lines.iter().all(|line| line.len() <= 110), "{text:?}: {}", people.out);
     }
 }
 
@@ -209,7 +209,8 @@ fn binary_input_is_reported_with_its_line() {
     let lines: Vec<_> = run.err.lines().collect();
     assert_eq!(lines.len(), 3, "{}", run.err);
     assert_eq!(lines[0], "covenant: ./latin.yaml:5: is not UTF-8 text; convert it");
-    assert!(lines[1].starts_with("covenant: ./program.yaml") && lines[1].contains(" text"), "{}", run.err);
+    assert!(lines[1].starts_with("covenant: ./program.yaml"), "{}", run.err);
+    assert!(lines[1].contains(" text"), "{}", run.err);
     assert_eq!(lines[2], "covenant: ./utf16.yaml: is not text: it holds a zero byte");
     assert_eq!(run.json()["results"][0]["line"], 5);
 }
@@ -225,7 +226,8 @@ fn read_errors_include_the_os_message() {
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
     let cause = run.err.strip_prefix("covenant: ./mem.yaml: cannot be read: ").expect(&run.err);
-    assert!(!cause.trim().is_empty() && !cause.contains("os error"), "{cause}");
+    assert!(!cause.trim().is_empty(), "{cause}");
+    assert!(!cause.contains("os error"), "{cause}");
     let inside = folder.check(&["good.yaml/more.yaml"]);
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
     // Next, a file with mode 000. Root can still read it, so the expected result depends on who runs the test.
@@ -255,6 +257,6 @@ mod nightly {
         let fields = (0..100_000).map(|field| format!("  k{field}: v\n")).collect::<Vec<_>>().concat();
         let run =
             check_input(&["-q", "-"], &contract("web", &format!("\n  secretRef: {{name: web}}\n{fields}")));
-        assert!(run.code == 1 && run.out.contains("100000 errors"), "{}", run.out);
+        run.assert_code(1).assert_prints("100000 errors");
     }
 }

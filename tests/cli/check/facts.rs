@@ -13,7 +13,8 @@ fn contract_is_evaluated_with_its_secret_anywhere_in_the_input() {
     let elsewhere = contract("elsewhere", "{secretRef: {name: other}, requiredKeys: [{name: token}]}");
     let run = check_input(&["-o", "json"], &[&bad, GOOD, SECRET, &elsewhere].join("---\n"));
     assert_eq!(run.code, 1, "{}", run.out);
-    assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}", run.out);
+    run.assert_stdout_lacks("CANARY");
+    assert!(!run.err.contains("CANARY"), "{}", run.out);
     let report = run.json();
     let entry = |name: &str| {
         let results = report["results"].as_array().unwrap();
@@ -149,7 +150,8 @@ fn secret_errors_are_reported_with_key_and_line() {
     ] {
         assert!(people.out.contains(line), "{line:?} is not in {}", people.out);
     }
-    assert!(!run.out.contains("CANARY") && !people.out.contains("CANARY"), "{}", people.out);
+    assert!(!run.out.contains("CANARY"), "{}", people.out);
+    people.assert_stdout_lacks("CANARY");
 }
 
 #[test]
@@ -187,7 +189,8 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, and include every required key \
                 → values are not checked";
     let words = unwrapped(&run.out);
-    assert!(run.code == 0 && words.contains(message), "{}", run.out);
+    run.assert_code(0);
+    assert!(words.contains(message), "{}", run.out);
     let missing = keys("{name: token}, {name: absent}");
     assert_eq!(
         conditions(&missing, &[sealed]),
@@ -321,8 +324,8 @@ fn secret_is_found_through_its_producer() {
         (certificate, "{secretName: web}", 1, "\"password\" is missing"),
     ] {
         let run = check_input(&["-"], &format!("{web}---\n{maker} {spec}\n"));
-        assert!(run.code == code && run.out.contains(expected), "{}", run.out);
-        assert!(!run.out.contains("not part of") && !run.out.contains("add its manifest"), "{}", run.out);
+        run.assert_code(code).assert_prints(expected);
+        run.assert_stdout_lacks("not part of").assert_stdout_lacks("add its manifest");
     }
 }
 

@@ -112,7 +112,8 @@ fn exceeding_the_github_annotation_limit_adds_a_notice() {
     };
     let reported =
         |count| check_input(&["-o", "github"], &keys(count)).out.contains("only the first 10 errors");
-    assert!(!reported(10) && reported(11));
+    assert!(!reported(10));
+    assert!(reported(11));
 }
 
 #[test]
@@ -152,7 +153,8 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
             .starts_with("deploy/seven.yaml:12: error: FieldValueInvalid: spec.requiredKeys[0].envName: ")
     );
     let web = &root.children[2].children[0];
-    assert!(web.children[1].name == "system-out" && web.children[1].text.contains("ReferenceMissing"));
+    assert_eq!(web.children[1].name, "system-out");
+    assert!(web.children[1].text.contains("ReferenceMissing"));
     assert!(!run.out.contains("CANARY"));
 }
 
@@ -274,7 +276,8 @@ fn name_of_an_unreadable_file_is_escaped() {
     folder.file("a\n::error::owned\u{1b}[31m.yaml", [0xff]);
     let run = folder.check(&["-o", "github", "."]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
-    assert!(run.err.starts_with("covenant: ./a") && !run.err.contains('\u{1b}'), "{}", run.err);
+    assert!(run.err.starts_with("covenant: ./a"), "{}", run.err);
+    assert!(!run.err.contains('\u{1b}'), "{}", run.err);
     assert!(run.out.lines().all(|line| !line.starts_with("::error::owned")), "{}", run.out);
 }
 

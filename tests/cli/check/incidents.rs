@@ -9,7 +9,7 @@ fn a_workload_that_no_contract_names_is_warned_of_a_missing_key() {
                [{name: a, env: [{name: A, valueFrom: {secretKeyRef: {name: web, key: KEY}}}]}]}}}\n";
     let check = |job: &str| check_input(&["-"], &[GOOD, SECRET, job].join("---\n"));
     let run = check(job);
-    assert!(run.code == 0 && run.out.contains("does not have [KeyNotInSecret]"), "{}", run.out);
+    run.assert_code(0).assert_prints("does not have [KeyNotInSecret]");
     for harmless in ["token", "KEY, optional: true"] {
         assert!(!check(&job.replace("KEY", harmless)).out.contains("warning"), "{harmless}");
     }
@@ -20,11 +20,7 @@ fn ciphertext_is_unknown_in_a_file_and_an_error_in_a_stored_secret() {
     let contract = GOOD.replace("spec: {", "spec: {policy: {requirePlausibleValues: true}, ");
     let secret = SECRET.replace("CANARY-3f1", "'ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]'");
     let run = check_input(&["-"], &format!("{contract}---\n{secret}"));
-    assert!(
-        run.code == 0 && run.out.contains("1 Unknown") && run.out.contains("StillEncrypted"),
-        "{}",
-        run.out
-    );
+    run.assert_code(0).assert_prints("1 Unknown").assert_prints("StillEncrypted");
     let stored = secret.replace("{name: web}", "{name: web, uid: stored}");
     assert_eq!(check_input(&["-"], &format!("{contract}---\n{stored}")).code, 1);
 }
@@ -34,5 +30,5 @@ fn secret_type_from_a_producer_is_checked() {
     let contract = GOOD.replace("{name: web}", "{name: web, type: kubernetes.io/dockerconfigjson}");
     let sealed = "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {name: web}\nspec: {encryptedData: {token: x}}";
     let run = check_input(&["-"], &format!("{contract}---\n{sealed}"));
-    assert!(run.code == 1 && run.out.contains("has the type \"Opaque\""), "{}", run.out);
+    run.assert_code(1).assert_prints("has the type \"Opaque\"");
 }

@@ -255,7 +255,8 @@ fn no_value_of_a_secret_is_in_any_output() {
         for arguments in [&["-o", "json"][..], &["-o", "text"]] {
             let run = check_input(arguments, &text);
             assert_eq!(run.code, 2, "{text}");
-            assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
+            run.assert_stdout_lacks("CANARY");
+            assert!(!run.err.contains("CANARY"), "{}{}", run.out, run.err);
         }
     }
 }
@@ -296,6 +297,7 @@ fn an_error_in_a_kubeconfig_does_not_quote_a_misplaced_token() {
     for user in ["exec:\n      interactiveMode: Never\n        CANARY", "{CANARY, CANARY, exec: 1}"] {
         folder.file("config", format!("users:\n- name: dev\n  user:\n    {user}\n"));
         let run = folder.check(&["--server", "--kubeconfig", "config", "-"]);
-        assert!(run.err.contains(": line ") && !run.err.contains("CANARY"), "{}", run.err);
+        run.assert_stderr_has(": line ");
+        assert!(!run.err.contains("CANARY"), "{}", run.err);
     }
 }

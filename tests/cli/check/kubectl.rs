@@ -95,7 +95,7 @@ fn a_tab_that_only_kubectl_refuses_is_a_warning() {
     folder.file("a.yaml", format!("{GOOD}# a\n\t# b\n"));
     assert_eq!(read_by_kubectl(&folder), None);
     let run = folder.check(&["a.yaml"]);
-    assert!(run.code == 0 && run.err.contains("kubectl cannot parse the tab on line 6"), "{}", run.err);
+    run.assert_code(0).assert_stderr_has("kubectl cannot parse the tab on line 6");
 }
 
 #[test]
@@ -122,7 +122,8 @@ fn an_equal_entry_twice_is_only_a_warning_and_a_comment_in_windows_1252_changes_
     for text in [format!("{}---\n{SECRET}", twice(GOOD)), format!("{GOOD}---\n{}", twice(SECRET))] {
         let (objects, [(code, report, _), scan]) = reports(text.as_bytes());
         assert_eq!((&objects, &scan), (&expected.0, &expected.1[1]));
-        assert!(code == 0 && report.contains("DuplicateKey"), "{report}");
+        assert_eq!(code, 0, "{report}");
+        assert!(report.contains("DuplicateKey"), "{report}");
         assert_eq!(report.matches("\"SecretContract\"").count(), 1, "{report}");
         // Unlike that of `scan`, this flag concerns Ready=Unknown, and no warning.
         assert_eq!(run(&["check", "--strict", "."], &folder.0, "").code, 0);

@@ -36,7 +36,8 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
             let run = folder.check(arguments);
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
             let output = unwrapped(&run.out);
-            assert!(output.contains("contracts: 1 Ready") && !output.contains("given twice"), "{}", run.out);
+            assert!(output.contains("contracts: 1 Ready"), "{}", run.out);
+            assert!(!output.contains("given twice"), "{}", run.out);
             // Given a folder, `check` builds the kustomizations itself. Given individual files, it suggests piping in the
             // output of `kubectl kustomize`.
             assert_eq!(
@@ -70,7 +71,8 @@ fn templates_of_a_chart_are_left_to_helm() {
     assert_eq!(run.code, 0, "{}", run.out);
     let output = unwrapped(&run.out);
     assert!(output.contains("pass --helm to render it"), "{}", run.out);
-    assert!(output.contains("1 object: 1 admitted") && !output.contains("service.yaml"), "{}", run.out);
+    assert!(output.contains("1 object: 1 admitted"), "{}", run.out);
+    assert!(!output.contains("service.yaml"), "{}", run.out);
     folder.file("deploy/contract.yaml", template);
     assert_eq!(folder.check(&["deploy"]).code, 2, "a template outside a chart is unreadable");
 }
@@ -129,5 +131,5 @@ fn the_name_of_a_secret_is_checked_where_a_contract_refers_to_it() {
     let secret = SECRET.replace("web", "Web_1");
     assert_eq!(check_input(&["-"], &secret).code, 0);
     let run = check_input(&["-"], &[contract("web", "{secretRef: {name: Web_1}}"), secret].join("---\n"));
-    assert!(run.code == 1 && run.out.contains("spec.secretRef.name: Invalid value"), "{}", run.out);
+    run.assert_code(1).assert_prints("spec.secretRef.name: Invalid value");
 }

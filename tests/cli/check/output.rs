@@ -156,7 +156,8 @@ fn each_contract_error_says_where_to_fix_it() {
     ./web.yaml:10: \"cert\" is missing
       → add what is missing to the Secret \"web\" at ./secret.yaml:4
 ";
-    assert!(run.code == 1 && run.out.starts_with(expected), "{}", run.out);
+    run.assert_code(1);
+    assert!(run.out.starts_with(expected), "{}", run.out);
     for part in [
         "  ./web.yaml:12: warning: Deployment \"app\", container \"main\": ",
         "the container is at ./web.yaml:22",
@@ -190,7 +191,8 @@ fn exit_codes_are_those_of_the_documentation() {
         let run = folder.check(arguments);
         assert_eq!(run.code, 2, "{arguments:?}");
         assert_eq!(run.err.lines().count(), 1, "{arguments:?}: {}", run.err);
-        assert!(run.err.starts_with("covenant: ") && run.err.contains(named), "{arguments:?}: {}", run.err);
+        assert!(run.err.starts_with("covenant: "), "{arguments:?}: {}", run.err);
+        assert!(run.err.contains(named), "{arguments:?}: {}", run.err);
     }
 }
 
@@ -233,11 +235,8 @@ fn report_and_exit_code_survive_a_broken_stderr() {
             .output()
             .unwrap();
         let out = String::from_utf8(run.stdout).unwrap();
-        assert!(
-            run.status.code() == Some(2) && out.contains(expected_part),
-            "{arguments:?}: {:?} {out}",
-            run.status
-        );
+        assert_eq!(run.status.code(), Some(2), "{arguments:?}: {:?} {out}", run.status);
+        assert!(out.contains(expected_part), "{arguments:?}: {:?} {out}", run.status);
     }
 }
 
@@ -276,7 +275,8 @@ fn a_long_run_shows_errors_first_and_counts_the_rest() {
     documents.push(contract("bad", "{secretRef: {name: Web}}"));
     let run = check_input(&["-"], &documents.join("---\n"));
     assert!(run.out.starts_with("-:2001: SecretContract default/bad: would be refused\n"), "{}", run.out);
-    assert!(run.out.contains("…and 395 more objects") && run.out.lines().count() < 40, "{}", run.out);
+    run.assert_prints("…and 395 more objects");
+    assert!(run.out.lines().count() < 40, "{}", run.out);
 }
 
 #[test]

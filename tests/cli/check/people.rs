@@ -49,7 +49,8 @@ fn mistyped_workload_is_reported_even_if_ready_ignores_it() {
     let run = check_input(&["-"], &[&alone, workload].join("---\n"));
     let message = unwrapped(&run.out);
     assert!(message.contains("-:4: unknown: Deployment \"wbe\" is not part of the input"), "{}", run.out);
-    assert!(run.code == 0 && message.contains("1 Ready, 0 not Ready"), "{}", run.out);
+    run.assert_code(0);
+    assert!(message.contains("1 Ready, 0 not Ready"), "{}", run.out);
 }
 
 #[test]
@@ -104,7 +105,7 @@ fn malformed_sealed_secret_is_reported() {
     ] {
         let run = check_input(&["-"], &[GOOD, &sealed(keys)].join("---\n"));
         assert_eq!(run.code, 2, "{}", run.out);
-        assert!(run.out.contains(error) && !run.out.contains("is missing"), "{}", run.out);
+        run.assert_prints(error).assert_stdout_lacks("is missing");
         assert!(
             run.out.contains("SealedSecret \"web\" cannot be read\n    → fix it on line 6"),
             "{}",
@@ -140,7 +141,7 @@ fn a_mistyped_key_and_a_wrong_namespace_are_recognised() {
     let typed = SECRET.replace("token", "API_TOKN");
     let run = check_input(&["-"], &[web.as_str(), &typed].join("---\n"));
     let message = "-:4: error: \"API_TOKEN\" is missing [KeysInvalid]\n    → did you mean \"API_TOKN\", on line 9? Give the key the same name ";
-    assert!(run.out.contains(message) && !run.out.contains("CANARY"), "{}", run.out);
+    run.assert_prints(message).assert_stdout_lacks("CANARY");
     let elsewhere = SECRET.replace("{name: web}", "{name: web, namespace: shop}");
     let run = check_input(&["-"], &[GOOD, &elsewhere].join("---\n"));
     let message = "→ an object with this name is in namespace shop, on line 6; put it and the contract in the same namespace";
@@ -166,7 +167,7 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
             "apiVersion: v1\nkind: Secret\nmetadata: {{name: web}}\nstringData: {{token: {value}}}\n"
         );
         let run = check_input(&["-"], &[&web, secret.as_str()].join("---\n"));
-        assert!(run.code == 1 && !run.out.contains("Zk"), "{}", run.out);
+        run.assert_code(1).assert_stdout_lacks("Zk");
         unwrapped(&run.out)
     };
     let encode = "\"token\" is not an absolute URI [KeysInvalid] → percent-encode / ? # % @ and spaces in its user name and password";
@@ -194,5 +195,5 @@ fn notes_are_shown_for_a_ready_contract() {
     ] {
         assert!(message.contains(part), "{part:?} is not in {}", run.out);
     }
-    assert!(run.code == 0 && !run.out.contains("CANARY"), "{}", run.out);
+    run.assert_code(0).assert_stdout_lacks("CANARY");
 }

@@ -33,11 +33,13 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
     ] {
         let (code, output) = output(&[GOOD, &SECRET.replace(right, wrong)]);
         let output = output.replace(" [InputUnreadable] → ", ": ");
-        assert!(code == 2 && output.contains(expected), "{wrong}: {output}");
+        assert_eq!(code, 2, "{wrong}: {output}");
+        assert!(output.contains(expected), "{wrong}: {output}");
     }
     for other in ["kind: Service", "kind: ServiceAccount", "kind: Event", "kind: ConfigMap"] {
         let (code, output) = output(&[GOOD, &SECRET.replace("kind: Secret", other)]);
-        assert!(code == 0 && output.ends_with("1 other object skipped"), "{other}: {output}");
+        assert_eq!(code, 0, "{other}: {output}");
+        assert!(output.ends_with("1 other object skipped"), "{other}: {output}");
     }
 }
 
@@ -47,13 +49,15 @@ fn mistyped_secret_name_gets_a_suggestion() {
     let (code, output) = output(&[&web, &SECRET.replace("{name: web}", "{name: backend}")]);
     let expected = "-:4: unknown: Secret \"backned\" is not part of the input, so it cannot be checked → did you mean \"backend\", \
                     on line 6?";
-    assert!(code == 0 && output.contains(expected), "{output}");
+    assert_eq!(code, 0, "{output}");
+    assert!(output.contains(expected), "{output}");
 }
 
 #[test]
 fn missing_document_separator_is_reported() {
     let (code, output) = output(&[&[GOOD, SECRET].concat()]);
-    assert!(code == 2 && output.contains("begins on line 5, put --- before it"), "{output}");
+    assert_eq!(code, 2, "{output}");
+    assert!(output.contains("begins on line 5, put --- before it"), "{output}");
 }
 
 #[test]
@@ -63,10 +67,12 @@ fn lookalike_characters_are_reported() {
         ("web\u{a0}", "a no-break space is used instead of a plain one; type it again"),
     ] {
         let (code, output) = output(&[&contract("web", &format!("{{secretRef: {{name: {name}}}}}"))]);
-        assert!(code == 1 && output.contains(expected), "{output}");
+        assert_eq!(code, 1, "{output}");
+        assert!(output.contains(expected), "{output}");
     }
     let (code, output) = output(&[&contract("web", "\n  secretRef:\n    name:web")]);
-    assert!(code == 1 && output.contains("→ a space is missing after the colon"), "{output}");
+    assert_eq!(code, 1, "{output}");
+    assert!(output.contains("→ a space is missing after the colon"), "{output}");
 }
 
 #[test]
@@ -76,7 +82,8 @@ fn a_bare_key_is_shown_as_an_item_with_a_name() {
     {
         let (code, output) =
             output(&[&contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{item}]}}"))]);
-        assert!(code == 1 && output.contains(expected), "{output}");
+        assert_eq!(code, 1, "{output}");
+        assert!(output.contains(expected), "{output}");
     }
 }
 
@@ -146,21 +153,26 @@ fn kustomize_generated_name_is_recognised() {
     let (code, text) = output(&[&web, &generated, workload]);
     let expected = "-:4: error: Secret \"web\" does not exist [SecretNotFound] → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
                     made";
-    assert!(code == 1 && text.contains(expected) && text.contains("names.yaml"), "{text}");
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains(expected), "{text}");
+    assert!(text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");
     // `-production` does not look like a hash that kustomize appends, so `check` must treat `web-production` as an unrelated
     // Secret.
     let (code, text) = output(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);
-    assert!(code == 0 && text.contains("not part of the input"), "{text}");
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("not part of the input"), "{text}");
 }
 
 #[test]
 fn wrong_api_group_is_reported_with_the_right_one() {
     let foreign = GOOD.replace("codepop.tech", "codepop.io");
     let (code, text) = output(&[&foreign, SECRET]);
-    assert!(code == 0 && text.contains("SecretContract default/good"), "{text}");
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("SecretContract default/good"), "{text}");
     assert!(text.contains("[ForeignGroup] → write secrets.codepop.tech/v1alpha1"), "{text}");
 
     let (code, text) = output(&[&GOOD.replace("SecretContract", "PostgreSQLTenant")]);
-    assert!(code == 1 && text.contains("database.ayatori.ddupan.top/v1alpha1"), "{text}");
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("database.ayatori.ddupan.top/v1alpha1"), "{text}");
 }

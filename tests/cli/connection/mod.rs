@@ -61,12 +61,12 @@ fn healthy(target: &str) -> Option<Reply> {
 
 #[track_caller]
 fn assert_scanned(run: &Run) {
-    assert!(run.code == 0 && run.out.contains("1 of 1 reference evaluated"), "{}{}", run.out, run.err);
+    run.assert_code(0).assert_prints("1 of 1 reference evaluated");
 }
 
 #[track_caller]
 fn assert_failed(run: &Run, message: &str) {
-    assert!(run.code == 2 && run.err.contains(message), "{}{}", run.out, run.err);
+    run.assert_code(2).assert_stderr_has(message);
 }
 
 #[test]
@@ -228,7 +228,8 @@ fn a_wait_ends_although_the_server_goes_silent() {
     });
     let folder = kubeconfig(&server, &server.address.to_string());
     let run = covenant(&folder, &["status", "sctr/web", "--wait=20s", "--request-timeout=15"], &[]);
-    assert!(run.code != 0 && run.err.contains("waiting: "), "{}{}", run.out, run.err);
+    assert_ne!(run.code, 0, "{}{}", run.out, run.err);
+    run.assert_stderr_has("waiting: ");
 }
 
 #[test]

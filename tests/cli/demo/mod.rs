@@ -35,7 +35,9 @@ fn an_unknown_version_is_refused_with_the_known_ones() {
         let (code, text) = refused(demo(arguments));
         assert_eq!(code, Some(2), "{text}");
         assert_eq!(text.lines().count(), 1, "{text}");
-        assert!(text.starts_with("covenant: ") && text.contains("1.12") && text.contains("1.37"), "{text}");
+        assert!(text.starts_with("covenant: "), "{text}");
+        assert!(text.contains("1.12"), "{text}");
+        assert!(text.contains("1.37"), "{text}");
     }
     let (code, text) = refused(demo(&["--onec"]));
     assert_eq!((code, text.lines().count()), (Some(2), 1), "{text}");

@@ -41,7 +41,8 @@ fn an_older_finding_stays_silent_when_lines_hashes_and_folders_change() {
     repository.file("base/web.yaml", &format!("# A comment\n{}", deployment("web", "mail", "token")));
     assert_eq!(repository.scan(&BASE), expected(0, ""));
     let text = repository.run(&["scan", ".", "--base", "HEAD"]).out;
-    assert!(text.contains("1 older finding") && !text.contains("fine"), "{text}");
+    assert!(text.contains("1 older finding"), "{text}");
+    assert!(!text.contains("fine"), "{text}");
     repository.git(&["mv", "prod", "production"]);
     assert_eq!(repository.scan(&BASE), expected(0, ""));
 }
@@ -98,7 +99,8 @@ fn a_root_that_no_longer_builds_is_an_error() {
     let patch = "patches:\n- target: {kind: Deployment}\n  patch: '[{op: remove, path: /spec/nothing}]'\n";
     let (code, findings) =
         repository.overlay("dev", patch, &[("mail.yaml", &external("mail", "token"))]).scan(&BASE);
-    assert!(code == 1 && findings.starts_with("error RootBroken dev/kustomization.yaml"), "{findings}");
+    assert_eq!(code, 1, "{findings}");
+    assert!(findings.starts_with("error RootBroken dev/kustomization.yaml"), "{findings}");
 }
 
 #[test]
@@ -121,7 +123,8 @@ fn a_revision_that_cannot_be_read_is_refused_with_the_remedy() {
     repository.commit().file("prod/mail.yaml", &external("mail", "login")).commit();
     let refusal = |folder: &str, arguments: &[&str]| {
         let run = run(&[&["scan"], arguments].concat(), &repository.0.0.join(folder), "");
-        assert!(run.code == 2 && run.out.is_empty(), "{arguments:?}: {}{}", run.out, run.err);
+        assert_eq!(run.code, 2, "{arguments:?}: {}{}", run.out, run.err);
+        assert!(run.out.is_empty(), "{arguments:?}: {}{}", run.out, run.err);
         run.err
     };
     assert!(refusal("", &[".", "--base", "mian"]).contains("no revision \"mian\"; correct the name"));

@@ -26,7 +26,7 @@ fn each_overlay_is_checked_with_its_own_secret() {
     let remote = "- https://git.example.com/shop//base?ref=v1\n";
     let run =
         repository.overlay("dev", remote, &[("secret.yaml", &external("web", "login"))]).run(&["check", "."]);
-    assert!(run.code == 1 && run.out.contains("dev): would be admitted, and not Ready"), "{}", run.out);
+    run.assert_code(1).assert_prints("dev): would be admitted, and not Ready");
     assert!(run.out.contains("steps are skipped in 1 root"), "{}", run.out);
 }
 
@@ -36,7 +36,7 @@ fn a_finding_points_into_the_patch() {
     repository.overlay("prod", "patches: [{path: patch.yaml}]\n", &[("secret.yaml", SECRET)]);
     repository.file("prod/patch.yaml", &GOOD.replace("{name: token}", "{name: token, minLength: 99}"));
     let run = repository.run(&["check", "."]);
-    assert!(run.code == 1 && run.out.contains("prod/patch.yaml:4: error"), "{}", run.out);
+    run.assert_code(1).assert_prints("prod/patch.yaml:4: error");
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn plain_folders_and_roots_without_alternatives_supply_secrets() {
     assert_eq!(repository.run(&["check", ".", "--strict"]).code, 1);
     repository.file("secrets/web.yaml", SECRET).file("contracts/other.yaml", &GOOD.replace("good", "other"));
     let run = repository.run(&["check", ".", "--strict"]);
-    assert!(run.code == 0 && run.out.contains("2 Ready"), "{}", run.out);
+    run.assert_code(0).assert_prints("2 Ready");
 }
 
 #[test]
@@ -64,16 +64,16 @@ fn a_contract_outside_the_overlays_is_checked_against_each() {
     assert_eq!(repository.run(&["check", ".", "--strict"]).code, 0);
     repository.file("dev/secret.yaml", &SECRET.replace("token", "login"));
     let run = repository.run(&["check", "."]);
-    assert!(run.code == 1 && run.out.contains("dev): would be admitted, and not Ready"), "{}", run.out);
+    run.assert_code(1).assert_prints("dev): would be admitted, and not Ready");
 }
 
 #[test]
 fn a_root_that_cannot_be_built_is_unreadable_unless_excluded() {
     let repository = with_contract("check-broken");
     let run = repository.overlay("dev", "- nowhere.yaml\n", &[]).run(&["check", "."]);
-    assert!(run.code == 2 && run.out.contains("dev/kustomization.yaml:3"), "{}", run.out);
+    run.assert_code(2).assert_prints("dev/kustomization.yaml:3");
     let excluded = repository.run(&["check", ".", "--exclude", "dev", "--exclude", "hack", "-o", "json"]);
-    assert!(excluded.code == 0 && excluded.out.contains("UnusedSetting"), "{}", excluded.out);
+    excluded.assert_code(0).assert_prints("UnusedSetting");
     let schema = repository.run(&["check", "--print-schema"]).json();
     assert_eq!(json_schema::faults(&schema, &excluded.json()), [""; 0]);
     assert_eq!(repository.file(".covenant.yaml", "check: {exclude: [dev]}\n").run(&["check", "."]).code, 0);
@@ -83,7 +83,7 @@ fn a_root_that_cannot_be_built_is_unreadable_unless_excluded() {
 fn a_contract_that_no_kustomization_lists_gets_a_note() {
     let repository = with_contract("check-left-out");
     let run = repository.file("prod/forgotten.yaml", &GOOD.replace("good", "forgotten")).run(&["check", "."]);
-    assert!(run.code == 0 && run.out.contains("prod/forgotten.yaml:1"), "{}", run.out);
+    run.assert_code(0).assert_prints("prod/forgotten.yaml:1");
 }
 
 #[test]

@@ -55,11 +55,8 @@ fn every_mistake_in_the_file_is_named_with_its_line() {
         ("scan: {}\n---\nscan: {}\n", &[":3: a second document"]),
     ] {
         let run = repository.file(".covenant.yaml", content).run(&["scan", "."]);
-        assert!(
-            run.code == 2 && errors.iter().all(|error| run.err.contains(error)),
-            "{content}: {}",
-            run.err
-        );
+        assert_eq!(run.code, 2, "{content}: {}", run.err);
+        assert!(errors.iter().all(|error| run.err.contains(error)), "{content}: {}", run.err);
     }
     assert_eq!(repository.file(".covenant.yaml", "# Nothing yet\n").scan(&[]), expected(0, ""));
 }
@@ -87,12 +84,14 @@ fn finding_is_ignored_only_for_the_listed_secrets() {
     }
     let text = repository.run(&["scan", "."]).out;
     assert!(text.contains("0 errors, 0 warnings; 1 finding ignored"), "{text}");
-    assert!(text.contains("Secrets: 1 with an ignored finding") && !text.contains("fine"), "{text}");
+    assert!(text.contains("Secrets: 1 with an ignored finding"), "{text}");
+    assert!(!text.contains("fine"), "{text}");
 
     let both = "note UnusedSetting .covenant.yaml:3 []; error KeyNotMade base/web.yaml:10 [dev,prod]";
     for (finding, secret) in [("KeyNotMade", "shop/mail"), ("ImplausibleValue", "mail")] {
         let (code, findings) = ignore(finding, secret).scan(&[]);
-        assert!(code == 1 && both.split("; ").all(|finding| findings.contains(finding)), "{findings}");
+        assert_eq!(code, 1, "{findings}");
+        assert!(both.split("; ").all(|finding| findings.contains(finding)), "{findings}");
     }
     assert!(!repository.run(&["scan", "dev"]).out.contains("UnusedSetting"));
 
@@ -119,6 +118,8 @@ fn wrong_entry_in_the_ignore_list_is_refused() {
     ] {
         let run =
             repository.file(".covenant.yaml", &format!("scan:\n  ignore: {list}\n")).run(&["scan", "."]);
-        assert!(run.code == 2 && run.err.contains(":2: ") && run.err.contains(error), "{list}: {}", run.err);
+        assert_eq!(run.code, 2, "{list}: {}", run.err);
+        assert!(run.err.contains(":2: "), "{list}: {}", run.err);
+        assert!(run.err.contains(error), "{list}: {}", run.err);
     }
 }

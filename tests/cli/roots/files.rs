@@ -24,7 +24,8 @@ fn a_changed_template_is_named_in_every_format() {
     repository.file("chart/templates/web.yaml", &template("login"));
     for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
         let run = repository.run(&["scan", ".", "--base", "HEAD", "--strict", "-o", format]);
-        assert!(run.code == 0 && run.out.contains("chart/templates/web.yaml"), "{format}: {}", run.out);
+        assert_eq!(run.code, 0, "{format}: {}", run.out);
+        assert!(run.out.contains("chart/templates/web.yaml"), "{format}: {}", run.out);
     }
     let last_line = repository.run(&["scan", ".", "--base", "HEAD", "-q"]).out;
     assert!(last_line.contains("; 1 changed file not read"), "{last_line}");
@@ -72,7 +73,7 @@ fn ignored_files_and_nested_checkouts_are_skipped_unless_they_are_named() {
     }
     repository.file("out/cache.yaml", &external("cache", "url"));
     let run = repository.run(&["scan", ".", "--base", "HEAD"]);
-    assert!(run.code == 0 && run.out.contains("4 ignored paths skipped"), "{}", run.out);
+    run.assert_code(0).assert_prints("4 ignored paths skipped");
     for path in ["build", "feature", "all.local.yaml", "out"] {
         assert_eq!(repository.run(&["scan", path]).code, 1, "{path}");
     }
@@ -98,7 +99,8 @@ fn an_untracked_file_that_a_root_reads_gets_a_note() {
     repository.commit().git(&["rm", "-q", "--cached", "prod/mail.yaml"]);
     for ignored in ["", "mail.yaml"] {
         let text = repository.file(".gitignore", ignored).run(&["scan", ".", "--base", "HEAD"]).out;
-        assert!(text.contains("1 file that Git does not track") && text.contains("prod/mail.yaml"), "{text}");
+        assert!(text.contains("1 file that Git does not track"), "{text}");
+        assert!(text.contains("prod/mail.yaml"), "{text}");
     }
 }
 
@@ -141,7 +143,7 @@ fn too_many_manifests_are_refused_before_they_are_parsed() {
             .unwrap();
     }
     let run = repository.run(&["scan", "."]);
-    assert!(run.code == 2 && run.err.contains("together are larger than 100 MiB"), "{}{}", run.out, run.err);
+    run.assert_code(2).assert_stderr_has("together are larger than 100 MiB");
 }
 
 #[test]

@@ -92,7 +92,8 @@ fn a_reference_that_did_not_get_the_hash_is_explained() {
         "apiVersion: example.com/v1\nkind: Mailer\nmetadata: {name: web}\nspec: {secretRef: {name: mail}}\n";
     repository.kustomization("app", generator, &[("web.yaml", custom)]);
     let text = repository.run(&["scan", "."]).out;
-    assert!(text.contains("it is generated as \"mail-") && text.contains("disableNameSuffixHash"), "{text}");
+    assert!(text.contains("it is generated as \"mail-"), "{text}");
+    assert!(text.contains("disableNameSuffixHash"), "{text}");
 }
 
 #[test]

@@ -92,7 +92,8 @@ impl Repository {
 
     fn run(&self, arguments: &[&str]) -> Run {
         let run = run(arguments, &self.0.0, "");
-        assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"), "{}{}", run.out, run.err);
+        run.assert_stdout_lacks("CANARY");
+        assert!(!run.err.contains("CANARY"), "{}{}", run.out, run.err);
         run
     }
 

@@ -111,7 +111,8 @@ fn a_workload_must_opt_into_injection_even_if_its_contract_is_in_another_root() 
     let files =
         [("web.yaml", &*deployment("web", "mail", "token")), ("mail.yaml", &external("mail", "token"))];
     let (code, findings) = repository.kustomization("web", "", &files).scan(&[]);
-    assert!(code == 1 && findings.starts_with("error NotInjected web/web.yaml:1 [web]"), "{findings}");
+    assert_eq!(code, 1, "{findings}");
+    assert!(findings.starts_with("error NotInjected web/web.yaml:1 [web]"), "{findings}");
 }
 
 #[test]
@@ -132,7 +133,8 @@ fn a_finding_points_into_the_patch() {
         ("sarif", "\"uri\": \"prod/patch.yaml\""),
     ] {
         let out = repository.run(&["scan", ".", "-o", format]).out;
-        assert!(out.contains(position) && out.contains("in the root "), "{out}");
+        assert!(out.contains(position), "{out}");
+        assert!(out.contains("in the root "), "{out}");
     }
 }
 
@@ -154,7 +156,8 @@ fn the_same_finding_in_many_overlays_is_shown_once() {
     let schema = repository.run(&["scan", "--print-schema"]).json();
     assert_eq!(json_schema::faults(&schema, &report), [""; 0]);
     let text = repository.run(&["scan", "."]).out;
-    assert!(text.lines().count() < 15 && text.contains("and 37 more"), "{text}");
+    assert!(text.lines().count() < 15, "{text}");
+    assert!(text.contains("and 37 more"), "{text}");
 }
 
 #[test]
@@ -200,7 +203,9 @@ fn what_cannot_be_built_is_a_note_unless_complete() {
     ] {
         let repository = Repository::with_overlays(name, &["dev", "test"]);
         let (code, findings) = repository.file(file, content).scan(&[]);
-        assert!(code == 0 && findings.starts_with("note ") && !findings.contains(';'), "{name}: {findings}");
+        assert_eq!(code, 0, "{name}: {findings}");
+        assert!(findings.starts_with("note "), "{name}: {findings}");
+        assert!(!findings.contains(';'), "{name}: {findings}");
         assert!(repository.run(&["scan", "."]).out.contains(file), "{name}");
         assert_eq!(repository.scan(&["--complete"]).0, 2, "{name}");
         repository.file("test/mail.yaml", &external("mail", "login"));
@@ -250,10 +255,11 @@ fn all_charts_get_one_note() {
 fn generating_contracts_for_two_overlays_at_once_is_refused() {
     let repository = Repository::with_overlays("contracts", &["dev", "prod"]);
     let refused = repository.run(&["scan", ".", "--contracts"]);
-    assert!(refused.code == 2 && refused.out.is_empty(), "{}", refused.out);
-    assert!(refused.err.contains("dev, ") && refused.err.contains("prod;"), "{}", refused.err);
+    refused.assert_code(2);
+    assert!(refused.out.is_empty(), "{}", refused.out);
+    refused.assert_stderr_has("dev, ").assert_stderr_has("prod;");
     let written = repository.run(&["scan", "prod", "--contracts"]);
-    assert!(written.code == 0 && written.out.contains("kind: SecretContract"), "{}", written.err);
+    written.assert_code(0).assert_prints("kind: SecretContract");
 }
 
 #[test]
@@ -264,7 +270,9 @@ fn markdown_fits_a_comment_and_says_what_it_left_out() {
     repository.file("all.yaml", &users.join("---\n"));
     let run = repository.run(&["scan", ".", "--complete", "-o", "markdown"]);
     let left_out = 400 - run.out.matches("**error**").count();
-    assert!(run.code == 1 && run.out.len() < 65_536 && left_out < 300, "{}", run.out.len());
+    assert_eq!(run.code, 1, "{}", run.out.len());
+    assert!(run.out.len() < 65_536, "{}", run.out.len());
+    assert!(left_out < 300, "{}", run.out.len());
     assert!(
         run.out.contains(&format!("Left out to fit the size limit of a comment: {left_out} findings and ")),
         "{}",
@@ -293,7 +301,8 @@ fn a_piece_of_a_value_is_not_printed_as_a_key() {
     };
     for data in ["{token:CANARY}", "{token: ab,CANARY}", "{a: b, CANARY , c: d}", "{\"token=CANARY\": a}"] {
         let (code, findings) = write(data).scan(&[]);
-        assert!(code == 2 && findings.contains("InputUnreadable all.yaml:4"), "{data}: {findings}");
+        assert_eq!(code, 2, "{data}: {findings}");
+        assert!(findings.contains("InputUnreadable all.yaml:4"), "{data}: {findings}");
         for arguments in [&["scan", "all.yaml", "--all"][..], &["scan", ".", "--contracts"], &["check", "."]]
         {
             assert_eq!(repository.run(arguments).code, 2, "{data}: {arguments:?}");

@@ -46,7 +46,8 @@ fn github_and_sarif_place_a_new_finding_in_the_changed_file() {
         assert!(annotations.starts_with(&format!("::error file={file},line={line},")), "{annotations}");
         assert_eq!(annotations.contains("this affects ./app/web.yaml:10"), file != "app/web.yaml");
         let place = &run("sarif").json()["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
-        assert!(place["artifactLocation"]["uri"] == file && place["region"]["startLine"] == line, "{place}");
+        assert_eq!(place["artifactLocation"]["uri"], file, "{place}");
+        assert_eq!(place["region"]["startLine"], line, "{place}");
         assert_eq!(run("json").json()["findings"][0]["file"], "./app/web.yaml");
     }
 }

@@ -119,10 +119,8 @@ fn a_root_that_does_not_build_at_the_base_is_named() {
         expected(0, "note KeyNotMade base/web.yaml:10 [prod]; note RootBroken")
     );
     let text = repository.run(&["scan", ".", "--base", "HEAD"]).out;
-    assert!(
-        text.contains("may not be new") && text.contains("may not notice if your change removes"),
-        "{text}"
-    );
+    assert!(text.contains("may not be new"), "{text}");
+    assert!(text.contains("may not notice if your change removes"), "{text}");
 }
 
 #[test]
@@ -174,7 +172,8 @@ fn a_replacement_of_the_path_silences_maker_left_out_but_one_of_the_namespace_do
         format!("{{source: {{kind: Namespace}}, targets: [{{select: {{}}, fieldPaths: [{field}]}}]}}")
     };
     let text = scan(&setting("spec.path"));
-    assert!(!text.contains("MakerLeftOut") && text.contains("in at least one environment"), "{text}");
+    assert!(!text.contains("MakerLeftOut"), "{text}");
+    assert!(text.contains("in at least one environment"), "{text}");
     let namespace = setting("spec.targetNamespace");
     repository.file("one.yaml", &namespace).file("list.yaml", &format!("- {namespace}"));
     for entry in [namespace.as_str(), "{path: ../one.yaml}", "{path: ../list.yaml}"] {

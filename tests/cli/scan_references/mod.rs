@@ -259,7 +259,8 @@ fn a_secret_is_reported_ok_only_if_its_keys_were_checked() {
                 1 with a presumed maker, 1 optional and not made\n";
     for format in ["text", "markdown"] {
         let out = scan(&["-o", format], &objects).out;
-        assert!(out.contains(line) && out.contains(" 1 fine"), "{out}");
+        assert!(out.contains(line), "{out}");
+        assert!(out.contains(" 1 fine"), "{out}");
     }
 }
 
@@ -282,8 +283,6 @@ spec:
     - secretName: mails
 ";
     let out = run(&["scan", "-", "--complete"], Path::new("."), input).out;
-    assert!(
-        out.contains("-:13: error: App \"a\" takes") && out.contains("-:14: error: nothing makes"),
-        "{out}"
-    );
+    assert!(out.contains("-:13: error: App \"a\" takes"), "{out}");
+    assert!(out.contains("-:14: error: nothing makes"), "{out}");
 }

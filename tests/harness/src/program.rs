@@ -1,5 +1,6 @@
 //! Runs a program and captures its exit code and output.
 
+use std::fmt;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::{self, Stdio};
@@ -19,6 +20,38 @@ pub struct Run {
 impl Run {
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {}{}", self.out, self.err))
+    }
+
+    #[track_caller]
+    pub fn assert_code(&self, code: i32) -> &Self {
+        assert_eq!(self.code, code, "the exit code\n{self}");
+        self
+    }
+
+    /// Asserts that stdout contains `text`.
+    #[track_caller]
+    pub fn assert_prints(&self, text: &str) -> &Self {
+        assert!(self.out.contains(text), "stdout lacks {text:?}\n{self}");
+        self
+    }
+
+    /// Asserts that stdout does not contain `text`. It may still be in stderr.
+    #[track_caller]
+    pub fn assert_stdout_lacks(&self, text: &str) -> &Self {
+        assert!(!self.out.contains(text), "stdout has {text:?}\n{self}");
+        self
+    }
+
+    #[track_caller]
+    pub fn assert_stderr_has(&self, text: &str) -> &Self {
+        assert!(self.err.contains(text), "stderr lacks {text:?}\n{self}");
+        self
+    }
+}
+
+impl fmt::Display for Run {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "stdout:\n{}\nstderr:\n{}", self.out, self.err)
     }
 }
 

@@ -36,7 +36,8 @@ impl Answer {
     /// Asserts that the response is 422 Invalid, and returns its causes.
     #[track_caller]
     pub fn causes(&self, what: &str) -> Vec<Cause> {
-        assert!(self.code == 422 && self.body["reason"] == "Invalid", "{what}: {self:#?}");
+        assert_eq!(self.code, 422, "{what}: {self:#?}");
+        assert_eq!(self.body["reason"], "Invalid", "{what}: {self:#?}");
         let causes = self.body["details"]["causes"].as_array().unwrap();
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         causes.iter().map(|cause| (text(&cause["field"]), text(&cause["message"]))).collect()

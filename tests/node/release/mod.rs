@@ -119,7 +119,8 @@ impl Release {
         command.env("PATH", &self.path).env("HOME", folder).env("XDG_RUNTIME_DIR", folder);
         command.env("REPOSITORY", env!("CARGO_MANIFEST_DIR")).env("VERSION", VERSION).env("HOST", &self.host);
         let output = self.processes.output(command, "").unwrap();
-        assert!(!output.stdout.contains(PASSWORD) && !output.stderr.contains(PASSWORD), "{output:?}");
+        assert!(!output.stdout.contains(PASSWORD), "{output:?}");
+        assert!(!output.stderr.contains(PASSWORD), "{output:?}");
         output
     }
 

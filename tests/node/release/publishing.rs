@@ -176,7 +176,8 @@ fn a_second_run_skips_the_same_content_and_stops_at_other_content() {
     log_in(&release, "skopeo login --tls-verify=false");
     let output = release.run(&command);
     assert_eq!(output.code, Some(1));
-    assert!(output.stdout.contains("pushed") && output.stderr.contains("Helm's login"), "{output:?}");
+    assert!(output.stdout.contains("pushed"), "{output:?}");
+    assert!(output.stderr.contains("Helm's login"), "{output:?}");
     assert_eq!(release.sh("ls release"), "");
     log_in(&release, "helm registry login --plain-http");
 

@@ -86,10 +86,8 @@ fn the_notes_install_it_with_kubectl_and_unpack_the_tool() {
         assert_works(&release);
 
         let output = follow(&release, "curl").unwrap();
-        assert!(
-            output.contains(".tar.gz: OK") && output.contains(&format!("covenant {VERSION}")),
-            "{output}"
-        );
+        assert!(output.contains(".tar.gz: OK"), "{output}");
+        assert!(output.contains(&format!("covenant {VERSION}")), "{output}");
         release.write(
             "user/shop.yaml",
             "

@@ -43,7 +43,8 @@ fn a_refused_password_is_not_to_be_revoked_if_it_is_imported() {
         let report = Report::of(Kind::PostgreSQLTenant, &tenant);
 
         let step = report.problems[0].remedy.as_ref().unwrap().step;
-        assert!(step.contains(part) && step.contains("revoke") != is_import, "{step}");
+        assert!(step.contains(part), "{step}");
+        assert_ne!(step.contains("revoke"), is_import, "{step}");
     }
 }
 
@@ -63,7 +64,8 @@ fn no_remedy_contradicts_the_opening_of_a_message() {
             serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});
         let report = Report::of(kind, &serde_json::json!({"status": {"conditions": [ready]}}));
         let remedy = report.problems[0].remedy.as_ref().unwrap();
-        assert!(remedy.is_in_messages && remedy.step.contains(part), "{remedy:?}");
+        assert!(remedy.is_in_messages, "{remedy:?}");
+        assert!(remedy.step.contains(part), "{remedy:?}");
     }
 }
 
@@ -81,7 +83,8 @@ fn a_deletion_that_waits_for_the_controller_warns_of_its_drop() {
         Report::of(kind, &object).problems[0].faults == [DROP_PENDING]
     };
     for kind in [Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase] {
-        assert!(is_warned(kind, "Delete", Value::Null) && !is_warned(kind, "Retain", Value::Null));
+        assert!(is_warned(kind, "Delete", Value::Null));
+        assert!(!is_warned(kind, "Retain", Value::Null));
     }
     assert!(!is_warned(Kind::PostgreSQLDatabase, "Delete", serde_json::json!({ABANDON_ANNOTATION: "true"})));
 }

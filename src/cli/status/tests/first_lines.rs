@@ -130,9 +130,9 @@ fn a_revocation_is_stated_once_and_stays_in_the_notes_for_programs() {
     for object in [reported, tenant().asking("1")] {
         assert_eq!(object.output(None).matches("may still work").count(), 2);
         let report = object.subject().report;
-        assert!(
-            report.is_ready() && report.problems.len() == 1 && report.notes[0].contains("may still work")
-        );
+        assert!(report.is_ready());
+        assert_eq!(report.problems.len(), 1);
+        assert!(report.notes[0].contains("may still work"));
     }
     assert!(!undelivered().output(None).contains("may still work"));
 

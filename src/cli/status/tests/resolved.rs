@@ -97,7 +97,8 @@ fn a_replaced_reason_of_ready_loses_its_advice_and_is_not_called_resolved() {
                 let object = ready(kind, "orders").failing(new, "This is next.");
                 for text in outputs(&object, old, ADVICE) {
                     assert!(text.contains(&format!("    Warning {old}, 50m ago\n")), "{text}");
-                    assert!(!text.contains(ADVICE) && !text.contains("(resolved)"), "{text}");
+                    assert!(!text.contains(ADVICE), "{text}");
+                    assert!(!text.contains("(resolved)"), "{text}");
                 }
             }
         }
@@ -145,6 +146,7 @@ fn a_blocked_drop_has_its_warning_once_and_twice_for_programs() {
 
     let text = object.output(Some(&[event("orders", 10, "Normal", "RenamedForDrop", &renamed)]));
     assert_eq!(text.matches("#undo-a-deletion").count(), 1, "{text}");
-    assert!(text.contains("\n    It has started.\n") && text.ends_with("ago: It was renamed.\n"), "{text}");
+    assert!(text.contains("\n    It has started.\n"), "{text}");
+    assert!(text.ends_with("ago: It was renamed.\n"), "{text}");
     assert_eq!(json!(object.subject().report).to_string().matches(DROP_PENDING).count(), 2);
 }

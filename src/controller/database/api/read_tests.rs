@@ -38,7 +38,8 @@ async fn a_failed_read_evicts_nothing_and_stops_the_reconcile() {
             }
         }
         server.fail("nothing", 503);
-        assert!(passes(Read::Object(key.clone()), Crds::Installed).await && !is_cached());
+        assert!(passes(Read::Object(key.clone()), Crds::Installed).await);
+        assert!(!is_cached());
     }
 }
 

@@ -252,6 +252,7 @@ mod tests {
         let database = lease_name(ClaimKind::Database, "uid", "orders");
         assert_eq!(database, "covenant-claim-943b921764ddd54836afdf4e577d932862442dd8");
         let role = lease_name(ClaimKind::Role, "uid", "orders");
-        assert!(database != role && role.len() == "covenant-claim-".len() + 40);
+        assert_ne!(database, role);
+        assert_eq!(role.len(), "covenant-claim-".len() + 40);
     }
 }

@@ -116,6 +116,7 @@ mod tests {
             changed_at: Timestamp::UNIX_EPOCH,
         };
         let shown = format!("{credential:?}");
-        assert!(shown.contains("shop") && !shown.contains("canary"), "{shown}");
+        assert!(shown.contains("shop"), "{shown}");
+        assert!(!shown.contains("canary"), "{shown}");
     }
 }

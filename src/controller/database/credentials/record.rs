@@ -171,6 +171,7 @@ mod tests {
         let metadata = metadata(&Owner { name: "shop", uid: "d-uid" }, &credential());
         assert_eq!(metadata["annotations"][names::DATABASE_NAME_ANNOTATION], "shop");
         assert_eq!(metadata["labels"][names::DATABASE_UID_LABEL], "d-uid");
-        assert!(!metadata.to_string().contains("one") && metadata.get("ownerReferences").is_none());
+        assert!(!metadata.to_string().contains("one"));
+        assert!(metadata.get("ownerReferences").is_none());
     }
 }

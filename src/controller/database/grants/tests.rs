@@ -211,7 +211,8 @@ fn a_grant_to_a_missing_tenant_has_a_short_message() {
     NO_GUEST(&mut case);
     let (_, report) = case.decide();
     let message = entries(&case.owner, &case.list(), Some(&report)).pop().unwrap().message;
-    assert!(message.contains("are prepared") && message.len() <= 310, "{message}");
+    assert!(message.contains("are prepared"), "{message}");
+    assert!(message.len() <= 310, "{message}");
     assert!(message.ends_with("covenant explain NoConsent."), "{message}");
 }
 

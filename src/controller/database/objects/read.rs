@@ -184,7 +184,8 @@ mod tests {
             let object = json!({"metadata": metadata, "spec": spec, "status": {"phase": {"a": 1}}});
             let tenant = Tenant::of_object(&object, &Findings::new()).unwrap();
             assert_eq!(tenant.target, Target::Invalid);
-            assert!(tenant.fault.is_some() && tenant.metadata.is_deleting);
+            assert!(tenant.fault.is_some());
+            assert!(tenant.metadata.is_deleting);
             assert_eq!(tenant.metadata.finalizers, ["a/b"]);
             assert_eq!(tenant.status.phase, None);
             assert_eq!(Database::of_object(&object, &Findings::new()).unwrap().instance, "");

@@ -350,7 +350,8 @@ mod tests {
             super::super::switch_blockers_and_advice("shop", Some(logins), &[], Some(advice.clone()));
 
         let message = super::super::Waiting::blocked(&causes, jiff::Timestamp::UNIX_EPOCH).message;
-        assert!(message.contains("More SQL will follow.") && message.ends_with(&advice), "{message}");
+        assert!(message.contains("More SQL will follow."), "{message}");
+        assert!(message.ends_with(&advice), "{message}");
         assert!(message.len() <= crate::api::conditions::MAX_MESSAGE_BYTES, "{message}");
     }
 
@@ -397,6 +398,7 @@ mod tests {
         let names: Vec<String> = (0..20).map(|number| format!("p{number}")).collect();
         let parameters: Vec<_> = names.iter().map(|name| (name.as_str(), "1", false, Some("user"))).collect();
         let text = blocker(&role("shop", &parameters), &role("_shop", &[])).unwrap();
-        assert!(text.len() <= 400 && text.ends_with("\"; More SQL will follow."), "{text}");
+        assert!(text.len() <= 400, "{text}");
+        assert!(text.ends_with("\"; More SQL will follow."), "{text}");
     }
 }

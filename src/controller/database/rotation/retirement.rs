@@ -114,7 +114,8 @@ mod tests {
                 Retirement { previous: "shop", delivered_at: minute(10), limits, now: minute(now) };
             let waiting = retirement.waiting(pods, clients);
             assert_eq!(waiting.as_ref().map(|waiting| waiting.reason), expected, "{now}");
-            assert!(!retirement.is_overdue() && waiting.is_none_or(|waiting| waiting.until > minute(now)));
+            assert!(!retirement.is_overdue());
+            assert!(waiting.is_none_or(|waiting| waiting.until > minute(now)));
         }
     }
 
@@ -124,6 +125,7 @@ mod tests {
         let now = minute(70) - SignedDuration::from_secs(2);
         let retirement = Retirement { previous: "shop", delivered_at: minute(10), limits, now };
         assert_eq!(retirement.waiting(&[pod(minute(9))], &[]).unwrap().until, minute(70));
-        assert!(!retirement.is_overdue() && Retirement { now: minute(70), ..retirement }.is_overdue());
+        assert!(!retirement.is_overdue());
+        assert!(Retirement { now: minute(70), ..retirement }.is_overdue());
     }
 }

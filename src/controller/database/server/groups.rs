@@ -125,6 +125,7 @@ mod tests {
         assert_eq!(group_name("orders", Access::ReadOnly), "orders-readers");
         let names = [55, 56, 63].map(|length| group_name(&"a".repeat(length), Access::ReadWrite));
         assert!(names.iter().all(|name| name.len() == 63 && name.ends_with("-writers")), "{names:?}");
-        assert!(names[0] != names[1] && names[1] != names[2]);
+        assert_ne!(names[0], names[1]);
+        assert_ne!(names[1], names[2]);
     }
 }

@@ -150,10 +150,12 @@ impl Fixture {
 fn all_objects_are_enqueued_once_every_kind_is_listed() {
     let mut store = Fixture::new().store;
     for resource in [Resource::Instance, Resource::Instance, Resource::Database, Resource::Tenant] {
-        assert!(store.listed(resource).is_empty() && !store.has_synced());
+        assert!(store.listed(resource).is_empty());
+        assert!(!store.has_synced());
     }
     assert_eq!(store.listed(Resource::Lease).len(), 3);
-    assert!(store.has_synced() && store.listed(Resource::Lease).is_empty());
+    assert!(store.has_synced());
+    assert!(store.listed(Resource::Lease).is_empty());
 }
 
 #[test]
@@ -374,7 +376,8 @@ fn a_late_result_for_a_deleted_database_is_not_kept() {
     fixture.store.remove(&Resource::Database.key("orders"), "orders");
     fixture.observe(verified());
     fixture.store.remove(&Resource::Instance.key("main"), "main");
-    assert!(fixture.store.databases.is_empty() && fixture.store.servers.is_empty());
+    assert!(fixture.store.databases.is_empty());
+    assert!(fixture.store.servers.is_empty());
 }
 
 #[test]

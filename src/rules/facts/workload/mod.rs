@@ -167,7 +167,8 @@ mod tests {
         });
         let object = json!({"metadata": {"deletionTimestamp": "2026-10-10T08:30:00Z"}, "spec": {"template": {"spec": template}}});
         let facts = WorkloadFacts::of_object(&object);
-        assert!(facts.terminating && !format!("{facts:?}").contains("canary"));
+        assert!(facts.terminating);
+        assert!(!format!("{facts:?}").contains("canary"));
         assert_eq!(facts.pod.init_containers[0].name, "proxy");
         let app = &facts.pod.containers[0];
         let secret = EnvFromSource::Secret("s".into());

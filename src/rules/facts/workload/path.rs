@@ -70,6 +70,7 @@ mod tests {
         assert_eq!(components("/a//b/./c/"), Some(vec!["a", "b", "c"]));
         assert_eq!(components("a/../b"), None);
         assert_eq!(components("..a/b.."), Some(vec!["..a", "b.."]));
-        assert!(same_path("a", "./a/") && !same_path("a", "b"));
+        assert!(same_path("a", "./a/"));
+        assert!(!same_path("a", "b"));
     }
 }

@@ -65,7 +65,9 @@ fn the_warning_fits_the_webhooks_limit_with_the_longest_names() {
     let longest =
         with(released(), json!({"metadata": {"name": "n".repeat(253)}, "spec": {"database": name}}));
     let line = kept_data_warning(&longest).unwrap().line();
-    assert!(line.contains(&name) && line.ends_with(PASSWORD) && line.chars().count() <= 250, "{line}");
+    assert!(line.contains(&name), "{line}");
+    assert!(line.ends_with(PASSWORD), "{line}");
+    assert!(line.chars().count() <= 250, "{line}");
 }
 
 #[test]
@@ -84,6 +86,7 @@ fn the_refusal_for_a_bound_database_says_what_its_policy_does() {
         let changes = json!({"spec": {"reclaimPolicy": policy}, "status": status});
         let bound = with(bound_to(database("legacy", "a", "a"), "shop"), changes);
         let message = protect(DATABASE, &bound, &world(std::slice::from_ref(&user))).unwrap().message;
-        assert!(message.contains(expected) && message.len() <= 300, "{message}");
+        assert!(message.contains(expected), "{message}");
+        assert!(message.len() <= 300, "{message}");
     }
 }

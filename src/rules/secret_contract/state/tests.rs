@@ -54,7 +54,8 @@ fn evaluated(spec: Value, secret: Lookup<SecretFacts>) -> Report {
 
 fn reported(report: &Report, condition: ContractCondition) -> (ConditionStatus, ContractReason) {
     let verdict = report.verdict(condition).unwrap();
-    assert!(!verdict.message().is_empty() && verdict.message().len() <= MAX_MESSAGE_BYTES);
+    assert!(!verdict.message().is_empty());
+    assert!(verdict.message().len() <= MAX_MESSAGE_BYTES);
     (verdict.status, verdict.reason)
 }
 

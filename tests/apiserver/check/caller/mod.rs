@@ -93,7 +93,8 @@ fn status_and_check_agree_with_the_controller() {
         covenant(admin, &target, "").out.contains("\n    Normal ContractSatisfied, ")
     });
     for run in [before, unseen, output, all, preview, ready] {
-        assert!(!run.out.contains("CANARY") && !run.err.contains("CANARY"));
+        run.assert_stdout_lacks("CANARY");
+        assert!(!run.err.contains("CANARY"));
     }
     list_is_brief_for_ready_objects_and_wait_names_its_cause(namespace);
     assert_eq!(controller.stop(), Some(0));
@@ -216,11 +217,8 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     assert_eq!(absent.code, 2, "{}", absent.out);
     assert!(absent.err.starts_with("covenant: there is no namespace nowhere; "), "{}", absent.err);
     let blind = covenant(nobody, &nowhere, "");
-    assert!(
-        !blind.err.contains("there is no namespace") && blind.err.contains("you may not list "),
-        "{}",
-        blind.err
-    );
+    assert!(!blind.err.contains("there is no namespace"), "{}", blind.err);
+    blind.assert_stderr_has("you may not list ");
     let output = covenant(reader, &["status", "--namespace", namespace, "sctr/web"], "");
     assert!(
         output.out.starts_with(&format!("SecretContract {namespace}/web ")),
@@ -255,7 +253,8 @@ fn missing_permissions_are_reported_and_nothing_is_written() {
     let events = audit(cluster());
     let verbs: std::collections::BTreeSet<String> =
         events.iter().filter(|event| ours(&event.user_agent)).map(|event| event.verb.clone()).collect();
-    assert!(verbs.contains("get") && verbs.iter().all(|verb| verb == "get" || verb == "list"), "{verbs:?}");
+    assert!(verbs.contains("get"), "{verbs:?}");
+    assert!(verbs.iter().all(|verb| verb == "get" || verb == "list"), "{verbs:?}");
 }
 
 #[test]
@@ -274,7 +273,8 @@ fn unreachable_cluster_is_a_one_line_error() {
     // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
     let there = cluster().kubeconfig().to_str().unwrap();
     let output = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");
-    assert!(output.code < 2 && !output.out.is_empty(), "{}", output.err);
+    assert!(output.code < 2, "{}", output.err);
+    assert!(!output.out.is_empty(), "{}", output.err);
     let other = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--context", "gone"], "");
     assert_eq!((other.code, other.err.lines().count()), (2, 1));
     assert!(other.err.starts_with("covenant: --context gone: "), "{}", other.err);

@@ -25,12 +25,8 @@ fn status_and_check_follow_kubectl_conventions() {
         [&["sctr/web"][..], &["sctr", "web"], &[pasted.trim()], &["sctr"], &[], &["--all-namespaces"]]
     {
         let output = status(target);
-        assert!(
-            output.code == 1 && output.out.contains(&expected),
-            "{target:?}: {}{}",
-            output.out,
-            output.err
-        );
+        assert_eq!(output.code, 1, "{target:?}: {}{}", output.out, output.err);
+        assert!(output.out.contains(&expected), "{target:?}: {}{}", output.out, output.err);
     }
     let everywhere = covenant(cluster().kubeconfig(), &["status", "-A", "-o", "json"], "").json();
     let mut results = everywhere["results"].as_array().unwrap().iter();
@@ -40,7 +36,7 @@ fn status_and_check_follow_kubectl_conventions() {
         (&json!("web"), &json!("Unknown"), &json!(null))
     );
     let ambiguous = status(&["-A", "sctr/web"]);
-    assert!(ambiguous.code == 2 && ambiguous.err.contains("--namespace"), "{}", ambiguous.err);
+    ambiguous.assert_code(2).assert_stderr_has("--namespace");
 
     let mut contract = contract(namespace);
     contract["metadata"].as_object_mut().unwrap().remove("namespace");
@@ -75,7 +71,8 @@ fn advice_fits_a_delivered_secret_and_a_deletion_without_a_controller() {
     patch_tenant(&["--subresource=status", "-p", &ready.to_string()]);
 
     let remedy = status("sctr/web")["results"][0]["problems"][0]["remedy"].to_string();
-    assert!(remedy.contains("undoes edits") && remedy.contains("edit sctr web"), "{remedy}");
+    assert!(remedy.contains("undoes edits"), "{remedy}");
+    assert!(remedy.contains("edit sctr web"), "{remedy}");
     assert_eq!(status("pgt/web")["results"][0]["problems"], json!([]));
     cluster().kubectl(&["delete", "pgt/web", "-n", namespace, "--wait=false"]).success();
     let problem = status("pgt/web")["results"][0]["problems"][0].to_string();
@@ -114,6 +111,6 @@ fn a_refusal_names_the_namespace_flag_or_the_role_that_a_team_lacks() {
     for command in [&["status"][..], &["status", "pgt/orders"], &["rotate", "pgt/orders", "--yes"]] {
         let run = covenant(team, command, "");
         let first = " in namespace default; if you mean another namespace, name it with -n. Otherwise, ";
-        assert!(run.code == 2 && run.err.contains(first), "{}", run.err);
+        run.assert_code(2).assert_stderr_has(first);
     }
 }

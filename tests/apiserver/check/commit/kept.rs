@@ -140,7 +140,8 @@ fn a_key_does_not_reach_the_secret_of_an_external_secret_that_never_syncs_again(
         }
         let misspelt = team.contract("mial");
         for report in [expect("False", &[&grown, &misspelt]), failure(&[&grown, &misspelt])] {
-            assert!(report.contains("Do not delete it") && !report.contains("and delete it"), "{report}");
+            assert!(report.contains("Do not delete it"), "{report}");
+            assert!(!report.contains("and delete it"), "{report}");
         }
         expect("Unknown", &[&external(&team, &["token", "mail"], &json!({})), &contract]);
         expect_as(&team.reader(), "Unknown", &[&grown, &contract]);
@@ -168,7 +169,8 @@ fn no_key_is_promised_for_an_unreadable_secret_that_is_never_updated() {
     let promise = "and include every required key";
 
     let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &once), &contract]);
-    assert!(report.contains("The Secret cannot be read") && !report.contains(promise), "{report}");
+    assert!(report.contains("The Secret cannot be read"), "{report}");
+    assert!(!report.contains(promise), "{report}");
     let report = expect_as(reader, "Unknown", &[&external(&team, &keys, &json!({})), &contract]);
     assert!(report.contains(promise), "{report}");
 
@@ -248,7 +250,8 @@ fn a_changed_certificate_does_not_promise_a_ca_that_its_issuer_never_returned() 
         is_promised
     };
     team.secret(&["tls.crt", "tls.key"]);
-    assert!(!is_promised("ca.crt") && is_promised("tls.crt"));
+    assert!(!is_promised("ca.crt"));
+    assert!(is_promised("tls.crt"));
     team.secret(&["tls.crt", "tls.key", "ca.crt"]);
     assert!(is_promised("ca.crt"));
 }

@@ -78,7 +78,8 @@ fn an_orphaned_secret_is_never_written_again() {
     let renamed = orphan("new", &["token"]);
     let contract = with(&team.contract("token"), "secretRef", json!({"name": "new"}));
     let report = expect("Unknown", &[&renamed, &contract]);
-    assert!(report.contains("since v0.18.1") && !report.contains(PROMISE), "{report}");
+    assert!(report.contains("since v0.18.1"), "{report}");
+    assert!(!report.contains(PROMISE), "{report}");
     cluster().apply(&renamed);
     sync_another(&team, "after-the-name");
     assert!(secret(&team, "new").is_none());

@@ -91,7 +91,11 @@ fn every_command_in_a_message_is_listed() {
     let unused: Vec<_> =
         patterns.iter().filter(|pattern| !commands.iter().any(|command| pattern.is_match(command))).collect();
     assert!(
-        untested.is_empty() && unused.is_empty(),
+        untested.is_empty(),
+        "follow these in a test, and add it to commands.yaml: {untested:#?}\nno message has these: {unused:?}"
+    );
+    assert!(
+        unused.is_empty(),
         "follow these in a test, and add it to commands.yaml: {untested:#?}\nno message has these: {unused:?}"
     );
 }

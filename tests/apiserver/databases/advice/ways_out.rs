@@ -29,7 +29,8 @@ fn advice_goes_with_its_reason_and_a_taken_role_has_a_way_out() {
     lab.until_reason(TENANT, "shop", "ExtensionNotAvailable");
     for report in reports() {
         assert!(report.contains("Warning SecretNameTaken, "), "{report}");
-        assert!(!report.contains("delete secret") && !report.contains("(resolved)"), "{report}");
+        assert!(!report.contains("delete secret"), "{report}");
+        assert!(!report.contains("(resolved)"), "{report}");
     }
 
     world.sql("postgres", "CREATE ROLE taken");
@@ -73,7 +74,8 @@ fn a_team_with_a_fixed_user_name_is_led_back_from_the_twin() {
 
     world.lab.follow(&message, "covenant revoke");
     let secret = world.secret("shop");
-    assert!(secret["username"] == "shop" && world.logs_in(&secret));
+    assert_eq!(secret["username"], "shop");
+    assert!(world.logs_in(&secret));
     world.lab.until(TENANT, "shop", "back on one login", |tenant| rotation(tenant).is_null());
 }
 
@@ -101,7 +103,8 @@ fn a_grant_names_the_fault_of_its_database_to_the_host_alone() {
         message.contains("has no current password").then_some(message)
     });
     let of_guest = world.until_message(TENANT, "reports", "Ask the team of the granting Tenant");
-    assert!(!of_guest.contains("password") && !of_guest.contains(&database), "{of_guest}");
+    assert!(!of_guest.contains("password"), "{of_guest}");
+    assert!(!of_guest.contains(&database), "{of_guest}");
 
     lab.follow(&advice, "covenant rotate");
     lab.until_reason(TENANT, "reports", "Ready");

@@ -33,7 +33,8 @@ fn a_team_replaces_a_refused_password_and_an_administrator_stops_a_drop() {
     assert!(waits.contains(UNDO), "{waits}");
     let retain = lab.patch(DATABASE, &database, &json!({"spec": {"reclaimPolicy": "Retain"}}));
     let refusal = retain.unwrap_err().to_string();
-    assert!(refusal.contains(UNDO) && refusal.contains("annotation abandon"), "{refusal}");
+    assert!(refusal.contains(UNDO), "{refusal}");
+    assert!(refusal.contains("annotation abandon"), "{refusal}");
     admin.run(&format!("reopen pgdb/{database} --yes"), 1, UNDO);
     admin.run(&format!("status pgdb/{database}"), 1, UNDO);
     lab.follow(&waits, "abandon");
@@ -73,10 +74,8 @@ mod nightly {
             .success();
         lab.create(TENANT, "shop", &new_database());
         let taken = message(&lab.until_reason(TENANT, "shop", "SecretNameTaken"));
-        assert!(
-            taken.contains("To keep it, set spec.secretName") && taken.contains("loses its content"),
-            "{taken}"
-        );
+        assert!(taken.contains("To keep it, set spec.secretName"), "{taken}");
+        assert!(taken.contains("loses its content"), "{taken}");
         user.run(&status, 1, "correct the Secret at its source");
         user.run(&check, 1, "add what is missing to the Secret");
 

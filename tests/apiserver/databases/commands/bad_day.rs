@@ -33,7 +33,8 @@ fn repaired_problem_loses_its_advice(world: &World, admin: &User, status: &str) 
     world.kubectl_in_namespace(&["delete", "secret", SECRET]);
     world.until_rotation("shop", "Complete", "");
     let report = admin.output(status).out;
-    assert!(report.contains(" (resolved)\n") && !report.contains("delete secret"), "{report}");
+    assert!(report.contains(" (resolved)\n"), "{report}");
+    assert!(!report.contains("delete secret"), "{report}");
 }
 
 fn revocation_waits_for_the_server(world: &World, team: &User, admin: &User, status: &str) {
@@ -55,9 +56,11 @@ fn revocation_waits_for_the_server(world: &World, team: &User, admin: &User, sta
     );
     // The team may neither list Events nor read the Instance.
     let own = team.output(status);
-    assert!(own.code == 0 && own.out.starts_with(&first), "{}", own.out);
+    own.assert_code(0);
+    assert!(own.out.starts_with(&first), "{}", own.out);
     let all = admin.output("status -A").out;
-    assert!(all.contains(&first) && all.contains("see the message of PostgreSQLInstance main"), "{all}");
+    assert!(all.contains(&first), "{all}");
+    assert!(all.contains("see the message of PostgreSQLInstance main"), "{all}");
     for kind in ["pgt", "pgdb"] {
         let wide = world.kubectl_in_namespace(&["get", kind, "-o", "wide"]);
         assert!(wide.trim_end().ends_with(" RevocationPending"), "{wide}");
@@ -85,14 +88,16 @@ fn revocation_during_an_overlap_waits_for_the_secret(world: &World, admin: &User
     lab.until(TENANT, "shop", "revoked", |tenant| {
         rotation(tenant)["message"].to_string().contains("are revoked, and")
     });
-    assert!(!world.logs_in(&old) && !world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&old));
+    assert!(!world.logs_in(&world.secret("shop")));
     let output = admin.output(status).out;
     let report = output.split("  Events").next().unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         report.contains("/shop: its password is revoked, but the new one is not in the Secret yet"),
         "{output}"
     );
-    assert!(!report.contains("still work") && !report.contains("stays enabled"), "{output}");
+    assert!(!report.contains("still work"), "{output}");
+    assert!(!report.contains("stays enabled"), "{output}");
 
     lab.proxy.clear();
     world.until_revoked("shop", "2");

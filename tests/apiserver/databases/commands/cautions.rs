@@ -48,7 +48,7 @@ fn a_hand_back_names_the_tenant_that_waits_for_a_move() {
     lab.tenant_for("shop", &database);
     let dry_run = format!("hand-back pgdb/{database} --dry-run");
     let alone = admin.output(&dry_run);
-    assert!(alone.code == 0 && !alone.out.contains("also waiting"), "{}{}", alone.out, alone.err);
+    alone.assert_code(0).assert_stdout_lacks("also waiting");
 
     lab.tenant_for("moved", &database);
     let named = format!("will not get it: PostgreSQLTenant {}/moved. If", lab.namespace);
@@ -84,15 +84,18 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
         report.contains(DROP)
     };
     let database_warns = || admin.output(&format!("status pgdb/{database}")).out.contains(DROP);
-    assert!(warns(&admin) && database_warns());
+    assert!(warns(&admin));
+    assert!(database_warns());
     admin.run("status pgdb", 1, DROP);
 
     lab.set_reclaim_policy(&database, "Retain");
-    assert!(!warns(&admin) && !database_warns());
+    assert!(!warns(&admin));
+    assert!(!database_warns());
     lab.set_reclaim_policy(&database, "Delete");
 
     world.annotate(DATABASE, &database, "abandon", "true");
-    assert!(!warns(&admin) && !database_warns());
+    assert!(!warns(&admin));
+    assert!(!database_warns());
     assert!(warns(&team), "without the Database, the warning must stay");
 
     // The controller may have stored the warning before it went down.
@@ -103,7 +106,8 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
             "lastTransitionTime": "2026-01-01T00:00:00Z"})
     };
     lab.patch_status(TENANT, "shop", &json!({"conditions": [condition("Ready", "False", "Releasing")]}));
-    assert!(!warns(&admin) && warns(&team));
+    assert!(!warns(&admin));
+    assert!(warns(&team));
 
     // Once the drop has begun, the annotation may have come too late.
     lab.patch_status(
@@ -123,7 +127,8 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     assert!(report.contains(DROP), "{report}");
     let report = team.output(&format!("status pgt/blog -n {}", lab.namespace)).out;
     assert!(report.contains("the reclaim policy may be outdated"), "{report}");
-    assert!(!report.contains(DROP) && !report.contains("keeps the data"), "{report}");
+    assert!(!report.contains(DROP), "{report}");
+    assert!(!report.contains("keeps the data"), "{report}");
 
     // The Database also warns if only a foreign finalizer holds its Tenant, and the user may list nothing.
     lab.patch(TENANT, "blog", &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
@@ -150,7 +155,8 @@ fn a_database_whose_tenant_lost_its_finalizer_is_handed_back_despite_the_policy_
 
     lab.create(TENANT, "shop", &new_database());
     lab.run_command(&format!("covenant hand-back pgdb/{database}"));
-    assert!(world.secret("shop") == secret && world.logs_in(&secret));
+    assert_eq!(world.secret("shop"), secret);
+    assert!(world.logs_in(&secret));
 }
 
 mod nightly {
@@ -175,10 +181,8 @@ mod nightly {
             "old",
             "Put the right password into Secret covenant-credentials/old",
         );
-        assert!(
-            message.contains("look for a trailing line break") && !message.contains("CANARY"),
-            "{message}"
-        );
+        assert!(message.contains("look for a trailing line break"), "{message}");
+        assert!(!message.contains("CANARY"), "{message}");
     }
 
     #[test]
@@ -198,10 +202,8 @@ mod nightly {
 
         for format in ["text", "json"] {
             let report = admin.output(&format!("status pgdb/{database} -o {format}")).out;
-            assert!(
-                report.contains("kubectl delete pgdb") && !report.contains("covenant hand-back"),
-                "{report}"
-            );
+            assert!(report.contains("kubectl delete pgdb"), "{report}");
+            assert!(!report.contains("covenant hand-back"), "{report}");
         }
     }
 }

@@ -83,7 +83,8 @@ fn drop_fails_if_a_duplicate_keeps_the_data() {
         admin.run(&format!("drop pgdb/{database} --yes"), 1, "The data was kept");
     }
 
-    assert!(lab.find(DATABASE, &database).is_none() && lab.find(DATABASE, "copy").is_some());
+    assert!(lab.find(DATABASE, &database).is_none());
+    assert!(lab.find(DATABASE, "copy").is_some());
     assert_eq!(world.sql_as(&login, "TABLE rows"), "shop");
 }
 
@@ -173,7 +174,9 @@ fn drop_waits_for_a_release_and_gives_the_way_out_of_a_failed_check() {
     let command = admin.start(&line(&shop)).until_it_says("the controller to release it");
     world.start();
     let (output, code) = command.wait();
-    assert!(code == Some(0) && output.contains(DROPPED) && !output.contains("mistake"), "{output}");
+    assert_eq!(code, Some(0), "{output}");
+    assert!(output.contains(DROPPED), "{output}");
+    assert!(!output.contains("mistake"), "{output}");
 
     for (database, finding, advice) in [
         (&changed, "refuses the stored password", "covenant revoke"),

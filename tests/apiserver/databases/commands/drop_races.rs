@@ -242,7 +242,7 @@ fn a_drop_puts_the_policy_back_if_a_write_fails_and_survives_a_kill() {
     proxy.on_writes(1, Fault::Answer(403), is_deletion);
     proxy.on_writes(1, Fault::Answer(403), |write| sets_policy(write, "Retain"));
     let stuck = admin.output(&line);
-    assert!(stuck.code == 1 && stuck.err.contains("Its policy is Delete"), "{}", stuck.err);
+    stuck.assert_code(1).assert_stderr_has("Its policy is Delete");
     world.lab.run_command(&format!("covenant reopen pgdb/{database}"));
     setup.assert_kept(&database);
 

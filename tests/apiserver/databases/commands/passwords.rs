@@ -25,13 +25,13 @@ fn a_team_revokes_and_rotates_its_password() {
     team.run(&format!("revoke {database} --yes"), 2, "ask the platform team");
     team.run("revoke pgt/shoop --yes", 2, "there is no PostgreSQLTenant");
     let declined = team.answer(&format!("revoke {tenant}"), "");
-    assert!(declined.code == 1 && declined.out.contains("[y/N]"), "{}", declined.out);
+    declined.assert_code(1).assert_prints("[y/N]");
     assert_eq!(world.lab.get(TENANT, "shop")["metadata"]["annotations"], Value::Null);
 
     let _session = world.open_session(&leaked, "shop", "SELECT 1");
     let confirmed = team.answer(&format!("revoke {tenant}"), "y");
     assert_eq!(confirmed.code, 0, "{}", confirmed.out);
-    assert!(confirmed.out.contains("standby") && confirmed.out.contains("pooler"), "{}", confirmed.out);
+    confirmed.assert_prints("standby").assert_prints("pooler");
     world.assert_login_replaced("shop", &leaked);
     assert_eq!(world.session_count(), "0");
     assert!(
@@ -46,7 +46,9 @@ fn a_team_revokes_and_rotates_its_password() {
     }
     team.run(&format!("rotate {tenant}"), 0, "The old role \"shop\" can log in");
     let new = world.secret("shop");
-    assert!(new["username"] == "_shop" && world.logs_in(&new) && world.logs_in(&old));
+    assert_eq!(new["username"], "_shop");
+    assert!(world.logs_in(&new));
+    assert!(world.logs_in(&old));
 
     User::new(&world, "covenant-resource-admin").run(
         &format!("rotate {database} --yes"),

@@ -26,18 +26,21 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
         round.begin();
         let run = reopen();
         let says_why = run.err.contains("rival would be able to take it") || names_a_refusal(&run.err);
-        assert!(run.code != 0 && says_why, "{round}: {}{}", run.out, run.err);
+        assert_ne!(run.code, 0, "{round}: {}{}", run.out, run.err);
+        assert!(says_why, "{round}: {}{}", run.out, run.err);
         assert_eq!(holder(), owner, "{round}");
 
         world.lab.delete_and_wait(TENANT, "rival");
         let mut run = reopen();
         round.allow();
         if run.code != 0 {
-            assert!(!round.is_recorded() && names_a_refusal(&run.err), "{round}: {}{}", run.out, run.err);
+            assert!(!round.is_recorded(), "{round}: {}{}", run.out, run.err);
+            assert!(names_a_refusal(&run.err), "{round}: {}{}", run.out, run.err);
             assert_eq!(holder(), owner, "{round}");
             run = reopen();
         }
-        assert!(run.code == 0 && run.out.contains("it is bound to"), "{round}: {}{}", run.out, run.err);
+        assert_eq!(run.code, 0, "{round}: {}{}", run.out, run.err);
+        assert!(run.out.contains("it is bound to"), "{round}: {}{}", run.out, run.err);
         assert_eq!(holder(), wanted, "{round}");
         lab.until_reason(TENANT, &wanted, "Ready");
         owner = wanted;

@@ -38,7 +38,8 @@ fn an_administrator_hands_databases_back_and_reopens_them() {
     let command = command.until_it_says("written again");
     world.start();
     command.finish(0, &format!("Skipped PostgreSQLDatabase {blog}"));
-    assert!(world.secret("shop") == secret && world.logs_in(&secret));
+    assert_eq!(world.secret("shop"), secret);
+    assert!(world.logs_in(&secret));
 
     admin.run(&format!("reopen pgdb/{blog} --yes"), 0, "it is Available");
     assert!(!world.logs_in(&twin));

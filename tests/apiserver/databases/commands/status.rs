@@ -41,10 +41,8 @@ fn status_describes_a_database_until_it_is_dropped() {
     let own = team.output(&format!("status {tenant}"));
     assert_says(&own, 0, &["  Server: main\n  Database: shop\n", login, "Next rotation: in 30d (20"]);
     assert_says(&own, 0, &["Retain (deleting the Tenant keeps the data)"]);
-    assert!(
-        !own.out.contains("age: unknown")
-            && !own.out.contains(world.secret("shop")["password"].as_str().unwrap())
-    );
+    own.assert_stdout_lacks("age: unknown")
+        .assert_stdout_lacks(world.secret("shop")["password"].as_str().unwrap());
     let details = team.output(&format!("status {tenant} -o json")).json()["results"][0]["details"].take();
     let secret = lab.cluster().get("secret", namespace, "main-shop-postgresql");
     assert_eq!(details["passwordTime"], secret["metadata"]["annotations"]["secrets.codepop.tech/rotated-at"]);

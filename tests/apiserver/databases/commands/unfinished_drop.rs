@@ -22,7 +22,8 @@ fn assert_turned_away(world: &World, rivals: &[&str]) {
     for rival in rivals {
         let status = world.lab.get(TENANT, rival)["status"].take();
         assert_eq!(status["conditions"][0]["reason"], "NotAvailable", "{rival}: {status}");
-        assert!(status["databaseRef"].is_null() && status["binding"].is_null(), "{rival}: {status}");
+        assert!(status["databaseRef"].is_null(), "{rival}: {status}");
+        assert!(status["binding"].is_null(), "{rival}: {status}");
     }
 }
 

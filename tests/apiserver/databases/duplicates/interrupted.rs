@@ -37,7 +37,8 @@ fn a_failed_search_for_duplicates_delays_the_drop_but_no_revocation_or_namespace
 
     lab.delete_namespace(&lab.namespace);
     let waiting = world.until_message(DATABASE, &alone, "status 429");
-    assert!(waiting.starts_with(WARNING) && waiting.contains("abandon"), "{waiting}");
+    assert!(waiting.starts_with(WARNING), "{waiting}");
+    assert!(waiting.contains("abandon"), "{waiting}");
     world.annotate(DATABASE, &alone, "revoke", "1");
     world.until_answered(DATABASE, &alone, "revocation", "1");
     assert!(!world.logs_in(&leaked));
@@ -78,7 +79,8 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
         lab.delete(TENANT, "shop");
         lab.until(DATABASE, &database, "deleted", |database| database["status"]["phase"] == "Deleting");
         world.annotate(DATABASE, &database, "revoke", "1");
-        assert!(world.logs_in(&leaked) && world.logs_in(&guest));
+        assert!(world.logs_in(&leaked));
+        assert!(world.logs_in(&guest));
     });
 
     let waiting = world.until_message(DATABASE, &database, "waits until Covenant revokes the password");
@@ -87,7 +89,8 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
 
     lab.until_gone(DATABASE, &database);
     until_event(world, &database, "The import needs the new password");
-    assert!(!world.logs_in(&leaked) && !world.logs_in(&guest));
+    assert!(!world.logs_in(&leaked));
+    assert!(!world.logs_in(&guest));
     world.sql("postgres", "ALTER ROLE shop PASSWORD 'chosen'");
     let login = json!({"database": "shop", "username": "shop", "password": "chosen"});
     super::store_credential(world, "moved", &login);

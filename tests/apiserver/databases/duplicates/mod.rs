@@ -73,8 +73,10 @@ fn until_spared(world: &World, database: &str, other: &str, login: &Value) -> St
         let cause = format!("PostgreSQLDatabase \"{other}\" prevented the drop");
         events.find(|event| note(event).contains(&cause))
     });
-    assert!(event["type"] == "Warning" && event["reason"] == "Conflict", "{event}");
-    assert!(note(&event).contains("The data was kept") && !note(&event).contains(WARNING), "{event}");
+    assert_eq!(event["type"], "Warning", "{event}");
+    assert_eq!(event["reason"], "Conflict", "{event}");
+    assert!(note(&event).contains("The data was kept"), "{event}");
+    assert!(!note(&event).contains(WARNING), "{event}");
     note(&event).to_owned()
 }
 
@@ -116,10 +118,8 @@ fn a_duplicate_import_is_a_conflict_until_the_first_database_is_gone() {
         let refused = lab.until(DATABASE, name, "checked", |found| {
             message(found).contains("imported") || found["status"]["phase"] == "Available"
         });
-        assert!(
-            message(&refused).contains(&database) && refused["status"]["identity"].is_null(),
-            "{refused}"
-        );
+        assert!(message(&refused).contains(&database), "{refused}");
+        assert!(refused["status"]["identity"].is_null(), "{refused}");
         lab.until_reason(DATABASE, name, "Conflict");
     };
     let delete = |name: &str| {

@@ -45,11 +45,13 @@ fn a_clone_and_its_original_drop_independently() {
     clone.stop().unwrap();
     lab.delete(TENANT, "two");
     let waiting = message(&lab.until_reason(DATABASE, &database, "ConflictOnDelete"));
-    assert!(waiting.starts_with(WARNING) && waiting.contains("\"staging\""), "{waiting}");
+    assert!(waiting.starts_with(WARNING), "{waiting}");
+    assert!(waiting.contains("\"staging\""), "{waiting}");
     assert_has_row(world, &second);
     clone.restart().unwrap();
     lab.until_gone(DATABASE, &database);
-    assert!(has_database(&clone, "two") && !has_database(&world.server, "two"));
+    assert!(has_database(&clone, "two"));
+    assert!(!has_database(&world.server, "two"));
 
     // A snapshot takes the place of a server that is gone.
     world.server.stop().unwrap();

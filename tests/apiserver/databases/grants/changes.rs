@@ -43,7 +43,8 @@ fn widening_only_adds_and_narrowing_fails_closed() {
             world.sql("orders", repair);
             recheck(world);
             until_admitted(world, "reports");
-            assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
+            assert!(may_run(world, &reader, READ));
+            assert!(!may_run(world, &reader, WRITE));
         }
     });
 }
@@ -77,7 +78,8 @@ fn a_new_admin_role_is_told_who_can_revoke_a_membership() {
     assert_locked_out(world, &reader);
     follow(message);
     until_admitted(world, "reports");
-    assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
+    assert!(may_run(world, &reader, READ));
+    assert!(!may_run(world, &reader, WRITE));
 
     set_grants(world, &[]);
     until_ended(world, "reports", &reader);

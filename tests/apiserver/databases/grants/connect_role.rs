@@ -62,7 +62,8 @@ fn postgres_exporter_discovers_old_and_new_databases() {
 
         let watcher =
             json!({"username": "watcher", "password": "replace-this-password", "database": "orders"});
-        assert!(world.logs_in(&watcher) && !may_run(world, &watcher, READ));
+        assert!(world.logs_in(&watcher));
+        assert!(!may_run(world, &watcher, READ));
         let _sessions =
             ["orders", "later"].map(|database| world.open_session(&watcher, database, "SELECT 1"));
         world.lab.until_gone(DATABASE, &world.drop_tenant("later"));
@@ -81,7 +82,8 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     let world = &World::builder("connect-role").major(majors()[0]).inspected_often().start();
     let set_role = |role: &str| world.lab.patch(INSTANCE, "main", &json!({"spec": {"connectRole": role}}));
     let (owner, reader) = owner_and_reader(world);
-    assert!(set_role("public").is_err() && set_role("PUBLIC").is_err());
+    assert!(set_role("public").is_err());
+    assert!(set_role("PUBLIC").is_err());
     // The admin role, a group of guests and a Tenant's role cannot be the connect role.
     for role in ["administrator", "orders-readers", "orders"] {
         set_role(role).unwrap();
@@ -115,7 +117,8 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     set_grants(world, &[]);
     let message = until_state(world, "reports", "Ending", "AccessRemains");
     assert!(message.contains(r#"as a member of "a""; b""#), "{message}");
-    assert!(world.logs_in(&reader) && !may_run(world, &reader, READ));
+    assert!(world.logs_in(&reader));
+    assert!(!may_run(world, &reader, READ));
     world.sql("postgres", r#"REVOKE "a""; b" FROM reports"#);
     world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
     recheck(world);

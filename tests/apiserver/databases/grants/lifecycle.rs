@@ -42,7 +42,8 @@ fn a_grant_follows_its_guest() {
         }
         let twin = world.secret("reports");
         world.sql_as(&world.secret("orders"), "CREATE TABLE later ()");
-        assert!(twin["username"] == "_reports" && may_run(world, &twin, "TABLE later"));
+        assert_eq!(twin["username"], "_reports");
+        assert!(may_run(world, &twin, "TABLE later"));
 
         // Widening keeps the guest's session, and narrowing ends it.
         for (access, writes, sessions) in [("ReadWrite", true, "1"), ("ReadOnly", false, "0")] {
@@ -78,7 +79,8 @@ fn a_grant_follows_its_guest() {
         let advice = world.until_message(TENANT, "reports", "former team");
         assert_locked_out(world, &world.secret("reports"));
         lab.follow(&advice, "revoke");
-        assert!(may_run(world, &until_admitted(world, "reports"), READ) && !world.logs_in(&former));
+        assert!(may_run(world, &until_admitted(world, "reports"), READ));
+        assert!(!world.logs_in(&former));
 
         lab.until_gone(DATABASE, &world.drop_tenant("reports"));
         assert_eq!(world.databases_and_roles("reports"), (0, 0));
@@ -146,7 +148,8 @@ fn restores_keep_the_declared_guests_and_end_the_others() {
         hand_back(world, "reports", &reports);
         until_admitted(world, "reports");
         assert_eq!(world.session_count(), "1");
-        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE cards"));
+        assert!(may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, "TABLE cards"));
 
         set_grants(world, &[]);
         until_ended(world, "reports", &reader);
@@ -223,7 +226,8 @@ fn a_readers_dump_is_restored_on_another_server_without_its_privileges() {
         };
 
         let errors = restore(&[]).stderr;
-        assert!(errors.contains("42704") && errors.contains("orders-readers"), "{errors}");
+        assert!(errors.contains("42704"), "{errors}");
+        assert!(errors.contains("orders-readers"), "{errors}");
         restore(&["--no-privileges"]).success();
         assert_eq!(other.psql("postgres", READ).success().trim(), "1");
     }

@@ -137,7 +137,8 @@ fn a_reader_has_access_until_its_grant_is_removed() {
         until_state(world, "reports", "Waiting", "NoConsent");
         create_guest(world, "reports");
         let reader = until_admitted(world, "reports");
-        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, WRITE));
+        assert!(may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, WRITE));
         assert_eq!(world.lab.get(TENANT, "reports")["status"]["grantedAccess"], "ReadOnly");
 
         let _sessions =

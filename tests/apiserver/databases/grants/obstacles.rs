@@ -43,7 +43,8 @@ fn the_statements_in_a_grants_message_remove_its_obstacle() {
         }
         set_grants(world, &[READER]);
         until_admitted(world, "reports");
-        assert!(may_run(world, &secret, READ) && !may_run(world, &secret, WRITE));
+        assert!(may_run(world, &secret, READ));
+        assert!(!may_run(world, &secret, WRITE));
 
         let _cursor = world.open_session(&secret, "orders", "DECLARE c CURSOR WITH HOLD FOR TABLE items");
         world.sql("postgres", r#"COMMENT ON ROLE "orders-readers" IS NULL"#);

@@ -58,7 +58,8 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
             "INSERT INTO later.items DEFAULT VALUES",
             "CREATE TEMPORARY TABLE t ()",
         ] {
-            assert!(may_run(world, &writer, statement) && !may_run(world, &reader, statement), "{statement}");
+            assert!(may_run(world, &writer, statement), "{statement}");
+            assert!(!may_run(world, &reader, statement), "{statement}");
         }
         for statement in
             ["TRUNCATE items", "ALTER TABLE items ADD x int", "CREATE TABLE t ()", "SET ROLE orders"]
@@ -86,7 +87,8 @@ fn guests_get_the_owners_objects_whatever_their_names_and_keep_them() {
                 ("PGPASSWORD", owner["password"].as_str().unwrap()),
             ]);
             let result = program::run(bash.env("PGPORT", world.server.port.to_string()), "");
-            assert!(result.code == 0 && may_run(world, &reader, READ), "{options}: {}", result.err);
+            assert_eq!(result.code, 0, "{options}: {}", result.err);
+            assert!(may_run(world, &reader, READ), "{options}: {}", result.err);
         }
 
         world.kill();
@@ -122,7 +124,8 @@ fn a_writer_cannot_alter_a_table_with_its_second_login() {
         for table in ["items", "later"] {
             assert!(may_run(world, &writer, &format!("INSERT INTO {table} DEFAULT VALUES")), "{table}");
             let alter = format!("ALTER TABLE {table} ADD price int");
-            assert!(!may_run(world, &writer, &alter) && may_run(world, &owner, &alter), "{table}");
+            assert!(!may_run(world, &writer, &alter), "{table}");
+            assert!(may_run(world, &owner, &alter), "{table}");
         }
     });
 }

@@ -29,7 +29,8 @@ fn a_table_is_withheld_before_the_first_guest_consents() {
         world.sql_as(&owner, &format!("REVOKE ALL ON tokens FROM {GROUPS}"));
         create_guest(world, "reports");
         let reader = until_admitted(world, "reports");
-        assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE tokens"));
+        assert!(may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, "TABLE tokens"));
         until_entry_says(world, "tokens");
     });
 }
@@ -48,7 +49,8 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         world.sql_as(&owner, "CREATE TABLE newer ()");
         recheck(world);
         let note = until_entry_says(world, "cannot use future schemas or sequences or tables");
-        assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
+        assert!(!may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, "TABLE newer"));
         // That statement would not make Covenant share again, and would cut the guests off from `shared`.
         assert!(!note.contains("REVOKE ALL ON SCHEMA"), "{note}");
 
@@ -59,7 +61,8 @@ fn withheld_and_new_tables_stay_withheld_until_the_note_is_followed() {
         until_entry(world, "reports", "one note is left", |entry| {
             !entry["message"].to_string().contains("cannot use future")
         });
-        assert!(!may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE newer"));
+        assert!(!may_run(world, &reader, READ));
+        assert!(!may_run(world, &reader, "TABLE newer"));
     });
 }
 
@@ -92,7 +95,8 @@ fn one_step_shares_everything_again_after_drop_owned() {
         for table in tables.into_iter().chain(["later"]) {
             let insert = format!("INSERT INTO {table} DEFAULT VALUES");
             assert!(may_run(world, &reader, &format!("TABLE {table}")), "{table}");
-            assert!(may_run(world, &writer, &insert) && !may_run(world, &reader, &insert), "{table}");
+            assert!(may_run(world, &writer, &insert), "{table}");
+            assert!(!may_run(world, &reader, &insert), "{table}");
         }
     });
 }
@@ -121,7 +125,8 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
         }
         recheck(world);
         until_entry_says(world, "tokens");
-        assert!(may_run(world, &guest, insert) && !may_run(world, &guest, "TABLE tokens"));
+        assert!(may_run(world, &guest, insert));
+        assert!(!may_run(world, &guest, "TABLE tokens"));
     });
 }
 
@@ -135,7 +140,8 @@ fn repairing_the_groups_shares_no_withheld_table() {
             let prepared = "SELECT count(*) FROM pg_shdescription WHERE description LIKE '% prepared'";
             wait_until("both are marked", || world.sql("postgres", prepared) == "2");
             until_entry_says(world, "tokens");
-            assert!(may_run(world, &reader, READ) && !may_run(world, &reader, "TABLE tokens"));
+            assert!(may_run(world, &reader, READ));
+            assert!(!may_run(world, &reader, "TABLE tokens"));
         };
         world.sql("orders", r#"DROP OWNED BY "orders-writers"; DROP ROLE "orders-writers""#);
         recheck(world);

@@ -63,7 +63,8 @@ fn a_server_whose_maintenance_database_is_closed_can_be_registered() {
 
         register(world, "wrong", user, "another-password", "template1");
         let refused = message(&lab.until_reason(INSTANCE, "wrong", "CredentialRefused"));
-        assert!(!refused.contains("Ad-min") && !refused.contains("GRANT"), "{refused}");
+        assert!(!refused.contains("Ad-min"), "{refused}");
+        assert!(!refused.contains("GRANT"), "{refused}");
     });
 }
 
@@ -145,7 +146,8 @@ fn no_page_on_databases_removes_what_an_earlier_one_has_set() {
     assert_eq!(world.secret("orders")["DATABASE_URL"], world.secret("orders")["uri"]);
     for (tenant, database) in [("web", "orders"), ("legacy-orders", "legacy_orders")] {
         let secret = world.secret(tenant);
-        assert!(secret["database"] == database && world.logs_in(&secret), "{tenant}");
+        assert_eq!(secret["database"], database, "{tenant}");
+        assert!(world.logs_in(&secret), "{tenant}");
     }
 
     // `covenant revoke` refuses an import, so its status must advise something else.
@@ -153,7 +155,8 @@ fn no_page_on_databases_removes_what_an_earlier_one_has_set() {
     world.restart_controllers();
     lab.until_reason(TENANT, "legacy-orders", "CredentialRefused");
     let status = world.run_covenant(&["status", "pgt/legacy-orders", "-n", &lab.namespace]).out;
-    assert!(status.contains("covenant-credentials/legacy-orders") && !status.contains("revoke"), "{status}");
+    assert!(status.contains("covenant-credentials/legacy-orders"), "{status}");
+    assert!(!status.contains("revoke"), "{status}");
 }
 
 #[test]

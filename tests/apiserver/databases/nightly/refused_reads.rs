@@ -72,12 +72,14 @@ fn an_overlap_ends_only_without_its_pods_when_each_read_is_refused() {
             has_ended
         };
         round.until_done_or_explained(&controller, || statuses(world), has_ended);
-        assert!(world.secret("shop") == new && world.logs_in(&new), "{round}");
+        assert_eq!(world.secret("shop"), new, "{round}");
+        assert!(world.logs_in(&new), "{round}");
 
         round.allow();
         check_now("200h");
         complete(world, round, || has_ended() && is_ready(&world.lab.get(TENANT, "shop")));
-        assert!(world.secret("shop") == new && world.logs_in(&new), "{round}");
+        assert_eq!(world.secret("shop"), new, "{round}");
+        assert!(world.logs_in(&new), "{round}");
         controller.kill();
     });
 }

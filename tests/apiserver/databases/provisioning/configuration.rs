@@ -63,7 +63,8 @@ fn a_wrong_instance_names_the_cause() {
     spec["adminCredentialRef"]["caKey"] = "bundle.pem".into();
     world.lab.create(INSTANCE, "own-key", &spec);
     let advice = message(&world.lab.until_reason(INSTANCE, "own-key", "ConnectionNotSecure"));
-    assert!(advice.contains("into bundle.pem of the admin Secret") && !advice.contains("ca.crt"), "{advice}");
+    assert!(advice.contains("into bundle.pem of the admin Secret"), "{advice}");
+    assert!(!advice.contains("ca.crt"), "{advice}");
 }
 
 #[test]

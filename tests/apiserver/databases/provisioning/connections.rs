@@ -88,7 +88,8 @@ fn a_hanging_login_holds_up_no_revocation_on_a_server_with_room_for_two() {
     assert!(world.secret("shop")["password"] != leaked["password"]);
     let refusals = fatal_errors(&world.server, "28P01");
     let login = world.server.psql_as("shop", leaked["password"].as_str().unwrap(), "shop", "SELECT 1");
-    assert!(!login.is_success() && fatal_errors(&world.server, "28P01") > refusals, "{}", login.stderr);
+    assert!(!login.is_success(), "{}", login.stderr);
+    assert!(fatal_errors(&world.server, "28P01") > refusals, "{}", login.stderr);
     for version in world.lab.versions_since(&neighbour) {
         assert!(!messages(&version).contains("no answer"), "the revocation has waited for the timeout");
     }

@@ -219,7 +219,8 @@ fn a_rotation_delivers_a_verified_password() {
         let before = world.tenant("shop", &new_database());
         world.rotate_through_database("shop", "monday");
         let after = world.secret("shop");
-        assert!(world.logs_in(&after) && !world.logs_in(&before));
+        assert!(world.logs_in(&after));
+        assert!(!world.logs_in(&before));
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
         world.lab.until(DATABASE, &world.database_of("shop"), "rotated", is_answered);
         // Restarting the controller must not repeat the completed rotation.
@@ -230,7 +231,8 @@ fn a_rotation_delivers_a_verified_password() {
         let database = world.database_of("shop");
         world.lab.delete(TENANT, "shop");
         let released = world.lab.until_reason(DATABASE, &database, "Released");
-        assert!(message(&released).contains("covenant revoke") && world.logs_in(&after));
+        assert!(message(&released).contains("covenant revoke"));
+        assert!(world.logs_in(&after));
         world.annotate(DATABASE, &database, "rotate", "tuesday");
         world.until_answered(DATABASE, &database, "rotation", "tuesday");
         assert!(!world.logs_in(&after));

@@ -88,15 +88,14 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}});
     let successor = world.tenant("successor", &spec);
     let stored = land_late(&world, &writes);
-    assert!(
-        stored.contains("POST secrets") && stored.iter().all(|kind| kind.starts_with("POST")),
-        "{stored:?}"
-    );
+    assert!(stored.contains("POST secrets"), "{stored:?}");
+    assert!(stored.iter().all(|kind| kind.starts_with("POST")), "{stored:?}");
     wait_until("the late Secret is collected", || {
         lab.cluster().find("secret", &lab.namespace, SECRET).is_none()
     });
     lab.until_reason(TENANT, "successor", "Ready");
-    assert!(world.logs_in(&successor) && !world.logs_in(&first));
+    assert!(world.logs_in(&successor));
+    assert!(!world.logs_in(&first));
 
     // The late Database is left to an administrator. Despite its policy, deleting it must leave the successor's data alone.
     lab.until(DATABASE, &database, "released", |late| late["status"]["phase"] == "Released");

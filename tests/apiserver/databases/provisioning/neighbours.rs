@@ -24,7 +24,8 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
         });
         for (team, secret, _) in &teams {
             world.until_message(DATABASE, &world.database_of(team), "an open or prepared transaction");
-            assert!(ready(&world.lab.get(TENANT, team)).unwrap().1 == "Ready" && world.logs_in(secret));
+            assert_eq!(ready(&world.lab.get(TENANT, team)).unwrap().1, "Ready");
+            assert!(world.logs_in(secret));
         }
         assert!(world.logs_in(&world.tenant("shop", &new_database())));
         for (team, ..) in &teams {

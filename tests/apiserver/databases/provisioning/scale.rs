@@ -69,13 +69,12 @@ fn no_output_contains_a_password() {
         assert!(!events.is_empty());
         let output =
             objects.chain(events).collect::<Value>().to_string() + &controller.output() + &world.server.log();
-        assert!(
-            output.contains("CREATE ROLE") && output.contains("CreateDatabase done"),
-            "both logs are there"
-        );
+        assert!(output.contains("CREATE ROLE"), "both logs are there");
+        assert!(output.contains("CreateDatabase done"), "both logs are there");
         for secret in [&first["password"], &second["password"], &json!(world.server.administrator_password)] {
             let secret = secret.as_str().unwrap();
-            assert!(!output.contains(secret) && !output.contains(&STANDARD.encode(secret)));
+            assert!(!output.contains(secret));
+            assert!(!output.contains(&STANDARD.encode(secret)));
         }
     });
 }

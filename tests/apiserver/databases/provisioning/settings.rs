@@ -104,11 +104,13 @@ fn the_secret_takes_the_shape_that_the_application_needs() {
         world.lab.cluster().kubectl(&[&words[..1], &place, &words[1..]].concat()).success()
     };
     let metadata = || secret_command(&["get", "-o", "jsonpath={.metadata.labels}{.metadata.annotations}"]);
-    assert!(metadata().contains(r#""example.com/reload":"yes""#) && metadata().contains("{{ text }}"));
+    assert!(metadata().contains(r#""example.com/reload":"yes""#));
+    assert!(metadata().contains("{{ text }}"));
     secret_command(&["label", "by-hand=yes"]);
     world.patch_spec(TENANT, "flows", &json!({"delivery": null}));
     wait_until("the key is removed", || world.secret("flows")["DATABASE_URL"].is_null());
-    assert!(!metadata().contains("example.com") && metadata().contains("by-hand"), "{}", metadata());
+    assert!(!metadata().contains("example.com"), "{}", metadata());
+    assert!(metadata().contains("by-hand"), "{}", metadata());
 }
 
 mod nightly {

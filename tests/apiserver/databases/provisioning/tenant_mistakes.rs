@@ -44,7 +44,8 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
     assert_eq!((events.len(), &events[0]["type"]), (1, &json!("Warning")));
     let note = events[0]["note"].as_str().unwrap();
     assert!(["DATABASE_URL", "host", "spec.delivery.keys"].iter().all(|part| note.contains(part)), "{note}");
-    assert!(!note.contains("canary") && world.secret("shop") == before, "{note}");
+    assert!(!note.contains("canary"), "{note}");
+    assert_eq!(world.secret("shop"), before, "{note}");
 }
 
 #[test]
@@ -148,10 +149,8 @@ mod nightly {
             "ca.crt": server.authority}),
         );
         let missing = message(&lab.until_reason(TENANT, "shop", "ExtensionNotAvailable"));
-        assert!(
-            missing.contains(r#"Did you mean "pg_trgm"?"#) && !missing.contains("administrator"),
-            "{missing}"
-        );
+        assert!(missing.contains(r#"Did you mean "pg_trgm"?"#), "{missing}");
+        assert!(!missing.contains("administrator"), "{missing}");
 
         assert!(missing.contains(r#"Did you mean "vector"?"#), "{missing}");
 

@@ -22,7 +22,8 @@ fn a_replaced_password_ends_readiness_although_neither_secret_nor_database_can_b
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
 
     let reported = lab.until_reason(TENANT, "shop", "DeliveryPending");
-    assert!(world.secret("shop") == old && !world.logs_in(&old));
+    assert_eq!(world.secret("shop"), old);
+    assert!(!world.logs_in(&old));
     world.assert_never_ready(&reported);
     lab.proxy.clear();
     world.until_usable("shop");

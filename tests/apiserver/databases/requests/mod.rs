@@ -34,11 +34,12 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
         }
         world.kill();
         let output = world.status_of_shop_within("0s");
-        assert!(output.code == 1 && output.err.contains(&format!("{annotation}=\"leak\"")), "{}", output.err);
+        output.assert_code(1).assert_stderr_has(&format!("{annotation}=\"leak\""));
         world.server.restart().unwrap();
         world.start();
         assert_eq!(world.status_of_shop_within("2m").code, 0, "{kind} {annotation}");
-        assert!(world.logs_in(&world.secret("shop")) && world.secret("shop") != leaked);
+        assert!(world.logs_in(&world.secret("shop")));
+        assert_ne!(world.secret("shop"), leaked);
         wait_until("the old login is closed", || !world.logs_in(&leaked));
         world.lab.until(kind, name, "cleared", |object| object["status"]["pendingRequests"].is_null());
     }
@@ -57,7 +58,8 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     world.remove_annotation(DATABASE, &database, "revoke");
     world.lab.proxy.clear();
     world.until_answered(TENANT, "shop", "revocation", "leak");
-    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked));
+    assert!(world.logs_in(&world.secret("shop")));
 }
 
 #[test]
@@ -77,7 +79,7 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
         world.remove_annotation(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });
-    assert!(output.code == 1 && output.err.contains("disappeared before it was handled"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("disappeared before it was handled");
     assert!(world.logs_in(&secret));
 }
 
@@ -98,7 +100,8 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
         let former = world.secret(tenant);
         let _session = world.open_session(&former, "shop", "SELECT 1");
         let available = world.reopen(tenant);
-        assert!(!world.logs_in(&former) && world.session_count() == "0", "{tenant}");
+        assert!(!world.logs_in(&former), "{tenant}");
+        assert_eq!(world.session_count(), "0", "{tenant}");
         assert!(!message(&available).contains("former tenant"));
         assert!(world.logs_in(&world.tenant(next, &json!({"databaseRef": {"name": database}}))));
         tenant = next;
@@ -111,11 +114,13 @@ fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
     let world = World::new("reopen-note");
     let (former, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
     let note = "the former tenant can still log in";
-    assert!(message(&world.reopen("shop")).contains(note) && world.logs_in(&former));
+    assert!(message(&world.reopen("shop")).contains(note));
+    assert!(world.logs_in(&former));
     world.tenant("next", &json!({"databaseRef": {"name": database}}));
     let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
     world.lab.follow(&bound, "covenant revoke");
-    assert!(!world.logs_in(&former) && !message(&world.lab.get(DATABASE, &database)).contains(note));
+    assert!(!world.logs_in(&former));
+    assert!(!message(&world.lab.get(DATABASE, &database)).contains(note));
 }
 
 #[test]
@@ -134,7 +139,8 @@ fn a_hand_back_repeats_no_revocation_and_its_annotation_value_can_be_used_again(
         world.annotate(DATABASE, &database, "hand-back", "now");
         world.lab.until_reason(DATABASE, &database, "Bound");
         assert_eq!(world.status_of_shop_within("2m").code, 0);
-        assert!(world.secret("shop") == secret && world.logs_in(&secret));
+        assert_eq!(world.secret("shop"), secret);
+        assert!(world.logs_in(&secret));
     }
     world.revoke("shop", "1");
 }

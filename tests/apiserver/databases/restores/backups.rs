@@ -198,7 +198,8 @@ fn a_hand_back_on_an_empty_server_creates_nothing() {
 
     for (tenant, seen) in tenants.into_iter().zip(seen) {
         let lost = message(&lab.until_reason(TENANT, tenant, "DatabaseLost"));
-        assert!(lost.contains("or a dump") && lost.contains("To start empty"), "{lost}");
+        assert!(lost.contains("or a dump"), "{lost}");
+        assert!(lost.contains("To start empty"), "{lost}");
         lab.until_reason(DATABASE, &world.database_of(tenant), "DatabaseLost");
         assert!(!lab.phases_of(tenant)[seen..].contains(&"Ready".to_owned()), "{tenant} was Ready");
     }

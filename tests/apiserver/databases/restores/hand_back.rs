@@ -322,7 +322,8 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
     lab.create(DATABASE, "copy", &spec);
     let first = message(&lab.until_reason(DATABASE, "copy", "Conflict"));
-    assert!(first.contains("still exists") && first.contains("with other names"), "{first}");
+    assert!(first.contains("still exists"), "{first}");
+    assert!(first.contains("with other names"), "{first}");
     assert!(!first.contains("former-uid"), "{first}");
     lab.cluster().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
     lab.until_quiet();

@@ -83,9 +83,11 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
     hand_back(&world, &["shop"]);
     for (kind, name) in [(DATABASE, database.as_str()), (TENANT, "shop")] {
         let warning = world.until_message(kind, name, "database went to another team");
-        assert!(warning.contains("covenant revoke") && !warning.contains('…'), "{warning}");
+        assert!(warning.contains("covenant revoke"), "{warning}");
+        assert!(!warning.contains('…'), "{warning}");
     }
-    assert!(world.logs_in(&others) && !world.logs_in(&former));
+    assert!(world.logs_in(&others));
+    assert!(!world.logs_in(&former));
 }
 
 fn restored_database_is_revoked(statuses: Statuses) {

@@ -44,5 +44,6 @@ fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session()
     world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
     world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
     world.until_usable("shop");
-    assert!(!world.logs_in(&leaked) && world.session_count() == "0");
+    assert!(!world.logs_in(&leaked));
+    assert_eq!(world.session_count(), "0");
 }

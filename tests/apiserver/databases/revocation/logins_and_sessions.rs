@@ -32,7 +32,8 @@ fn only_an_overlap_that_max_overlap_ends_marks_the_secret_as_revoked() {
 
     world.patch_spec(TENANT, "shop", &json!({"rotation": {"maxOverlap": "0s"}}));
     wait_until("the Secret has revoked-at", || is_marked_as_revoked(&world));
-    assert!(!world.logs_in(&old) && world.secret("shop") == new);
+    assert!(!world.logs_in(&old));
+    assert_eq!(world.secret("shop"), new);
 }
 
 #[test]
@@ -66,7 +67,8 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
                 (sessions, "shop"),
                 "{answer}"
             );
-            assert!(world.logs_in(&world.secret("shop")) && !logins.iter().any(|login| world.logs_in(login)));
+            assert!(world.logs_in(&world.secret("shop")));
+            assert!(!logins.iter().any(|login| world.logs_in(login)));
             assert!(is_marked_as_revoked(world));
             world.until_rotation("shop", "Complete", "");
         }
@@ -104,5 +106,6 @@ fn rotating_a_released_database_ends_the_sessions_of_the_former_team() {
     world.lab.until_reason(DATABASE, &database, "Released");
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_answered(DATABASE, &database, "rotation", "1");
-    assert!(world.session_count() == "0" && !world.logs_in(&secret));
+    assert_eq!(world.session_count(), "0");
+    assert!(!world.logs_in(&secret));
 }

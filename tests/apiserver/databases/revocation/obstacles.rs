@@ -23,7 +23,8 @@ fn a_new_password_names_the_prepared_transaction_that_blocks_it() {
     world.sql_as(&leaked, "BEGIN; ALTER ROLE shop PASSWORD 'mine'; PREPARE TRANSACTION 'it''s held'");
     world.annotate(TENANT, "shop", "revoke", "1");
     let message = world.until_message(TENANT, "shop", "ROLLBACK PREPARED");
-    assert!(message.contains("s held") && message.contains("the revocation is not done"), "{message}");
+    assert!(message.contains("s held"), "{message}");
+    assert!(message.contains("the revocation is not done"), "{message}");
     world.follow_sql("shop", &message, "ROLLBACK PREPARED");
     world.until_revoked("shop", "1");
     assert!(!world.logs_in(&leaked));
@@ -68,7 +69,9 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     set_key(Value::Null);
     let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
     let second = world.secret("shop");
-    assert!(ready(&rotated).unwrap().0 == "True" && world.logs_in(&second) && !world.logs_in(&first));
+    assert_eq!(ready(&rotated).unwrap().0, "True");
+    assert!(world.logs_in(&second));
+    assert!(!world.logs_in(&first));
 
     set_key(json!("${hostaddr}"));
     world.annotate(TENANT, "shop", "revoke", "1");
@@ -86,10 +89,12 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     world.sql("postgres", "ALTER ROLE shop REPLICATION");
     world.annotate(TENANT, "shop", "revoke", "1");
     let note = world.until_message(TENANT, "shop", "a superuser to run: ");
-    assert!(note.contains("the revocation is not done") && world.logs_in(&leaked), "{note}");
+    assert!(note.contains("the revocation is not done"), "{note}");
+    assert!(world.logs_in(&leaked), "{note}");
     world.follow_sql("postgres", &note, "NOREPLICATION");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
-    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked));
+    assert!(world.logs_in(&world.secret("shop")));
 }
 
 #[test]
@@ -107,7 +112,8 @@ fn a_revocation_is_reported_as_done_although_the_admin_role_lacks_createdb() {
             && !messages(tenant).contains("waits")
             && !messages(tenant).contains("Rotation is blocked")
     });
-    assert!(world.until_usable("shop") != leaked && !world.logs_in(&leaked));
+    assert_ne!(world.until_usable("shop"), leaked);
+    assert!(!world.logs_in(&leaked));
 }
 
 #[test]

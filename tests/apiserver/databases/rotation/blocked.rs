@@ -21,7 +21,10 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         let mut spec = rotating_database();
         spec["delivery"] = json!({"keys": {"URL": "postgres://shop:${password}@db/shop"}});
         let first = world.tenant("shop", &spec);
-        let assert_login_unchanged = || assert!(world.secret("shop") == first && world.logs_in(&first));
+        let assert_login_unchanged = || {
+            assert_eq!(world.secret("shop"), first);
+            assert!(world.logs_in(&first));
+        };
 
         world.sql("postgres", "CREATE ROLE _shop LOGIN PASSWORD 'theirs'");
         let taken = request_blocked_rotation(world, "1", "another role has that name");
@@ -147,7 +150,8 @@ fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
         world.until_rotation(tenant, "RotationBlocked", cause);
         world.annotate(TENANT, tenant, "rotate", "1");
         world.lab.until_quiet();
-        assert!(world.secret(tenant) == secret && world.logs_in(&secret));
+        assert_eq!(world.secret(tenant), secret);
+        assert!(world.logs_in(&secret));
     }
     world.annotate(TENANT, "old", "revoke", "1");
     world.until_message(TENANT, "old", "have no effect here");

@@ -50,7 +50,8 @@ fn assert_rotates_once(world: &World, case: &str) {
     wait_until(case, is_done);
     let after = world.secret("shop");
     assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
-    assert!(world.logs_in(&after) && !world.logs_in(&before), "{case}");
+    assert!(world.logs_in(&after), "{case}");
+    assert!(!world.logs_in(&before), "{case}");
     assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
     assert!(world.role_has_login("shop"), "{case}");
 }
@@ -142,7 +143,8 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
     let is_over = || wire.has_matched() || fatal_errors(&world.server, "25P03") > 0;
     wait_until("its transaction is rolled back", is_over);
-    assert!(owner["username"] == "shop" && world.logs_in(&owner));
+    assert_eq!(owner["username"], "shop");
+    assert!(world.logs_in(&owner));
 }
 
 #[test]
@@ -158,10 +160,9 @@ fn a_revocation_is_finished_after_a_crash() {
             world.until_despite_crashes(&case, || {
                 world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case
             });
-            assert!(
-                wire.has_matched() && world.logs_in(&world.secret("shop")) && !world.logs_in(&before),
-                "{case}"
-            );
+            assert!(wire.has_matched(), "{case}");
+            assert!(world.logs_in(&world.secret("shop")), "{case}");
+            assert!(!world.logs_in(&before), "{case}");
         }
     }
 }

@@ -76,7 +76,8 @@ fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
             .until(DATABASE, &database, "verified", |database| database["status"]["connectionLimit"] == 9);
         end_overlap(world);
         world.until_rotated("shop", "1");
-        assert!(!world.logs_in(&old) && world.session_count() == "0");
+        assert!(!world.logs_in(&old));
+        assert_eq!(world.session_count(), "0");
     });
 }
 
@@ -115,7 +116,8 @@ fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
             tenant["status"]["login"]["username"] == "_shop"
                 && (reason == "PodsOutdated" || reason == "Complete")
         });
-        assert!(rotation(&tenant)["reason"] == "PodsOutdated" && world.logs_in(&old));
+        assert_eq!(rotation(&tenant)["reason"], "PodsOutdated");
+        assert!(world.logs_in(&old));
         world.delete_pod("api");
         world.until_rotated("shop", "1");
     });
@@ -137,7 +139,8 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         drop(webhook);
         for (name, secret) in &leaked {
             wait_until("a new password", || world.secret(name) != *secret);
-            assert!(!world.logs_in(secret) && world.logs_in(&world.secret(name)));
+            assert!(!world.logs_in(secret));
+            assert!(world.logs_in(&world.secret(name)));
         }
     });
 }

@@ -121,7 +121,8 @@ fn a_rotation_that_is_withdrawn_during_the_test_of_its_login_does_not_switch() {
     resume(&world, &database, held);
 
     assert!(stored_password() == before, "the stored login was replaced");
-    assert!(world.secret("shop") == first && world.logs_in(&first));
+    assert_eq!(world.secret("shop"), first);
+    assert!(world.logs_in(&first));
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn a_rotation_that_is_not_done_says_why() {
     assert_eq!(until_says("old", "has no effect on an imported database"), "Available");
     let status = |name: &str| world.run_covenant(&["status", "pgdb", name, "--wait=0s"]);
     let output = status("old");
-    assert!(output.code == 1 && output.err.contains("is not carried out"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("is not carried out");
     assert!(output.out.contains("ddupan.top/rotate"), "{}", output.out);
     ask("old", Value::Null);
     lab.until(DATABASE, "old", "without the note", |database| !message(database).contains("no effect"));
@@ -77,11 +77,12 @@ fn a_rotation_that_is_not_done_says_why() {
         assert_eq!(until_says(name, "Note: the new password is not ready yet"), reason);
     }
     let output = status("free");
-    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("the new password");
     world.server.restart().unwrap();
     for (name, _) in databases {
         let rotated = world.until_answered(DATABASE, name, "rotation", "1");
-        assert!(!message(&rotated).contains("not ready yet") && !message(&rotated).contains("still works"));
+        assert!(!message(&rotated).contains("not ready yet"));
+        assert!(!message(&rotated).contains("still works"));
     }
     until_says(&released, "No revocation is recorded");
     until_says(&released, &format!("covenant revoke pgdb/{released}"));
@@ -101,9 +102,9 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     let note = world.until_message(TENANT, "shop", "no effect on a tenant");
     let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
     let command = format!("covenant rotate pgdb/{}", world.database_of("shop"));
-    assert!(output.code == 0 && output.out.contains(&command), "{}", output.out);
+    output.assert_code(0).assert_prints(&command);
     let output = world.status_of_shop_within("2m");
-    assert!(output.code == 1 && output.err.contains("has no spec.rotation"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("has no spec.rotation");
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
@@ -129,7 +130,7 @@ fn waiting_ends_when_the_object_is_deleted() {
     wait_until("the command has seen the Tenant", || lab.proxy.hits(rule) == 2);
     lab.delete(TENANT, "shop");
     let output = waiting.join().unwrap();
-    assert!(output.code == 1 && output.err.contains("shop was deleted during the wait"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("shop was deleted during the wait");
 }
 
 #[test]
@@ -189,7 +190,7 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.server.stop().unwrap();
     kubectl(&format!("annotate pgdb {database} database.ayatori.ddupan.top/rotate=1"), None);
     let output = wait(lab.cluster().kubeconfig());
-    assert!(output.code == 1 && output.err.contains("the new password"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("the new password");
     assert_eq!(wait(&team).code, 0, "rights on the PostgreSQL kinds are optional");
 
     let is_delivery = |write: &Request| {
@@ -200,15 +201,15 @@ fn waiting_for_a_contract_waits_for_the_rotation_of_its_secret() {
     world.until_answered(DATABASE, &database, "rotation", "1");
     lab.until_reason(TENANT, "shop", "DeliveryPending");
     let output = wait(lab.cluster().kubeconfig());
-    assert!(output.code == 1 && output.err.contains("is not delivered"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("is not delivered");
     let wait_for_tenant =
         |limit: &str| world.run_covenant(&["status", "pgt/shop", "-n", &lab.namespace, "--wait", limit]);
     let output = wait_for_tenant("0s");
-    assert!(output.code == 1 && output.err.contains("is not Ready"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("is not Ready");
     lab.proxy.clear();
     assert_eq!(wait_for_tenant("2m").code, 0);
     assert!(world.logs_in(&world.secret("shop")));
     let output = wait(lab.cluster().kubeconfig());
-    assert!(output.code == 1 && output.err.contains("has not seen the latest Secret"), "{}", output.err);
+    output.assert_code(1).assert_stderr_has("has not seen the latest Secret");
     kubectl("delete sctr/shop", None);
 }

@@ -35,7 +35,8 @@ fn the_retired_owner_has_login_without_a_password_unless_the_team_is_locked_out(
     let world = World::new("owner-login");
     let first = world.tenant("shop", &rotating_database());
     let twin = rotate(&world, "1");
-    assert!(owner_login_and_password(&world) == "t|f" && !world.logs_in(&first));
+    assert_eq!(owner_login_and_password(&world), "t|f");
+    assert!(!world.logs_in(&first));
     assert_eq!(world.sql_as(&twin, "SELECT usename FROM pg_user WHERE usename = current_user"), "shop");
 
     // Earlier Covenant versions left the owner role with NOLOGIN. The controller must restore LOGIN even while a rotation is
@@ -100,7 +101,8 @@ fn pg_cron_runs_the_teams_job_through_three_rotations() {
         [("1", "_shop", false), ("2", "shop", true), ("3", "_shop", true)]
     {
         let secret = rotate(&world, request);
-        assert!(secret["username"] == username && !world.logs_in(&before));
+        assert_eq!(secret["username"], username);
+        assert!(!world.logs_in(&before));
         run_jobs(in_background_workers);
         before = secret;
     }

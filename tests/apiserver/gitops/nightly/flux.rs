@@ -157,7 +157,8 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
     let objects = [("pgt", "removed"), ("sctr", "web")];
     for (kind, name) in objects {
         let metadata = &gitops.cluster.get(kind, "removal", name)["metadata"];
-        assert!(metadata["labels"]["team"].is_null() && metadata["annotations"].is_null(), "{metadata:#}");
+        assert!(metadata["labels"]["team"].is_null(), "{metadata:#}");
+        assert!(metadata["annotations"].is_null(), "{metadata:#}");
     }
     sync(&gitops, "removal", &plain[..1]);
     for (kind, name) in objects {
@@ -187,5 +188,6 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
 
     gitops.start_controller(&[]);
     gitops.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m").success();
-    assert!(!gitops.logs_in(&leaked) && gitops.logs_in(&secret()));
+    assert!(!gitops.logs_in(&leaked));
+    assert!(gitops.logs_in(&secret()));
 }

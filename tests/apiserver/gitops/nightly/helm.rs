@@ -37,5 +37,6 @@ fn wait_returns_when_the_tenant_is_ready() {
 #[ignore = "slow"]
 fn wait_times_out_for_an_instance_that_does_not_exist() {
     let error = install(&installed_by_flux(), "mistyped", "mian", "10s").failure();
-    assert!(error.contains("InProgress") && error.contains("deadline exceeded"), "{error}");
+    assert!(error.contains("InProgress"), "{error}");
+    assert!(error.contains("deadline exceeded"), "{error}");
 }

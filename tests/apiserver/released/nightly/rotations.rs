@@ -25,7 +25,8 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
         });
         let new = release.delivered(tenant);
         assert_eq!(new[0], username);
-        assert!(reads(main, &new, tenant) && !reads(main, old, tenant), "{tenant}");
+        assert!(reads(main, &new, tenant), "{tenant}");
+        assert!(!reads(main, old, tenant), "{tenant}");
     }
 
     let leaked = release.delivered("revoked");
@@ -34,7 +35,8 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
         &json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "2"}}}),
     );
     release.cluster().wait_for("pgt", "shop", "revoked", |found| found["status"]["login"]["revoked"] == "2");
-    assert!(reads(main, &release.delivered("revoked"), "revoked") && !reads(main, &leaked, "revoked"));
+    assert!(reads(main, &release.delivered("revoked"), "revoked"));
+    assert!(!reads(main, &leaked, "revoked"));
 }
 
 fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) {
@@ -49,7 +51,8 @@ fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) 
         "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
     release.cluster().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
     release.cluster().wait_for("pgt", "shop", "next", |found| found["status"]["phase"] == "Ready");
-    assert!(reads(main, &release.delivered("next"), "released") && !reads(main, &former, "released"));
+    assert!(reads(main, &release.delivered("next"), "released"));
+    assert!(!reads(main, &former, "released"));
 }
 
 #[test]
@@ -99,7 +102,8 @@ fn state_stored_by_ad47f05_stays_ready_and_keeps_its_records() {
     let query = "SELECT has_database_privilege('platform', oid, 'CONNECT'), shobj_description(oid, 'pg_database') \
                  FROM pg_database WHERE datname = 'first'";
     let found = main.psql("postgres", query).success();
-    assert!(found.starts_with("t|the first team wrote this") && found.contains("shop/heir"), "{found}");
+    assert!(found.starts_with("t|the first team wrote this"), "{found}");
+    assert!(found.contains("shop/heir"), "{found}");
 }
 
 /// The Tenant's `status.grants`. A grant that waits for consent has no message here, because its advice has changed.

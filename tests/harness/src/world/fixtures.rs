@@ -104,7 +104,8 @@ impl World {
         self.annotate(TENANT, tenant, "revoke", value);
         self.until_revoked(tenant, value);
         let after = self.secret(tenant);
-        assert!(!self.logs_in(&before) && self.logs_in(&after));
+        assert!(!self.logs_in(&before));
+        assert!(self.logs_in(&after));
         after
     }
 }

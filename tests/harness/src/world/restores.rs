@@ -92,7 +92,8 @@ pub fn until_refused(world: &World, database: &str, restored: &str, recorded: &s
     let [own, other] = [restored, recorded].map(|name| format!("{}/{name}", world.lab.namespace));
     world.until_message(DATABASE, database, &other);
     let conflict = message(&world.lab.until_reason(DATABASE, database, "Conflict"));
-    assert!(conflict.contains(&own) && !conflict.contains('…'), "{conflict}");
+    assert!(conflict.contains(&own), "{conflict}");
+    assert!(!conflict.contains('…'), "{conflict}");
     world.until_message(TENANT, restored, "another PostgreSQLTenant");
     assert!(!world.lab.get(TENANT, restored).to_string().contains(&other), "a team learns of another");
     conflict

@@ -28,6 +28,7 @@ pub fn until_unconfirmed(world: &World, tenant: &str, change: &str) {
         });
         assert_eq!(event["type"], "Warning");
         let note = event["note"].as_str().unwrap();
-        assert!(note.contains("synchronous replication") && note.contains("failover could undo"), "{note}");
+        assert!(note.contains("synchronous replication"), "{note}");
+        assert!(note.contains("failover could undo"), "{note}");
     }
 }

@@ -223,7 +223,8 @@ mod tests {
         }
         slots.read(&old, Some(Slot::default()));
         assert_eq!((requeued(), requeued()), (Some(first.clone()), None));
-        assert!(slots.acquire(&first, Change, &waker) && !slots.acquire(&third, Change, &waker));
+        assert!(slots.acquire(&first, Change, &waker));
+        assert!(!slots.acquire(&third, Change, &waker));
         slots.release(&old);
         assert_eq!((requeued(), requeued()), (Some(second), None));
     }

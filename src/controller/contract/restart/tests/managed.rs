@@ -28,9 +28,12 @@ fn the_owner_is_named_from_the_start_and_nobody_is_told_to_delete_its_pods() {
         let rollout = owned("Kafka", "events", is_controller);
         let set = Workload { kind: "StatefulSet", ..outdated(&rollout, None) };
         let [current, unknown, outdated] = messages(&set);
-        assert!(has_note(&current) && has_note(&unknown) && unknown.contains("through its owner"));
+        assert!(has_note(&current));
+        assert!(has_note(&unknown));
+        assert!(unknown.contains("through its owner"));
         for message in [current, unknown, outdated] {
-            assert!(message.contains("Kafka \"events\" owns") && !message.contains("delete"), "{message}");
+            assert!(message.contains("Kafka \"events\" owns"), "{message}");
+            assert!(!message.contains("delete"), "{message}");
         }
 
         let stuck = Rollout { owner: rollout.owner.clone(), ..restarted() };
@@ -53,7 +56,8 @@ fn the_name_of_an_owner_stays_text() {
     let text = format!("a: kubectl delete ns b\n{}", "é".repeat(2000));
     let rollout = owned(&text, &text, true);
     for message in messages(&outdated(&rollout, None)) {
-        assert!(!commands::has_shell_command(&message) && !message.contains('\n'), "{message}");
+        assert!(!commands::has_shell_command(&message), "{message}");
+        assert!(!message.contains('\n'), "{message}");
     }
     let owner = rollout.owner.unwrap();
     assert_eq!([owner.kind, owner.name].map(|text| text.chars().count()), [63, 253]);
@@ -65,11 +69,10 @@ fn a_rollout_gets_the_command_of_argo_and_no_restart() {
     for (name, in_command) in [("canary", "canary"), ("", "ROLLOUT"), ("--server=x", "ROLLOUT")] {
         let workload = Workload { argo_rollout: Some(name.to_owned()), ..outdated(&rollout, None) };
         let [current, unknown, outdated] = messages(&workload);
-        assert!(has_note(&current) && !current.contains("has no Pods"), "{current}");
-        assert!(
-            unknown.contains("restart the Rollout") && unknown.contains("before new ones start"),
-            "{unknown}"
-        );
+        assert!(has_note(&current), "{current}");
+        assert!(!current.contains("has no Pods"), "{current}");
+        assert!(unknown.contains("restart the Rollout"), "{unknown}");
+        assert!(unknown.contains("before new ones start"), "{unknown}");
         assert!(outdated.contains("before new ones start"), "{outdated}");
         assert_eq!(
             commands::split(&outdated).unwrap().command,

@@ -145,7 +145,8 @@ fn change_records_the_settings_at_its_time() {
     (readings.restart_on_change, readings.immutable) = (true, true);
     assert!(!readings.read(&["a"], &[("a", "2")]).restarts, "turning it on restarts nothing");
     let replaced = readings.read(&["a"], &[("a", "3")]);
-    assert!(replaced.restarts && replaced.replaced_immutable);
+    assert!(replaced.restarts);
+    assert!(replaced.replaced_immutable);
     readings.restart_on_change = false;
     assert!(!readings.read(&["a"], &[("a", "3")]).restarts);
 }

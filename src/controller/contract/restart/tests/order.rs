@@ -23,10 +23,8 @@ fn a_stuck_restart_holds_later_workloads_while_its_retry_waits() {
     let waiting = planned(&both, 800, 803);
     assert_eq!(due(&waiting), None);
     let message = &waiting.workloads[1].message;
-    assert!(
-        message.contains("waiting for Deployment \"web\"") && message.contains("correct the Secret"),
-        "{message}"
-    );
+    assert!(message.contains("waiting for Deployment \"web\""), "{message}");
+    assert!(message.contains("correct the Secret"), "{message}");
     assert_eq!(due(&planned(&both, 800, 830)), Some(0));
 
     let long_interval = Settings { interval: SignedDuration::from_hours(1), ..SETTINGS };

@@ -181,7 +181,8 @@ fn a_stateful_set_that_is_stuck_behind_a_terminating_pod_gets_no_advice_to_delet
         let condition = plan::condition(&moment.plan(vec![queue])).unwrap();
         assert_eq!(condition.reason, "RolloutStuck");
         let message = condition.message;
-        assert!(message.contains("Pod \"web-old\"") && !message.contains("delete"), "{message}");
+        assert!(message.contains("Pod \"web-old\""), "{message}");
+        assert!(!message.contains("delete"), "{message}");
     }
 }
 

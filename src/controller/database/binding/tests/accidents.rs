@@ -99,13 +99,12 @@ fn a_hand_back_survives_crashes_failed_requests_and_lost_replies() {
         settle(&mut simulation);
         let (database, tenant) =
             (&simulation.server.databases[&name], &simulation.server.tenants["team/orders"]);
-        assert!(
-            tenant.records(database) && database.is_assigned_to(&tenant.metadata.uid),
-            "{:#?}",
-            simulation.log
-        );
-        assert!(!database.wants_hand_back && !database.is_being_handed_back());
-        assert!(database.status.release.is_none() && database.former_tenant_uid().is_some());
+        assert!(tenant.records(database), "{:#?}", simulation.log);
+        assert!(database.is_assigned_to(&tenant.metadata.uid), "{:#?}", simulation.log);
+        assert!(!database.wants_hand_back);
+        assert!(!database.is_being_handed_back());
+        assert!(database.status.release.is_none());
+        assert!(database.former_tenant_uid().is_some());
     }
 }
 

@@ -114,10 +114,8 @@ fn conflict_advice_depends_on_the_lease_holder() {
         "{stranger}"
     );
     for text in [stranger, conflict_message(Holder::Nameless)] {
-        assert!(
-            text.contains("delete that Lease") && !text.contains("delete the PostgreSQLDatabase"),
-            "{text}"
-        );
+        assert!(text.contains("delete that Lease"), "{text}");
+        assert!(!text.contains("delete the PostgreSQLDatabase"), "{text}");
     }
 }
 
@@ -141,7 +139,8 @@ fn database_without_a_recorded_instance_lists_unexpected_leases() {
     let step = plan_database(&unverified, now());
     assert_eq!(shown(&step), "ReportStatus Pending/InstanceIdentityChanged");
     let text = message(&step);
-    assert!(text.contains(strange) && text.contains("delete these Leases"), "{text}");
+    assert!(text.contains(strange), "{text}");
+    assert!(text.contains("delete these Leases"), "{text}");
     assert!(text.len() < 1024, "{text}");
     assert_eq!(
         shown(&plan_database(&world, now())),

@@ -51,7 +51,8 @@ fn conflict_message_suggests_a_repair_that_admission_allows() {
         "If spec.tenantRef is wrong, remove it (RBAC verb reopen), then set it to the right tenant",
         "delete the other tenants",
     ] {
-        assert!(recorded.contains(part) && claimed.contains(part), "{recorded} {claimed}");
+        assert!(recorded.contains(part), "{recorded} {claimed}");
+        assert!(claimed.contains(part), "{recorded} {claimed}");
     }
     for part in [
         "\"team/orders\" (UID t2); status.tenantRef",
@@ -113,7 +114,8 @@ fn server_messages_are_sanitized() {
         ..alone(unbound(made()))
     };
     let text = message(&plan_database(&world, now()));
-    assert!(!text.contains(char::is_control) && text.len() <= 1024, "{text}");
+    assert!(!text.contains(char::is_control), "{text}");
+    assert!(text.len() <= 1024, "{text}");
 }
 
 #[test]

@@ -85,9 +85,9 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
         let step = plan_tenant(&claimed(world(forged.clone(), databases)), now());
         assert_eq!(shown(&step), "ReportStatus Bound/Conflict");
         let text = message(&step);
+        assert!(text.contains(&tenant_database("t1")), "{text}");
         assert!(
-            text.contains(&tenant_database("t1"))
-                && text.contains("status.databaseRef of this tenant names PostgreSQLDatabase \"legacy\""),
+            text.contains("status.databaseRef of this tenant names PostgreSQLDatabase \"legacy\""),
             "{text}"
         );
     }
@@ -98,7 +98,8 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
         text.contains("status.databaseRef of that tenant names PostgreSQLDatabase \"legacy\" instead"),
         "{text}"
     );
-    assert!(text.contains("which makes the database Released") && text.len() < 1024, "{text}");
+    assert!(text.contains("which makes the database Released"), "{text}");
+    assert!(text.len() < 1024, "{text}");
 }
 
 /// `spec.tenantRef` was edited, bypassing admission, to have the right UID but the wrong name. Looking the Tenant up by name
@@ -112,10 +113,10 @@ fn tenant_ref_with_a_wrong_name_does_not_release() {
     assert_eq!(shown(&step), "ReportStatus Bound/Conflict");
     let text = message(&step);
     assert!(
-        text.contains("status.databaseRef of PostgreSQLTenant \"other/tenantt1\" (UID t1) names")
-            && text.len() < 1024,
+        text.contains("status.databaseRef of PostgreSQLTenant \"other/tenantt1\" (UID t1) names"),
         "{text}"
     );
+    assert!(text.len() < 1024, "{text}");
     // The Conflict message says that deleting the Tenant ends its link to the Database. Check that this is true.
     let terminating = complete().deleting();
     assert!(terminating.metadata.has_finalizer(names::TENANT_FINALIZER));

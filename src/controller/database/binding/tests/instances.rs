@@ -136,9 +136,11 @@ fn version_and_identifier_are_sanitized_to_fit_the_crd() {
         panic!()
     };
     let version = status.postgresql_version.as_deref().unwrap();
-    assert!(version.len() <= 128 && !version.contains(char::is_control), "{version}");
+    assert!(version.len() <= 128, "{version}");
+    assert!(!version.contains(char::is_control), "{version}");
     let identifier = status.system_identifier.as_deref().unwrap();
-    assert!(identifier.len() == 64 && identifier.starts_with("70rmrf11"), "{identifier}");
+    assert_eq!(identifier.len(), 64, "{identifier}");
+    assert!(identifier.starts_with("70rmrf11"), "{identifier}");
 }
 
 #[test]

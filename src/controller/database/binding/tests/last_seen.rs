@@ -74,7 +74,8 @@ fn the_cause_of_a_failed_check_replaces_older_advice_and_the_reason_stays() {
                 let step = plan(&tenant, login, observation.clone());
                 let message = message(&step);
                 assert!(shown(&step).ends_with(&tenant.status.conditions[0].reason), "{}", shown(&step));
-                assert!(message.starts_with(LAST_SEEN) && message.ends_with(CAUSE), "{message}");
+                assert!(message.starts_with(LAST_SEEN), "{message}");
+                assert!(message.ends_with(CAUSE), "{message}");
                 assert!(!message.contains(OLD), "{message}");
             }
         }

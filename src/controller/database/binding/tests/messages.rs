@@ -200,7 +200,8 @@ fn a_database_that_never_became_ready_is_freed_by_one_command() {
     for (name, limit) in [(usual, 300), ("n".repeat(253), MAX_MESSAGE_BYTES / 2)] {
         let message = texts::left_by_former_tenant(&name);
         let advice = message.strip_suffix(&format!(": kubectl delete pgdb {name}")).unwrap();
-        assert!(advice.ends_with("drops nothing on the server") && advice.len() <= limit, "{message}");
+        assert!(advice.ends_with("drops nothing on the server"), "{message}");
+        assert!(advice.len() <= limit, "{message}");
     }
 }
 

@@ -180,7 +180,8 @@ fn a_deletion_that_keeps_the_data_has_no_warning() {
     let abandoned = Database { is_abandoned: true, ..bound(ReclaimPolicy::Delete) };
     for database in [bound(ReclaimPolicy::Retain), abandoned] {
         let all = messages_of_deletions(&database);
-        assert!(!all.is_empty() && all.iter().all(|message| !message.contains(DROP_PENDING)), "{all:#?}");
+        assert!(!all.is_empty(), "{all:#?}");
+        assert!(all.iter().all(|message| !message.contains(DROP_PENDING)), "{all:#?}");
     }
 }
 
@@ -230,7 +231,8 @@ fn the_statement_fits_after_the_warning_with_the_longest_names() {
         let context = blocked(&report);
         let (database, step) = reconciled(&database, None, &context, &Duties::default());
         for message in [message(&step), message(&tenant_plan(&recreated()[0], &database, &context))] {
-            assert!(message.starts_with(DROP_PENDING) && message.contains(statement), "{message}");
+            assert!(message.starts_with(DROP_PENDING), "{message}");
+            assert!(message.contains(statement), "{message}");
         }
     }
 }

@@ -112,7 +112,8 @@ fn an_imported_database_is_never_rotated() {
     let mut world = bound(at_rest().asking_for_legacy().bound_to("legacy", "d9"), verified());
     world.databases = vec![legacy().carrying("t1").on_record("t1").seen()];
     let found = outcome(&world);
-    assert!(found.starts_with("RotationBlocked: ") && found.ends_with("Remove spec.rotation."), "{found}");
+    assert!(found.starts_with("RotationBlocked: "), "{found}");
+    assert!(found.ends_with("Remove spec.rotation."), "{found}");
 }
 
 #[test]
@@ -215,7 +216,8 @@ fn a_request_on_the_database_replaces_what_was_said_about_the_overlap() {
     assert_eq!(after(overlapping(), |it| it.requests.revoke = Some("1".to_owned())), UNDELIVERED);
     assert!(after(overlapping(), |it| it.status.revocation = Some("1".to_owned())).starts_with(REVOKED));
     let rotated = after(overlapping(), |it| it.status.rotation = Some("1".to_owned()));
-    assert!(rotated.contains("no longer work") && !rotated.contains("revoked"), "{rotated}");
+    assert!(rotated.contains("no longer work"), "{rotated}");
+    assert!(!rotated.contains("revoked"), "{rotated}");
 
     // The Secret has the password of a request that the Database's status does not show as done yet.
     let mut ahead = at_rest();

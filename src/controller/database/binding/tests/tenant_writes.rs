@@ -123,10 +123,12 @@ fn conflict_is_reported_once_and_names_no_other_tenant() {
     for part in ["Covenant cannot reserve role \"orders\"", "is taken", ". It is unclear ", ". To check "] {
         assert!(text.contains(part), "{text}");
     }
-    assert!(!text.contains("d5") && text.contains("spec.provision.loginRole"), "{text}");
+    assert!(!text.contains("d5"), "{text}");
+    assert!(text.contains("spec.provision.loginRole"), "{text}");
     let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
     let text = message(&plan_tenant(&role_taken(existing, ClaimState::Free), now()));
-    assert!(!text.contains("spec.provision") && text.contains("ask the platform team"), "{text}");
+    assert!(!text.contains("spec.provision"), "{text}");
+    assert!(text.contains("ask the platform team"), "{text}");
     let pending = done(world, &step).tenant;
     assert_eq!(
         tenant_step(&role_taken(alone(pending), ClaimState::Free)),
@@ -239,7 +241,8 @@ fn unbindable_database_has_one_message_for_every_cause() {
         missing
             .starts_with("Covenant cannot bind PostgreSQLDatabase \"legacy\": it does not exist, or is not")
     );
-    assert!(missing.ends_with("covenant explain NotAvailable.") && missing.len() <= 300, "{missing}");
+    assert!(missing.ends_with("covenant explain NotAvailable."), "{missing}");
+    assert!(missing.len() <= 300, "{missing}");
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with(
         "covenant hand-back pgdb/legacy. To start empty instead, see docs/databases/delete.md#start-empty."
@@ -262,8 +265,10 @@ fn bound_tenant_gets_advice_that_it_can_follow() {
     let taken = role_taken(bound(), ClaimState::Held);
     let lost = message(&plan_tenant(&taken, now()));
     // A Tenant that already has a Database cannot change its role name, so the message must not suggest that.
-    assert!(lost.contains("role \"orders\"") && !lost.contains("choose another name"), "{lost}");
-    assert!(lost.contains("stays bound") && !lost.contains("d5"), "{lost}");
+    assert!(lost.contains("role \"orders\""), "{lost}");
+    assert!(!lost.contains("choose another name"), "{lost}");
+    assert!(lost.contains("stays bound"), "{lost}");
+    assert!(!lost.contains("d5"), "{lost}");
     let emptied =
         message(&plan_tenant(&alone(tenant().protected().phase("Bound", "BindingComplete")), now()));
     assert!(emptied.contains("delete this tenant and make a new one"), "{emptied}");

@@ -62,7 +62,9 @@ fn incomplete_binding_leaves_nothing_behind() {
     simulation.server.edit_tenant("team/orders", |tenant| delete(&mut tenant.metadata));
     settle(&mut simulation);
     let Server { tenants, databases, leases, .. } = &simulation.server;
-    assert!(tenants.is_empty() && databases.is_empty() && leases.is_empty());
+    assert!(tenants.is_empty());
+    assert!(databases.is_empty());
+    assert!(leases.is_empty());
 }
 
 #[test]

@@ -132,7 +132,8 @@ fn a_revocation_that_waits_for_a_login_leaves_room_for_the_advice_about_public()
             .append_to(&mut message);
 
         let command = format!("REVOKE CONNECT, TEMPORARY ON DATABASE \"{name}\" FROM PUBLIC");
-        assert!(message.contains(&command) && message.contains(AWAITS_LOGINS), "{message}");
+        assert!(message.contains(&command), "{message}");
+        assert!(message.contains(AWAITS_LOGINS), "{message}");
     }
 }
 

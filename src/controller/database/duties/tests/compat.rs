@@ -22,7 +22,8 @@ fn a_creation_permits_dropping_only_the_database_that_it_created() {
     let renamed = Catalog { renamed_database: database("covenant:7"), ..Catalog::default() };
     for found in [whole(), renamed] {
         let covers = |database_oid| DropCause::Creation { database_oid }.covers(&found);
-        assert!(covers(22) && !covers(23), "{found:?}");
+        assert!(covers(22), "{found:?}");
+        assert!(!covers(23), "{found:?}");
     }
 }
 
@@ -30,7 +31,9 @@ fn a_creation_permits_dropping_only_the_database_that_it_created() {
 fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
     let blocks = |role| lost_marker(UID, "shop", Some(&evidence()), &Catalog { role, ..whole() }).is_some();
     assert!(blocks(role("the shop's role")));
-    assert!(!blocks(role("covenant:7")) && !blocks(role("covenant:9")) && !blocks(None));
+    assert!(!blocks(role("covenant:7")));
+    assert!(!blocks(role("covenant:9")));
+    assert!(!blocks(None));
     assert!(!blocks(role("").map(|successor| CatalogRole { oid: 12, ..successor })));
 }
 

@@ -126,7 +126,8 @@ fn verified_database_is_never_recreated() {
     let elsewhere = Catalog { server: "s2".to_owned(), ..Catalog::default() };
     assert!(matches!(next(stored, &elsewhere), Err(Blocker::Lost(_))));
     let Err(Blocker::Lost(message)) = next(stored, &Catalog { database: None, ..whole() }) else { panic!() };
-    assert!(message.starts_with("the database \"shop\" is gone") && message.len() <= 300, "{message}");
+    assert!(message.starts_with("the database \"shop\" is gone"), "{message}");
+    assert!(message.len() <= 300, "{message}");
     assert!(message.ends_with("which drops what is left, see covenant explain DatabaseLost"), "{message}");
 }
 
@@ -218,7 +219,8 @@ fn only_our_own_roles_count_as_an_open_login() {
         ownership(shop(), &found).has_open_login()
     };
     assert!(is_open(role("covenant:7")));
-    assert!(!is_open(closed("covenant:7")) && !is_open(role("another's")));
+    assert!(!is_open(closed("covenant:7")));
+    assert!(!is_open(role("another's")));
 }
 
 #[test]
@@ -239,7 +241,9 @@ fn only_the_recorded_role_without_any_marker_blocks_a_drop() {
     let blocks =
         |role| drop_conflict(&claimant, &ownership(claimant, &Catalog { role, ..whole() })).is_some();
     assert!(blocks(role("the shop's role")));
-    assert!(!blocks(role("covenant:7")) && !blocks(role("covenant:9")) && !blocks(None));
+    assert!(!blocks(role("covenant:7")));
+    assert!(!blocks(role("covenant:9")));
+    assert!(!blocks(None));
     assert!(!blocks(role("").map(|successor| CatalogRole { oid: 12, ..successor })));
 }
 

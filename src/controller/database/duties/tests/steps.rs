@@ -83,7 +83,8 @@ fn a_login_that_is_found_open_is_closed_only_if_the_other_one_works_and_is_deliv
         case = case.verified();
         assert_eq!(case.next(), Some(action));
         case.results.secret = Some(SecretLogin::default());
-        assert!(case.next().is_none() && !case.duties().is_done(Duty::Retire));
+        assert!(case.next().is_none());
+        assert!(!case.duties().is_done(Duty::Retire));
         case.results.secret = Some(SecretLogin { is_other_working: true, ..SecretLogin::default() });
         let duties = case.duties();
         assert!(matches!(
@@ -150,7 +151,8 @@ fn the_last_login_that_max_overlap_closes_can_be_reopened_after_a_crash_at_any_s
     let Some(Action::StoreState(settled)) = case.next() else { panic!("{:?}", case.next()) };
     // An administrator locks the team out.
     (case.rotation, case.catalog.role) = (settled, role(false));
-    assert!(case.next().is_none() && !revocation_opens_owner(&mut case));
+    assert!(case.next().is_none());
+    assert!(!revocation_opens_owner(&mut case));
 }
 
 #[test]
@@ -251,12 +253,16 @@ fn no_request_gives_a_new_password_to_a_database_whose_drop_has_started() {
 fn a_test_of_a_login_allows_one_delivery() {
     let (old, new) = (LoginDigest::of("shop", "old"), LoginDigest::of("shop", "new"));
     let mut logins = TestedLogins::default();
-    assert!(!logins.may_replace(new) && !logins.is_unknown(new));
+    assert!(!logins.may_replace(new));
+    assert!(!logins.is_unknown(new));
     logins.record_test(new);
     logins.record_delivery(old, Timestamp::UNIX_EPOCH);
-    assert!(logins.may_replace(new) && !logins.may_replace(old));
+    assert!(logins.may_replace(new));
+    assert!(!logins.may_replace(old));
     logins.record_delivery(new, Timestamp::UNIX_EPOCH);
-    assert!(!logins.may_replace(new) && !logins.is_unknown(new) && logins.is_unknown(old));
+    assert!(!logins.may_replace(new));
+    assert!(!logins.is_unknown(new));
+    assert!(logins.is_unknown(old));
 }
 
 #[test]
@@ -299,7 +305,8 @@ fn only_a_revoke_request_is_called_a_revocation() {
     (case.tenant, case.scope) = (None, Scope::Access);
     case.database.requests.rotate = request();
     store_next(&mut case);
-    assert!(matches!(case.next(), Some(Action::CloseLogins { .. })) && !is_revocation(&case));
+    assert!(matches!(case.next(), Some(Action::CloseLogins { .. })));
+    assert!(!is_revocation(&case));
     case.database.status.login_was_open = true;
     assert!(!is_revocation(&case));
 }

@@ -21,11 +21,10 @@ fn offer(claimant: Claimant<'_>, recorded: Option<&str>) -> String {
 fn the_offer_of_a_take_over_is_short_and_ends_with_its_command() {
     let message = offer(orders(), None);
     let parts = commands::split(&message).unwrap();
-    assert!(parts.before.len() <= 330 && parts.after.is_empty(), "{message}");
-    assert!(
-        parts.before.contains("covenant explain Conflict") && !parts.before.contains(FORMER),
-        "{message}"
-    );
+    assert!(parts.before.len() <= 330, "{message}");
+    assert!(parts.after.is_empty(), "{message}");
+    assert!(parts.before.contains("covenant explain Conflict"), "{message}");
+    assert!(!parts.before.contains(FORMER), "{message}");
 }
 
 #[test]
@@ -44,12 +43,11 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
             let message = offer(claimant, recorded);
             // The Database's own message first names the other Tenant, in a sentence of under 64 more bytes.
             assert!(message.len() + short_name(&other).len() + 64 <= MAX_MESSAGE_BYTES, "{message}");
-            assert!(message.ends_with(FORMER) && !message.contains("bbb"), "{message}");
+            assert!(message.ends_with(FORMER), "{message}");
+            assert!(!message.contains("bbb"), "{message}");
             let without_command = commands::yield_to(message.clone(), "Run: kubectl get pgdb");
-            assert!(
-                message.contains(warning) && !without_command.contains(warning),
-                "one sentence: {message}"
-            );
+            assert!(message.contains(warning), "one sentence: {message}");
+            assert!(!without_command.contains(warning), "one sentence: {message}");
         }
     }
 }
@@ -61,7 +59,8 @@ fn an_existing_role_or_database_leads_to_the_take_over_or_to_other_names() {
     for message in
         [ownership.conflict(&ownership.owner, &orders()).unwrap(), ownership.foreign_database(&found)]
     {
-        assert!(message.contains("docs/databases/take-over.md") && message.len() <= 300, "{message}");
+        assert!(message.contains("docs/databases/take-over.md"), "{message}");
+        assert!(message.len() <= 300, "{message}");
         assert!(message.contains("other names for database and loginRole"), "{message}");
         assert!(message.ends_with("covenant explain Conflict"), "{message}");
     }

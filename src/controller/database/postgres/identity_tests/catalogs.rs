@@ -54,7 +54,8 @@ async fn a_lookup_takes_nothing_from_a_neighbour() {
     let inspect = async |database: &str, role: &str| admin.inspect(database, role, "uid").await.unwrap();
     for name in ["sho", "SHOP", "sh_p"] {
         let found = inspect(name, name).await;
-        assert!(found.role.is_none() && found.database.is_none(), "{name}");
+        assert!(found.role.is_none(), "{name}");
+        assert!(found.database.is_none(), "{name}");
     }
     let neighbour = inspect("shop2", "shop").await.database.unwrap();
     assert_eq!(neighbour.owner, "shop2");

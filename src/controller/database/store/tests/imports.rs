@@ -100,7 +100,8 @@ fn the_inspection_of_a_former_spec_or_a_former_instance_does_not_count() {
         start.inspect(&instance("main"), Err(down()));
         let main = start.edit_main(edit);
         assert!(!start.checks_import());
-        assert!(start.inspect(&main, Ok(server_with(1))).contains(&import_key()) && start.checks_import());
+        assert!(start.inspect(&main, Ok(server_with(1))).contains(&import_key()));
+        assert!(start.checks_import());
     }
 }
 
@@ -135,7 +136,8 @@ fn a_revocation_waits_for_no_other_instance_and_starts_no_early_check() {
     let revoke = json!({"metadata": {"annotations": {names::REVOKE_ANNOTATION: "1"}},
         "status": {"pendingRequests": {"revoke": "1"}}});
     let start = Start::new(&revoke);
-    assert!(start.is_waiting("import") && !start.checks_import());
+    assert!(start.is_waiting("import"));
+    assert!(!start.checks_import());
 
     // With the sources swapped, the Database on `alias` has a password that Covenant can revoke.
     let mut start = Start::new(&merged(&revoke, &json!({"spec": {"source": "Provision"}})));

@@ -97,8 +97,10 @@ fn evaluated_at(
     facts.external_secret = Some(external_secret);
     let producer = evaluate(&EffectiveContract::of_spec(Some(&spec)), &facts, now.parse().unwrap());
     let message = &producer.verdict.message();
-    assert!(message.contains("\"web\"") && message.ends_with('.'), "names the object: {message}");
-    assert!(message.len() < MAX_MESSAGE_BYTES && !message.contains("canary"), "{message}");
+    assert!(message.contains("\"web\""), "names the object: {message}");
+    assert!(message.ends_with('.'), "names the object: {message}");
+    assert!(message.len() < MAX_MESSAGE_BYTES, "{message}");
+    assert!(!message.contains("canary"), "{message}");
     producer
 }
 

@@ -86,7 +86,8 @@ fn present(keys: &[&str]) -> BTreeSet<String> {
 /// Asserts what must be true of every result, such as that messages are well-formed and within the size limit.
 fn check(evaluated: &Workloads) {
     let message = &evaluated.verdict.message();
-    assert!(!message.is_empty() && message.len() <= MAX_MESSAGE_BYTES, "{message}");
+    assert!(!message.is_empty(), "{message}");
+    assert!(message.len() <= MAX_MESSAGE_BYTES, "{message}");
     for finding in &evaluated.findings {
         assert!(finding.message().starts_with(&format!("{} \"{}\"", finding.kind, finding.name)));
         assert!(

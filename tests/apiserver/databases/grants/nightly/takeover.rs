@@ -72,7 +72,8 @@ impl<'a> Page<'a> {
     /// Runs the script, which must refuse. Returns its output.
     fn refusal(&self) -> String {
         let result = self.people.paste(&self.mark);
-        assert!(result.code != 0 && result.out.is_empty(), "{}", result.out);
+        assert_ne!(result.code, 0, "{}", result.out);
+        assert!(result.out.is_empty(), "{}", result.out);
         result.err
     }
 
@@ -310,9 +311,11 @@ fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
         let empty = world.secret("orders");
         assert_ne!(people.paste_without_waiting(&page.await_conflict).code, 0);
         let refusal = page.refusal();
-        assert!(refusal.contains("Bound instead of Conflict") && refusal.contains("'other'"), "{refusal}");
+        assert!(refusal.contains("Bound instead of Conflict"), "{refusal}");
+        assert!(refusal.contains("'other'"), "{refusal}");
         let skipped = people.paste_without_waiting(&page.replace_password);
-        assert!(skipped.code != 0 && skipped.out.is_empty(), "{}", skipped.out);
+        assert_ne!(skipped.code, 0, "{}", skipped.out);
+        assert!(skipped.out.is_empty(), "{}", skipped.out);
         assert_eq!(world.secret("orders"), empty);
         page.start_again();
 

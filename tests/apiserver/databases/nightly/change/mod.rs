@@ -175,7 +175,8 @@ impl<'a> Orders<'a> {
         assert!(self.people.choose_database(&find).unwrap().contains(policy));
         if drops {
             let conditions = self.people.follow(&abandon);
-            assert!(conditions.contains("Ready") && !conditions.contains("DropStarted"), "{conditions}");
+            assert!(conditions.contains("Ready"), "{conditions}");
+            assert!(!conditions.contains("DropStarted"), "{conditions}");
             self.set_source("provision", new_database()["provision"].take());
         }
         self.save();

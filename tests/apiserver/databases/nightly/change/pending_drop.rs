@@ -58,7 +58,8 @@ impl Orders<'_> {
                 .out
         };
         let text = status("").split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(text.contains(WARNING) && !text.contains('→'), "{text}");
+        assert!(text.contains(WARNING), "{text}");
+        assert!(!text.contains('→'), "{text}");
         let report = status("-o json");
         assert!(report.contains("to keep the data, follow docs/postgresql-change.md#undo"), "{report}");
     }
@@ -82,7 +83,8 @@ impl Orders<'_> {
         self.people.follow(&create);
         let advice = world.until_message(TENANT, "orders", "pg_terminate_backend");
         let (before, _) = advice.split_once("to run: ").unwrap();
-        assert!(before.starts_with(WARNING) && before.contains("deletes the data for good"), "{advice}");
+        assert!(before.starts_with(WARNING), "{advice}");
+        assert!(before.contains("deletes the data for good"), "{advice}");
         for reason in ["LoginClosed", "DropBlockedBySessions", "Conflict"] {
             eventually(reason, || lab.events().into_iter().find(|event| event["reason"] == reason));
         }
@@ -116,7 +118,9 @@ impl Orders<'_> {
         self.people.follow(&Step::new("team", "kubectl -n sales apply -f orders.yaml"));
         let advice = message(&lab.until_reason(TENANT, &format!("{}/orders", self.people.sales), "Conflict"));
         let (first, _) = advice.split_once("tell the platform team at once.").expect("the advice");
-        assert!(!first.contains("docs/") && !advice.contains("drop") && !advice.contains(&name), "{advice}");
+        assert!(!first.contains("docs/"), "{advice}");
+        assert!(!advice.contains("drop"), "{advice}");
+        assert!(!advice.contains(&name), "{advice}");
 
         lab.until_reason(DATABASE, &name, "ServerUnreachable");
         self.assert_all_warn(&database, &earlier);

@@ -11,13 +11,8 @@ use super::{MOVE, Orders, START_EMPTY, world_with_policy};
 
 #[track_caller]
 fn assert_exit(result: &Run, code: i32, part: &str) {
-    assert!(
-        result.code == code && result.err.contains(part),
-        "{}: {}{}",
-        result.code,
-        result.out,
-        result.err
-    );
+    assert_eq!(result.code, code, "{}: {}{}", result.code, result.out, result.err);
+    assert!(result.err.contains(part), "{}: {}{}", result.code, result.out, result.err);
 }
 
 impl Orders<'_> {
@@ -41,7 +36,8 @@ impl Orders<'_> {
         std::fs::write(self.people.folder.join("database.yaml"), database.to_string()).unwrap();
         let check = Step::new("administrator", r#""$COVENANT" check --server --strict database.yaml"#);
         let report = self.people.follow(&check);
-        assert!(report.contains("note: spec.reclaimPolicy") && report.contains(&self.name()), "{report}");
+        assert!(report.contains("note: spec.reclaimPolicy"), "{report}");
+        assert!(report.contains(&self.name()), "{report}");
     }
 
     /// Asserts that step 3 of a move fails with `part`, before it has ended the old password or re-opened the Database.
@@ -74,7 +70,8 @@ impl Orders<'_> {
         let by_team = Step::new("team", &format!("covenant reopen pgdb/{database} --for shop/orders"));
         self.assert_stopped(&by_team, &before, 2, "you may not list postgresqltenants");
         let question = self.people.follow(&Step::new("administrator", "covenant reopen $PGDB --dry-run"));
-        assert!(question.contains(&rival) && question.contains(&self.name()), "{question}");
+        assert!(question.contains(&rival), "{question}");
+        assert!(question.contains(&self.name()), "{question}");
 
         // A Tenant that is being deleted is no rival.
         lab.patch(TENANT, &rival, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();

@@ -18,7 +18,8 @@ impl Orders<'_> {
         for (policy, step) in [("Delete", rename), ("Delete", move_away), ("Retain", start_empty)] {
             self.start_from(policy);
             let result = self.people.paste_without_waiting(&step);
-            assert!(result.code != 0 && result.out.is_empty(), "{}{}", step.commands, result.out);
+            assert_ne!(result.code, 0, "{}{}", step.commands, result.out);
+            assert!(result.out.is_empty(), "{}{}", step.commands, result.out);
             assert_eq!(uid(&self.world.lab.get(TENANT, &self.name())), before);
         }
         self.assert_rows();

@@ -11,7 +11,8 @@ fn until_new_advice(world: &World, tenant: &str, reason: &str, old: &str, cause:
     let found = world.lab.until(TENANT, tenant, cause, |found| message(found).contains(cause));
     let advice = message(&found);
     assert_eq!(ready(&found), Some(("False".to_owned(), reason.to_owned())), "{advice}");
-    assert!(advice.starts_with("When last seen, ") && !advice.contains(old), "{advice}");
+    assert!(advice.starts_with("When last seen, "), "{advice}");
+    assert!(!advice.contains(old), "{advice}");
     advice
 }
 
@@ -82,7 +83,8 @@ fn revoke_a_superuser(world: &World) {
     let (_, cause) = advice.split_once("the revocation is not done").unwrap();
     world.follow_sql("postgres", cause, "ALTER ROLE");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
-    assert!(!world.logs_in(&leaked) && world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked));
+    assert!(world.logs_in(&world.secret("shop")));
 }
 
 #[test]

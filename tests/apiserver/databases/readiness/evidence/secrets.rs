@@ -96,7 +96,8 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
             has_reason(tenant, "DeliveryPending")
                 && message(tenant).contains("The password was replaced on the server")
         });
-        assert!(world.secret("shop") == before && !world.logs_in(&before), "{request}");
+        assert_eq!(world.secret("shop"), before, "{request}");
+        assert!(!world.logs_in(&before), "{request}");
         world.assert_never_ready(&reported);
         drop(closed);
         world.until_usable("shop");

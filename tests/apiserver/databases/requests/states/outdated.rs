@@ -46,7 +46,8 @@ fn an_outdated_stored_password_does_not_replace_the_working_one() {
     restore_credential(&world, &backup);
     world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.lab.until_quiet();
-    assert!(world.secret("shop") == working && world.logs_in(&working));
+    assert_eq!(world.secret("shop"), working);
+    assert!(world.logs_in(&working));
 }
 
 #[test]

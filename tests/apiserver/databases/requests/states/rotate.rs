@@ -22,7 +22,8 @@ fn assert_rotate_waits_until(world: &World, request: &str, working: &Value, unbl
 
     unblock();
     world.until_answered(TENANT, "shop", "rotation", request);
-    assert!(!world.logs_in(working) && world.logs_in(&world.secret("shop")), "{request}");
+    assert!(!world.logs_in(working), "{request}");
+    assert!(world.logs_in(&world.secret("shop")), "{request}");
 }
 
 #[test]
@@ -73,11 +74,13 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
     world.until_message(DATABASE, &database, "transaction");
     world.restart_controllers();
     world.lab.until_quiet();
-    assert!(world.secret("shop") == working && world.logs_in(&working));
+    assert_eq!(world.secret("shop"), working);
+    assert!(world.logs_in(&working));
 
     drop(lock);
     world.until_answered(TENANT, "shop", "rotation", "1");
-    assert!(!world.logs_in(&working) && world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&working));
+    assert!(world.logs_in(&world.secret("shop")));
 }
 
 #[test]

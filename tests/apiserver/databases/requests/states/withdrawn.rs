@@ -89,7 +89,8 @@ fn a_withdrawn_rotation_or_limit_is_not_carried_out() {
     world.until_rotation("extended", "OverlapRunning", "");
     lab.until_quiet();
     assert!(world.password_works(&old), "the withdrawn overlap limit of 0s was applied");
-    assert!(world.secret("cancelled") == unrotated && world.logs_in(&unrotated));
+    assert_eq!(world.secret("cancelled"), unrotated);
+    assert!(world.logs_in(&unrotated));
 }
 
 #[test]

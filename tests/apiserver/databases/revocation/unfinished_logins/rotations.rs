@@ -80,7 +80,8 @@ fn max_overlap_marks_the_secret_as_revoked_before_the_wait_and_once_for_each_rot
         world.until_rotation("shop", "OverlapRunning", WAITING);
         wait_until("the Secret has a new revoked-at", || revoked_at() != earlier);
         let stamp = revoked_at();
-        assert!(stamp.is_string() && stalled.works());
+        assert!(stamp.is_string());
+        assert!(stalled.works());
         world.until_rotated("shop", request);
         assert_eq!(revoked_at(), stamp);
     }

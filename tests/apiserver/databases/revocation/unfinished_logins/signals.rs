@@ -30,7 +30,8 @@ fn revoke_names_a_login_that_could_not_be_ended_and_a_second_revoke_ends_it() {
 
         let output = revoke(world, "pgt/shop");
 
-        assert!(output.contains(&warning) && output.contains("revoke again"), "{output}");
+        assert!(output.contains(&warning), "{output}");
+        assert!(output.contains("revoke again"), "{output}");
         until_event(world, &world.database_of("shop"), &warning);
         drop(lock);
         assert!(login.works());

@@ -31,7 +31,8 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     admit(&world, &BY_NAME);
     world.annotate(TENANT, "shop", "rotate", "1");
     let blocked = until_blocked(&world, "with the user ");
-    assert!(world.secret("shop") == first && world.logs_in(&first));
+    assert_eq!(world.secret("shop"), first);
+    assert!(world.logs_in(&first));
 
     let user = blocked.split_once("with the user ").unwrap().1.split(' ').next().unwrap();
     let advised = ["hostssl shop all", &format!("hostssl orders {user}")];
@@ -50,7 +51,8 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     admit(&world, &advised);
     check_now(&world);
     let twin = world.until_rotated("shop", "1");
-    assert!(world.logs_in(&twin) && !world.logs_in(&first));
+    assert!(world.logs_in(&twin));
+    assert!(!world.logs_in(&first));
 
     // A grant to the Secret's user name does not cover the owner.
     world.sql(
@@ -59,7 +61,8 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     );
     world.annotate(TENANT, "shop", "rotate", "2");
     let blocked = until_blocked(&world, "GRANT CONNECT");
-    assert!(world.secret("shop") == twin && world.logs_in(&twin));
+    assert_eq!(world.secret("shop"), twin);
+    assert!(world.logs_in(&twin));
     world.follow_sql("orders", &blocked, "GRANT CONNECT");
     check_now(&world);
     assert!(world.logs_in(&world.until_rotated("shop", "2")));

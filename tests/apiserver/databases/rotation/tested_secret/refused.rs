@@ -40,7 +40,8 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
         let old = lose_switch(&world, request);
         let _session = world.open_session(&old, "shop", "SELECT 1");
         let advice = end_overlap(&world);
-        assert!(!world.logs_in(&old) && world.session_count() == "0");
+        assert!(!world.logs_in(&old));
+        assert_eq!(world.session_count(), "0");
         world.lab.follow(&advice, "revoke");
         world.until_usable("shop");
         assert_eq!(world.open_logins(), "shop");

@@ -224,7 +224,8 @@ fn long_messages_name_the_first_and_count_the_rest() {
     let message = evaluated.verdict.message();
     assert!(message.starts_with("Deployment \"web\", container \"c00\": "), "{message}");
     assert!(message.ends_with(" And 37 more findings."), "{message}");
-    assert!(message.contains("\"c02\"") && !message.contains("\"c03\""), "{message}");
+    assert!(message.contains("\"c02\""), "{message}");
+    assert!(!message.contains("\"c03\""), "{message}");
 
     let names: Vec<String> = (0..16).map(|number| format!("{number:02}{}", "w".repeat(251))).collect();
     let mut workloads: Vec<_> = (0..15).map(|_| Lookup::Absent).collect();
