@@ -37,6 +37,7 @@ fn a_program_inherits_only_the_settings_of_the_tests() {
         assert!(report.contains(" 1 passed"), "{report}");
         return;
     }
+
     let assert_inherits = |mut command: std::process::Command, expected: &[&str]| {
         let printed = command.output().unwrap().stdout;
         let printed = String::from_utf8_lossy(&printed);
@@ -48,6 +49,7 @@ fn a_program_inherits_only_the_settings_of_the_tests() {
         expected.sort_unstable();
         assert_eq!(names, expected);
     };
+
     assert_inherits(Command::new("env"), &OWN);
     assert_inherits(Command::downloading("env"), &[OWN, PROXIES].concat());
 }
@@ -84,6 +86,7 @@ fn a_command_of_the_standard_library_is_noticed() {
 fn shared_code_is_in_the_harness() {
     let root = harness::repository().join("tests");
     let foreign = Regex::new(r"\bcrate::(\w+)").unwrap();
+
     let mut faults = Vec::new();
     for file in rust_files(&root) {
         let code = fs::read_to_string(&file).unwrap();
@@ -91,18 +94,21 @@ fn shared_code_is_in_the_harness() {
         if code.lines().any(|line| line.trim_start().starts_with("#[path")) {
             faults.push(format!("{} includes a file by its path", path.display()));
         }
+
         if path.starts_with("harness") && code.contains("test]") {
             faults.push(format!(
                 "{} has a test that never runs; move it to apiserver/harness_tests",
                 path.display()
             ));
         }
+
         let Ok(below) = path.strip_prefix("apiserver") else { continue };
         let feature = below.with_extension("");
         for used in foreign.captures_iter(&code).filter(|used| !feature.starts_with(&used[1])) {
             faults.push(format!("{} uses {}; move that fixture to the harness", path.display(), &used[0]));
         }
     }
+
     assert!(faults.is_empty(), "{faults:#?}");
 }
 

@@ -91,6 +91,7 @@ async fn refusal_lists_all_errors_in_causes_and_message() {
         review("CREATE", contract(invalid()), Value::Null).to_string(),
     )
     .await;
+
     let lengths = "Invalid value: 1: must be greater than or equal to minLength (2)";
     let duplicate = "Duplicate value: \"TOKEN\"";
     let message = format!(
@@ -159,12 +160,14 @@ async fn many_errors_are_truncated_and_counted() {
     let keys: Vec<Value> =
         (0..10_000).map(|number| json!({"name": format!("k{number}"), "envName": "9"})).collect();
     let spec = json!({"secretRef": {"name": "s"}, "requiredKeys": keys});
+
     let answer = post(
         &app(Limits { body_bytes: 8 << 20, ..Limits::default() }),
         "/validate",
         review("CREATE", contract(spec), Value::Null).to_string(),
     )
     .await;
+
     let response = answer.response();
     let causes = response["status"]["details"]["causes"].as_array().unwrap();
     assert!(causes.len() <= 101);
@@ -193,6 +196,7 @@ async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     let good = review("CREATE", contract(good()), Value::Null).to_string();
     let deep = format!("{}{}", "[".repeat(1_000), "]".repeat(1_000));
     let large = contract(json!({"secretRef": {"name": "x".repeat(100_000)}}));
+
     for (path, body, status) in [
         ("/validate", good.get(..good.len() - 3).unwrap().to_owned(), 400),
         ("/validate", "no review".to_owned(), 400),
@@ -202,6 +206,7 @@ async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     ] {
         assert_eq!(post(&app, path, body).await.status.as_u16(), status);
     }
+
     assert_eq!(post(&app, "/validate", good).await.response()["allowed"], json!(true));
 }
 
@@ -219,12 +224,14 @@ async fn overload_is_shed_with_retry_after() {
 async fn validation_panic_or_timeout_gives_no_verdict() {
     static HOLD: Mutex<()> = Mutex::new(());
     let _held = HOLD.lock().unwrap();
+
     let panics: Judge = |_, _, _| panic!("on purpose");
     let hangs: Judge = |review, installation, stores| {
         drop(HOLD.lock());
         covenant::webhook::validate(review, installation, stores)
     };
     let short = Timeouts { review: Duration::from_millis(50), ..Timeouts::default() };
+
     for (judge, timeouts, status) in [(panics, long_timeouts(), 500), (hangs, short, 504)] {
         let app = handler(Limits::default(), timeouts).with_judge(judge).router();
         // Pad the body so that the webhook validates it on a separate thread. Otherwise validation would block the test's
@@ -269,16 +276,20 @@ async fn review_uses_the_caches() {
     objects.set_complete(true);
     objects.insert(Kind::PostgreSQLTenant, tenant("one"));
     objects.insert(Kind::PostgreSQLInstance, instance.clone());
+
     let metrics = Metrics::register(&mut Registry::default());
     let stores = View::holding(objects);
     let app =
         Handler::new(Installation::default(), stores, Limits::default(), long_timeouts(), metrics).router();
+
     let asked = of_kind("PostgreSQLTenant", "CREATE", tenant("two"), Value::Null);
     let response = post(&app, "/validate", asked).await.response();
     assert_eq!(response["status"]["details"]["causes"][0]["reason"], "FieldValueDuplicate", "{response}");
+
     let asked = of_kind("PostgreSQLInstance", "DELETE", Value::Null, instance);
     let response = post(&app, "/protect", asked).await.response();
     assert_eq!((&response["allowed"], &response["status"]["code"]), (&json!(false), &json!(403)));
+
     let asked = of_kind("PostgreSQLTenant", "DELETE", Value::Null, tenant("one"));
     assert_eq!(post(&app, "/protect", asked).await.response()["allowed"], true);
 }

@@ -157,11 +157,13 @@ fn a_gap_resolves_no_alert_and_a_short_fault_fires_none() {
                 .with(&series.replace("TARGET", &target), &values(value))
                 .with(&format!("covenant_leader{{{target}}}"), &values("1"))
         };
+
         outages.push(led_by(Outage::new(), "a", 0, delay).fires_for(name, delay + 2, None));
         // The alert fires for two minutes, no leader is scraped for two, and another Pod has the fault for two more.
         let gap = led_by(led_by(Outage::new(), "a", 0, delay + 2), "b", delay + 4, 2);
         outages.push(gap.fires_for(name, delay + 13, Some(6 + KEPT_MINUTES)));
     }
+
     play("gaps", outages);
 }
 
@@ -174,6 +176,7 @@ fn objects_of_one_name_stay_apart_with_the_labels_of_openshift() {
         let is_namespaced = ["PostgreSQLTenant", "SecretContract"].contains(&kind);
         let teams: &[&str] =
             if is_namespaced { &["exported_namespace='blue'", "exported_namespace='green'"] } else { &[""] };
+
         let mut outage = Outage::new();
         let mut expected = Vec::new();
         for (uid, team) in teams.iter().enumerate() {
@@ -184,6 +187,7 @@ fn objects_of_one_name_stay_apart_with_the_labels_of_openshift() {
         }
         outages.push(outage.fires(delay(name), &format!("alertname='{name}'"), &expected));
     }
+
     play("openshift", outages);
 }
 
@@ -197,6 +201,7 @@ fn a_database_is_left_out_only_while_its_tenant_has_the_same_alert() {
         "RevocationPending",
         "RotationStuck",
     ];
+
     let mut outages = Vec::new();
     for name in paired.map(|name| format!("Covenant{name}")) {
         let row @ [_, _, condition, reason] = *PROBLEMS.iter().find(|row| row[0] == name).unwrap();
@@ -205,23 +210,27 @@ fn a_database_is_left_out_only_while_its_tenant_has_the_same_alert() {
             let (tenant, of_tenant) = problem(row, "1", namespace);
             let database = |uid| problem([&name, "PostgreSQLDatabase", condition, reason], uid, "");
             let (own, of_database) = database("1");
+
             let until_deleted = Outage::new().with(&tenant, &format!("1x{delay} stale")).with(&own, "1x150");
             let after = (2 * delay + 1).max(delay + 6);
             let until_deleted = until_deleted.fires(delay, "", std::slice::from_ref(&of_tenant));
             let lasting = if name == REVOCATION { &of_tenant } else { &of_database };
             outages.push(until_deleted.fires(after, "", std::slice::from_ref(lasting)));
+
             // The Database of a former Tenant that had the same name.
             let (former, of_former) = database("0");
             let former = Outage::new().with(&tenant, "1x70").with(&former, "1x70");
             outages.push(former.fires(delay, "", &[of_tenant, of_former]));
         }
     }
+
     let down = problem(PROBLEMS[0], "", "").0;
     for kind in ["PostgreSQLTenant", "PostgreSQLDatabase"] {
         let revocation = problem(["", kind, "PasswordChangePending", "RevocationPending"], "1", "").0;
         let outage = Outage::new().with(&down, "1x100").with(&revocation, "1x100");
         outages.push(outage.has_fired(&["CovenantInstanceDown", "CovenantRevocationPending"]));
     }
+
     play("pairs", outages);
 }
 
@@ -233,6 +242,7 @@ fn a_revocation_is_one_alert_while_it_passes_between_tenant_and_database() {
     };
     let tenant = series("PostgreSQLTenant", "namespace='team'");
     let database = series("PostgreSQLDatabase", "");
+
     // In each pair, one object or both report the revocation in the minutes 0 to 30.
     let handovers = [
         ["_x8 1x22 stale", "1x30 stale"],
@@ -243,11 +253,13 @@ fn a_revocation_is_one_alert_while_it_passes_between_tenant_and_database() {
         ["1x30 stale", "_x8 1x4 stale"],
     ];
     let minutes = 31 - delay(REVOCATION) + KEPT_MINUTES;
+
     let mut outages = Vec::new();
     for [of_tenant, of_database] in handovers {
         let outage = Outage::new().with(&tenant, of_tenant).with(&database, of_database);
         outages.push(outage.fires_for(REVOCATION, 50, Some(minutes)).has_fired(&[REVOCATION]));
     }
+
     play("revocation", outages);
 }
 
@@ -279,6 +291,7 @@ fn a_broken_webhook_pages_once() {
     };
     let trust = |state: &str| format!("covenant_certificate_trust{{state='{state}'}}");
     let expiry = "covenant_certificate_expiry_timestamp_seconds";
+
     let outages = vec![
         failing("unreachable", "1x100").has_fired(&["CovenantWebhookUnreachable"]),
         // Lost scrapes do not delay the alert.
@@ -297,5 +310,6 @@ fn a_broken_webhook_pages_once() {
             .with(&trust("unregistered"), "0x9 1x90")
             .has_fired(&["CovenantWebhookUnregistered"]),
     ];
+
     play("webhook", outages);
 }

@@ -25,6 +25,7 @@ fn definitions_are_accepted_and_served() {
             &harness::installation::shipped("crds"),
         ])
         .success();
+
     for kind in Kind::ALL {
         let name = format!("{}.{}", kind.plural(), kind.group());
         let stored = cluster().kubectl(&["get", "crd", &name, "-o", "json"]).success();
@@ -42,12 +43,14 @@ fn definitions_are_accepted_and_served() {
 async fn lists_have_the_expected_columns() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "columns.test", false).await;
+
     let mut shown = Vec::new();
     for kind in Kind::ALL {
         let columns = rest.columns(&copies.collection(kind, "default")).await;
         let columns = columns.into_iter().filter(|(_, priority)| *priority == 0).map(|(name, _)| name);
         shown.push(columns.collect::<Vec<_>>().join(" "));
     }
+
     assert_eq!(
         shown,
         [
@@ -64,6 +67,7 @@ async fn lists_have_the_expected_columns() {
 async fn only_instances_and_databases_get_defaults() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "defaults.test", false).await;
+
     let contract = json!({
         "secretRef": {"name": "web"},
         "requiredKeys": [{"name": "token"}],
@@ -72,6 +76,7 @@ async fn only_instances_and_databases_get_defaults() {
     });
     let mut instance = table::instance(json!({}));
     let mut database = table::database(json!({}));
+
     for (kind, spec) in [
         (Kind::SecretContract, &contract),
         (Kind::PostgreSQLInstance, &instance),
@@ -81,18 +86,21 @@ async fn only_instances_and_databases_get_defaults() {
         let path = copies.collection(kind, "default");
         rest.post(&path, &copies.object(kind, "sample", spec)).await.success("create");
     }
+
     let stored = async |kind| {
         let path = format!("{}/sample", copies.collection(kind, "default"));
         rest.get(&path).await.success("read")["spec"].take()
     };
     assert_eq!(stored(Kind::SecretContract).await, contract);
     assert_eq!(stored(Kind::PostgreSQLTenant).await, table::tenant(json!({})));
+
     instance["endpoint"]["port"] = json!(5432);
     instance["endpoint"]["database"] = json!("postgres");
     instance["endpoint"]["sslMode"] = json!("verify-full");
     instance["adminCredentialRef"]["usernameKey"] = json!("username");
     instance["adminCredentialRef"]["passwordKey"] = json!("password");
     assert_eq!(stored(Kind::PostgreSQLInstance).await, instance);
+
     database["reclaimPolicy"] = json!("Retain");
     assert_eq!(stored(Kind::PostgreSQLDatabase).await, database);
 }
@@ -102,10 +110,12 @@ async fn contract_schema_checks_only_bounds() {
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "bounds.test", false).await;
     let path = format!("{}?dryRun=All", copies.collection(Kind::SecretContract, "default"));
+
     let key = |key: Value| json!({"secretRef": {"name": "web"}, "requiredKeys": [key]});
     let left_to_the_webhook = key(json!({
         "name": "a b", "envName": "9 9", "minLength": 9, "maxLength": 1, "pattern": "(", "nonEmpty": true,
     }));
+
     for (spec, field) in [
         (left_to_the_webhook, None),
         (
@@ -185,12 +195,14 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
     let space = namespace("rules");
     let rest = Rest::new().await;
     let copies = Copies::install(&rest, "rules.test", false).await;
+
     let mut untested = rules();
     let mut wrong = Vec::new();
     for (place, case) in cases().iter().enumerate() {
         let answer = run_case(&rest, &copies, case, place, &space).await;
         let causes: Vec<Cause> =
             if (200..300).contains(&answer.code) { Vec::new() } else { answer.causes(case.what) };
+
         let expected = case.faults.len() == causes.len()
             && case.faults.iter().all(|(field, text)| {
                 causes.iter().any(|(place, message)| place == field && message.contains(text))
@@ -198,6 +210,7 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
         if !expected {
             wrong.push(format!("{} {}: {causes:#?}", case.kind, case.what));
         }
+
         for (field, message) in causes {
             let field: String = field.chars().filter(|letter| !letter.is_ascii_digit()).collect();
             untested.retain(|(kind, place, prefix)| {
@@ -205,6 +218,7 @@ async fn every_rule_refuses_and_accepts_what_it_should() {
             });
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(untested.is_empty(), "no line of the table makes these rules refuse: {untested:#?}");
 }
@@ -222,15 +236,18 @@ mod nightly {
         for (place, case) in cases.iter().enumerate() {
             run_case(&rest, &copies, case, place, &space).await.success(case.what);
         }
+
         copies.tighten(&rest).await;
         for (place, case) in cases.iter().enumerate() {
             let what = |step: &str| format!("{step} of {} {}", case.kind, case.what);
             let path = format!("{}/{}", copies.collection(case.kind, &space), case.object_name(place));
+
             let label = json!({"metadata": {"labels": {"touched": "yes"}}});
             rest.patch(&path, &label).await.success(&what("label"));
             let status = json!({"status": {"observedGeneration": 7}});
             let written = rest.patch(&format!("{path}/status"), &status).await.success(&what("status"));
             assert_eq!(written["status"]["observedGeneration"], 7);
+
             let deleted = rest.delete(&path).await.success(&what("deletion"));
             assert!(deleted["metadata"]["deletionTimestamp"].is_string(), "{deleted}");
             rest.patch(&format!("{path}/status"), &json!({"status": {"observedGeneration": 8}}))
@@ -251,6 +268,7 @@ mod nightly {
         let once_served = |arguments: &[&str]| {
             eventually(&arguments.join(" "), || Some(cluster().kubectl(arguments)).filter(Output::is_success))
         };
+
         for (short, name) in [
             ("sctr", "secretcontracts.secrets.codepop.tech"),
             ("pgi", "postgresqlinstances.database.ayatori.ddupan.top"),
@@ -261,6 +279,7 @@ mod nightly {
             assert!(listed.lines().any(|line| line == name), "{listed}");
             once_served(&["get", short, "-A"]).success();
         }
+
         once_served(&["get", "covenant-databases", "-A"]).success();
         once_served(&["get", "secrets-contracts", "-A"]).success();
         let explained = once_served(&["explain", "secretcontract.spec.requiredKeys.nonEmpty"]).success();

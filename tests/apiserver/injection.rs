@@ -142,12 +142,14 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
         covenant.apply(&contract(namespace, name, "URL", workload, container));
     }
     eventually("the webhook knows the contracts", || dry_run(covenant, &pod(namespace, "db")).ok());
+
     let changed = |pointer: &str, value: Value| {
         let mut pod = pod(namespace, "db");
         *pod.pointer_mut(pointer).unwrap() = value;
         pod
     };
     let label = "/metadata/labels/secrets.codepop.tech~1inject";
+
     for (pod, error, remedy) in [
         (
             changed("/metadata/annotations", json!(null)),
@@ -182,6 +184,7 @@ fn bad_input_is_refused_with_the_contract_and_what_to_change() {
         assert!(refusal.contains(error), "{error}: {refusal}");
         assert!(refusal.contains(remedy), "{error}: {refusal}");
     }
+
     let off = dry_run(covenant, &changed(label, json!("false"))).unwrap();
     assert_eq!(off["spec"]["containers"][1]["env"].as_array().unwrap().len(), 1);
 }
@@ -311,6 +314,7 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     install_component(covenant);
     let configuration = "mutatingwebhookconfiguration/covenant";
     let renewed = covenant.bundle.repeat(2);
+
     let until_renewed = || {
         let path = "-o=jsonpath={.webhooks[0].clientConfig.caBundle}";
         until_printed(covenant, &["get", configuration, path], &STANDARD.encode(&renewed));
@@ -321,8 +325,10 @@ fn the_ca_bundle_follows_an_external_issuer_and_is_restored() {
     let patch = |name, patch: Value| {
         covenant.cluster.kubectl(&["patch", name, "--type=json", "-p", &patch.to_string()]).success()
     };
+
     patch("validatingwebhookconfiguration/covenant", json!(renew));
     until_renewed();
+
     patch(configuration, json!([{"op": "remove", "path": bundle(0)}]));
     until_renewed();
 }

@@ -277,12 +277,14 @@ fn an_unusable_kubeconfig_is_one_line_in_every_program() {
         "provider",
         json!({"auth-provider": {"name": "gcp", "config": {"cmd-path": "echo", "cmd-args": SECRET}}}),
     );
+
     let address = laptop.plain["clusters"][0]["cluster"]["server"].as_str().unwrap().replace("https://", "");
     laptop.variant("no-scheme", "/clusters/0/cluster", json!({"server": address}));
     laptop.file("utf-16", [0xFF, 0xFE, b'a']);
     laptop.file("key", rcgen::KeyPair::generate().unwrap().serialize_pem());
     laptop.file("certificate", include_str!("../assets/version-1.crt"));
     laptop.user("version-1", json!({"client-certificate": "certificate", "client-key": "key"}));
+
     for (file, part) in [
         ("fails", "plugin \"sh\" failed with exit code 7"),
         ("babbles", "did not print an ExecCredential"),
@@ -307,6 +309,7 @@ fn an_unusable_kubeconfig_is_one_line_in_every_program() {
             assert_eq!(err.lines().count(), 1, "{program:?}, {file}: {err}");
         }
     }
+
     for file in ["fails", "missing", "no-scheme", "provider"] {
         assert!(!laptop.kubectl_works(file), "{file}");
     }
@@ -359,6 +362,7 @@ fn a_renewed_token_is_used_until_its_own_expiry() {
         assert!(status.code == 0, "{}", status.err);
         fs::read_to_string(laptop.folder.join("runs")).unwrap().lines().count()
     };
+
     assert!(runs_of_the_plugin(2021) > 2, "an expired token must be renewed for each request");
     assert_eq!(runs_of_the_plugin(2999), 2);
 }

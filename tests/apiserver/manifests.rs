@@ -95,6 +95,7 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
         files.sort();
         files
     };
+
     let apply = |path: &std::path::Path| {
         let path = path.to_str().unwrap();
         cluster().kubectl(&[
@@ -107,6 +108,7 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
             path,
         ])
     };
+
     for path in files("accepted") {
         // One sample sets its own namespace, so omit `--namespace` for it.
         let path_text = path.to_str().unwrap();
@@ -117,6 +119,7 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
         };
         assert!(output.is_success(), "{path_text}: {}", output.stderr);
     }
+
     for path in files("refused") {
         let content = std::fs::read_to_string(&path).unwrap();
         if !content.starts_with("# Refused by the schema") {
@@ -124,6 +127,7 @@ fn schema_accepts_or_refuses_each_sample_as_documented() {
             assert!(apply(&path).is_success(), "{} is refused without the webhook", path.display());
             continue;
         }
+
         let answer = apply(&path).failure();
         for field in content.lines().skip(1).map_while(|line| line.strip_prefix("#   ")) {
             assert!(
@@ -148,12 +152,14 @@ fn built_in_roles_grant_access_to_tenants_but_not_to_contracts() {
     };
     bind("aggregation-editor", "edit");
     bind("aggregation-viewer", "view");
+
     let editor = User::new("aggregation-editor");
     let viewer = User::new("aggregation-viewer");
     let tenants = "postgresqltenants.database.ayatori.ddupan.top";
     wait_until("edit may create tenants", || editor.may(Some(&namespace), "create", tenants, ""));
     wait_until("view may list tenants", || viewer.may(Some(&namespace), "list", tenants, ""));
     assert!(!viewer.may(Some(&namespace), "create", tenants, ""));
+
     for (verb, resource) in [
         ("update", "postgresqltenants.database.ayatori.ddupan.top/status"),
         ("get", "postgresqldatabases.database.ayatori.ddupan.top"),
@@ -173,10 +179,12 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
     let earlier = shipped.replace("system:serviceaccounts", "system:authenticated");
     let reads = |user: &User| user.may(None, "list", "leases.coordination.k8s.io", "covenant-controller");
     let person = User::new("lease-person");
+
     let chart = cluster().folder().join("lease-chart");
     std::fs::create_dir_all(chart.join("templates")).unwrap();
     std::fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: lease, version: 0.1.0}").unwrap();
     let file = chart.join("templates/lease.yaml");
+
     let kubectl_apply = |flags: &[&str]| {
         cluster().kubectl(&[&["apply", "-f", file.to_str().unwrap()], flags].concat()).success();
     };
@@ -187,6 +195,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
         let output = helm.arg("--kubeconfig").arg(cluster().kubeconfig()).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     };
+
     let tools: [&dyn Fn(); 4] =
         [&|| kubectl_apply(&[]), &|| kubectl_apply(&["--server-side"]), &|| helm_upgrade(3), &|| {
             helm_upgrade(4);
@@ -199,6 +208,7 @@ fn an_upgrade_takes_the_lease_from_all_users_but_not_from_administrators() {
             wait_until("the binding has taken effect", || reads(&person) == is_allowed);
         }
     }
+
     assert!(reads(&User::new("system:serviceaccount:default:pipeline")));
     assert!(reads(&person.with_cluster_role("covenant-resource-admin")));
 }
@@ -212,6 +222,7 @@ fn service_accounts_have_only_the_permissions_they_need() {
     let home = Some("covenant-system");
     wait_until("the controller is bound", || controller.may(None, "bind", databases, ""));
     wait_until("the webhook is bound", || webhook.may(None, "watch", databases, ""));
+
     let configurations = "validatingwebhookconfigurations.admissionregistration.k8s.io";
     for (user, namespace, verb, resource, name, expected) in [
         (&controller, None, "patch", configurations, "covenant", true),

@@ -14,6 +14,7 @@ fn the_command_line_passes_every_case() {
     let cases: Vec<Case> =
         Case::all(None).into_iter().filter(|case| case.is_for(Place::CommandLine)).collect();
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corpus-{}", std::process::id()));
+
     let wrong = Mutex::new(Vec::new());
     let next = AtomicUsize::new(0);
     std::thread::scope(|scope| {
@@ -29,6 +30,7 @@ fn the_command_line_passes_every_case() {
             });
         }
     });
+
     let _ = std::fs::remove_dir_all(&folder);
     let wrong = wrong.into_inner().unwrap();
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));

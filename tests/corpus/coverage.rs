@@ -44,10 +44,12 @@ fn every_rule_has_a_failing_and_a_passing_case() {
         .collect();
     let shown: BTreeSet<String> = cases.iter().flat_map(broken).collect();
     let kept: BTreeSet<String> = cases.iter().flat_map(|case| case.keeps.clone()).collect();
+
     for case in &cases {
         let both: Vec<_> = case.keeps.iter().filter(|word| broken(case).contains(*word)).collect();
         assert!(both.is_empty(), "{} keeps and breaks {both:?}", case.name);
     }
+
     let unknown: Vec<_> = shown.union(&kept).filter(|word| !known.contains(*word)).collect();
     assert!(unknown.is_empty(), "no rule has these names: {unknown:?}");
     let unbroken: Vec<_> = known.difference(&shown).collect();
@@ -67,6 +69,7 @@ fn every_reason_and_every_status_of_every_condition_is_shown() {
             );
         }
     }
+
     let reasons: BTreeSet<&str> = shown.iter().filter_map(|line| line.rsplit(' ').next()).collect();
     let missing: Vec<_> = ContractReason::ALL
         .iter()
@@ -74,6 +77,7 @@ fn every_reason_and_every_status_of_every_condition_is_shown() {
         .filter(|reason| !reasons.contains(reason))
         .collect();
     assert!(missing.is_empty(), "no case has these reasons: {missing:?}");
+
     for condition in ContractCondition::ALL {
         for status in ["True", "False", "Unknown"] {
             let start = format!("{condition} {status} ");

@@ -75,6 +75,7 @@ fn passwords_tokens_and_scripts_get_no_note() {
         "(ghp_|glpat-|xoxb-|hvs\\.)[A-Za-z0-9]{24,40}",
         "\\$2y\\$10\\$[./A-Za-z0-9]{53}",
     ];
+
     let line = prop_oneof![
         "export [A-Z]{3,9}=\"\\$\\{[A-Z_]{3,12}(:-changeme)?\\}\"",
         "\\$\\{[A-Z]{3,9}\\}",
@@ -84,6 +85,7 @@ fn passwords_tokens_and_scripts_get_no_note() {
     ];
     let scripts =
         prop::collection::vec(line, 1..8).prop_map(|lines| format!("#!/bin/sh\n{}\n", lines.join("\n")));
+
     let mut runner = TestRunner::deterministic();
     for kind in [passwords.boxed(), tokens.boxed(), scripts.boxed()] {
         for _ in 0..EACH {

@@ -65,9 +65,11 @@ fn pairs_from_openssl_get_no_note() {
     let folder = &Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("openssl-pairs-{}", process::id()));
     fs::create_dir_all(folder).unwrap();
     output_of("openssl genpkey -genparam -algorithm DSA -out dsa-parameters", folder);
+
     for algorithm in ALGORITHMS {
         output_of(&format!("openssl genpkey {algorithm} -out key"), folder);
         output_of("openssl req -x509 -key key -subj /CN=web -days 36500 -out certificate", folder);
+
         let mut keys = KEYS.to_vec();
         if !algorithm.contains(" ED") && !algorithm.contains("PSS") {
             keys.extend(TRADITIONAL_KEYS);
@@ -75,6 +77,7 @@ fn pairs_from_openssl_get_no_note() {
         if algorithm.contains(" EC ") {
             keys.extend(EC_KEYS);
         }
+
         let with_each_key = keys.into_iter().map(|key| ("cat certificate", key));
         for (certificate, key) in
             with_each_key.chain(CERTIFICATES.map(|certificate| (certificate, "cat key")))
@@ -85,5 +88,6 @@ fn pairs_from_openssl_get_no_note() {
             }
         }
     }
+
     fs::remove_dir_all(folder).unwrap();
 }

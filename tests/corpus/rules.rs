@@ -24,6 +24,7 @@ fn the_rules_pass_every_case() {
         let mut differences = Vec::new();
         let (faults, shape) = faults(&case);
         differ("faults", &faults, &case.expect.faults, &mut differences);
+
         let is_known = case.expect.offline.is_empty();
         for offline in [false, true].into_iter().filter(|offline| !offline || !is_known) {
             let report = judge(&case, &shape, offline);
@@ -34,19 +35,23 @@ fn the_rules_pass_every_case() {
                 case.facts.now,
             );
             let status_json = serde_json::to_value(&status).unwrap();
+
             let text = format!("{status_json}{report:?}");
             assert!(
                 !case.recognisable_values().iter().any(|value| text.contains(value)),
                 "{}: {text}",
                 case.name
             );
+
             let found = Outcome::of_status(&status_json);
             differences.extend(found.differences(&case.expected(offline).cut_as_in_a_status()));
         }
+
         if !differences.is_empty() {
             wrong.push(format!("{}:\n  {}", case.name, differences.join("\n  ")));
         }
     }
+
     assert!(wrong.is_empty(), "{} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 

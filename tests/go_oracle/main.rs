@@ -25,6 +25,7 @@ fn patterns() {
         .map(|(pattern, values)| Question::new("pattern", pattern.as_bytes()).with_values(values))
         .collect();
     let answers = oracle.ask(&questions);
+
     let (mut compared, mut refused) = (0, 0);
     for ((pattern, values), answer) in cases.iter().zip(answers) {
         match Program::compile(pattern) {
@@ -44,6 +45,7 @@ fn patterns() {
             }
         }
     }
+
     // The comparison is only meaningful with plenty of both valid and invalid input.
     assert!(compared > 20_000 && refused > 1_500, "{compared} compared, {refused} refused");
 }
@@ -55,6 +57,7 @@ fn durations() {
     let texts = generate::durations(5_000);
     let questions: Vec<Question> =
         texts.iter().map(|text| Question::new("duration", text.as_bytes())).collect();
+
     let mut valid = 0;
     for (text, answer) in texts.iter().zip(oracle.ask(&questions)) {
         match duration::parse(text) {
@@ -66,6 +69,7 @@ fn durations() {
             Err(error) => assert_eq!(answer.error, error.to_string(), "{text:?}"),
         }
     }
+
     assert!(valid > 500 && valid < texts.len() - 500, "{valid} valid");
 }
 
@@ -103,8 +107,10 @@ fn times() {
     // result only if the input matches this RFC 3339 grammar. Our parser must reject all other input.
     let grammar = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$";
     let grammar = regex::bytes::RegexBuilder::new(grammar).unicode(false).build().unwrap();
+
     let texts = generate::times(5_000);
     let questions: Vec<Question> = texts.iter().map(|text| Question::new("time", text.as_bytes())).collect();
+
     let mut valid = 0;
     for (text, answer) in texts.iter().zip(oracle.ask(&questions)) {
         let parsed = rfc3339::parse(text).map(|instant| {
@@ -116,5 +122,6 @@ fn times() {
         assert_eq!(parsed.unwrap_or_default(), expected, "{text:?}");
         valid += usize::from(!expected.is_empty());
     }
+
     assert!(valid > 1_000 && valid < texts.len() - 1_000, "{valid} valid");
 }

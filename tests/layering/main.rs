@@ -264,12 +264,14 @@ fn modules_use_only_lower_layers() {
         if matches!(source.module.as_str(), "lib" | "bin") {
             continue;
         }
+
         let Some((_, allowed)) = MAY_USE.iter().find(|(module, _)| *module == source.module) else {
             panic!(
                 "src/{} is in no layer: add it to the table of this test and to src/lib.rs",
                 source.module
             );
         };
+
         for (line, text) in code(&source) {
             for used in modules_used(text) {
                 let known = MAY_USE.iter().any(|(module, _)| *module == used);
@@ -280,6 +282,7 @@ fn modules_use_only_lower_layers() {
             }
         }
     }
+
     assert!(wrong.is_empty(), "the layers' direction is broken:\n{wrong}");
 }
 
@@ -306,11 +309,13 @@ fn the_parts_of_the_database_controller_use_only_lower_layers() {
         let found = DATABASE_LAYERS.iter().position(|layer| layer.contains(&part));
         found.unwrap_or_else(|| panic!("add {part} to DATABASE_LAYERS"))
     };
+
     let mut code_of = modules_in("controller/database");
     for (module, code) in &mut code_of {
         // A released path can only be kept by a re-export in the module that had it.
         *code = code.replace(&format!("pub use super::compat::{}::*;", part(module).unwrap_or_default()), "");
     }
+
     let (mut wrong, mut arrows) = (String::new(), 0);
     for (module, used) in imports(&code_of) {
         let Some(from) = part(module) else { continue };
@@ -321,6 +326,7 @@ fn the_parts_of_the_database_controller_use_only_lower_layers() {
             }
         }
     }
+
     assert!(arrows > 100, "the imports were not found");
     assert!(wrong.is_empty(), "move the shared item to a lower layer:\n{wrong}");
 }

@@ -105,6 +105,7 @@ fn only_the_tests_of_released_paths_call_a_wrapper() {
             );
         }
     }
+
     assert!(wrong.is_empty(), "call what the controller calls instead:\n{}", wrong.join("\n"));
 }
 

@@ -52,6 +52,7 @@ fn judge_cheaply_gives_up_when_the_patterns_cost_more_than_its_steps() {
         owner_references: Vec::new(),
         data: [("KEY".to_owned(), SecretBytes::new(vec![b'a'; 1_000]))].into(),
     };
+
     let facts = ContractFacts::of_secret(Lookup::Found(secret));
     let (evaluator, now) = (Evaluator::new(Settings::default()), Timestamp::UNIX_EPOCH);
     let whole = evaluator.judge(&contract, &facts, now);
@@ -72,8 +73,10 @@ fn the_rotation_planner_still_plans_a_reset() {
         has_next: false,
         uses_twin: false,
     };
+
     assert_eq!(planner.reset(), Reset::Requested);
     assert_eq!(RotationPlanner { database: &Requests::default(), ..planner }.reset(), Reset::NotRequested);
+
     let begun = planner.begin_reset(false);
     assert_eq!(begun.method, Method::Reset { ends_sessions: true, opens_owner: false });
     assert_eq!(begun.database, revoke);

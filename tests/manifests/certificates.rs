@@ -25,6 +25,7 @@ fn no_private_key_is_kept_in_the_tree() {
             );
         }
     }
+
     for document in documents("rbac/certificates").iter().filter(|document| document.kind() == "Secret") {
         assert!(document.value.get("data").is_none());
         assert!(document.value.get("stringData").is_none());
@@ -61,6 +62,7 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
     let documents = documents("overlays/self-managed");
     let patch = |name: &str| &documents.iter().find(|document| document.name() == name).unwrap().value;
     let container = "/spec/template/spec/containers/0";
+
     let webhook = patch("covenant-webhook");
     assert_eq!(
         strings(webhook, &format!("{container}/args")),
@@ -72,8 +74,10 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
         webhook.pointer("/spec/template/spec/volumes"),
         Some(&json!([{"name": "tls", "$patch": "delete"}]))
     );
+
     let controller = patch("covenant-controller");
     assert_eq!(strings(controller, &format!("{container}/args")), ["--certificates=self-managed"]);
+
     for (binary, patch) in [
         (env!("CARGO_BIN_EXE_covenant-webhook"), webhook),
         (env!("CARGO_BIN_EXE_covenant-controller"), controller),
@@ -82,6 +86,7 @@ fn self_managed_overlay_configures_both_processes_and_creates_their_secrets() {
         command.args(strings(patch, &format!("{container}/args"))).arg("--help");
         assert!(command.output().unwrap().status.success(), "{binary} does not know its flags");
     }
+
     let secrets: Vec<String> = crate::support::documents("rbac/certificates")
         .iter()
         .filter(|document| document.kind() == "Secret")

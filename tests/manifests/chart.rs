@@ -137,10 +137,12 @@ fn the_bundle_has_the_files_that_kustomize_installs() {
             }
         }
     }
+
     let file = manifests.join("chart/base.generated.yaml");
     if std::env::var_os("COVENANT_UPDATE").is_some() {
         std::fs::write(&file, &bundle).unwrap();
     }
+
     assert!(
         std::fs::read_to_string(&file).unwrap() == bundle,
         "{} is outdated; run {UPDATE}",
@@ -172,6 +174,7 @@ fn each_optional_feature_matches_its_kustomization() {
     ]);
     let server = &mut expected.get_mut("ConfigMap/covenant-openbao").unwrap()["data"];
     server["ca.crt"] = json!("-----BEGIN CERTIFICATE-----");
+
     let values = json!({
         "openbao": {"enabled": true, "address": server["address"], "ca": server["ca.crt"]},
         "injection": {"enabled": true},
@@ -181,6 +184,7 @@ fn each_optional_feature_matches_its_kustomization() {
         "warnings": {"enabled": true},
         "monitoring": {"enabled": true},
     });
+
     let elsewhere = render("manifests/chart", "platform", &values).unwrap();
     assert!(!json!(elsewhere).to_string().contains("covenant-system"));
     assert_same(expected, values);
@@ -195,9 +199,11 @@ fn other_ports_and_the_host_network_match_their_components() {
     let file = overlay.join("kustomization.yaml");
     let components = "components: [../../webhook-ports, ../../host-network]\n";
     std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + components).unwrap();
+
     let built =
         run(binaries::kubectl().unwrap().to_str().unwrap(), &["kustomize", overlay.to_str().unwrap()], "");
     let expected = objects(&built.unwrap());
+
     assert_eq!(
         expected["Namespace/covenant-system"]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"],
         "privileged"
@@ -240,6 +246,7 @@ fn values_reach_the_objects() {
         },
     }))
     .unwrap();
+
     assert!(found.values().all(|object| object["metadata"]["labels"]["team"] == "platform"));
     let spec = &found["Deployment/covenant-controller"]["spec"];
     assert_eq!(spec["replicas"], 2);
@@ -256,12 +263,14 @@ fn values_reach_the_objects() {
     ] {
         assert_eq!(spec["template"].pointer(pointer), Some(&expected), "{pointer}");
     }
+
     let flags = |name: &str| strings(&found[name], "/spec/template/spec/containers/0/args")[1..].join(" ");
     assert_eq!(flags("Deployment/covenant-webhook"), "--log-level=warn");
     assert_eq!(
         flags("Deployment/covenant-controller"),
         "--evaluation-steps=20000000 --leader-elect=false --log-level=debug --watch-namespace=a --watch-namespace=b"
     );
+
     let policy = &found["NetworkPolicy/covenant-controller"];
     assert_eq!(list(policy, "/spec/egress").last().unwrap()["ports"][0]["port"], 6432);
     assert!(policy["spec"]["ingress"].to_string().contains("prometheus"));
@@ -304,6 +313,7 @@ fn only_an_image_that_could_never_be_pulled_is_refused() {
     let hash = "a".repeat(64);
     let render =
         |repository: &str, tag: &str| chart(json!({"image": {"repository": repository, "tag": tag}}));
+
     for (repository, tag) in [
         ("Registry.example.com:5000/team_a/covenant", "v0.1.0-RC.1"),
         ("[fd00::1]:5000/covenant", "1"),
@@ -314,6 +324,7 @@ fn only_an_image_that_could_never_be_pulled_is_refused() {
         let image = text(&found["Deployment/covenant-webhook"], "/spec/template/spec/containers/0/image");
         assert_eq!(image, format!("{repository}:{tag}"));
     }
+
     for (repository, tag, wrong) in [
         ("registry.example.com/covenant:0.1.0", "", &["repository"][..]),
         (&format!("covenant@sha256:{hash}"), "", &["repository"]),

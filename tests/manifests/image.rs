@@ -14,6 +14,7 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
     let (_, last) = dockerfile.rsplit_once("\nFROM ").unwrap();
     let lines: Vec<&str> = last.lines().collect();
     assert_eq!(lines[0], "scratch", "the final stage must have no base image");
+
     let copied: Vec<&str> = lines
         .iter()
         .filter_map(|line| line.strip_prefix("COPY --from=builder "))
@@ -24,6 +25,7 @@ fn the_final_stage_holds_the_binaries_that_the_deployments_start() {
         let command = strings(&deployment.value, "/spec/template/spec/containers/0/command");
         assert!(copied.contains(&command[0].as_str()), "{command:?} is not in the image");
     }
+
     assert!(lines.contains(&"USER 65532:65532"));
     assert!(!lines.iter().any(|line| line.starts_with("RUN ")), "there is no shell to run anything");
     let version = format!("org.opencontainers.image.version=\"{}\"", env!("CARGO_PKG_VERSION"));
@@ -63,6 +65,7 @@ fn the_processes_know_the_flags_that_the_deployments_pass() {
             "covenant-controller" => env!("CARGO_BIN_EXE_covenant-controller"),
             other => panic!("no binary for {other}"),
         };
+
         let output = Command::new(binary)
             .args(strings(&deployment.value, &format!("{spec}/args")))
             .arg("--help")
@@ -70,6 +73,7 @@ fn the_processes_know_the_flags_that_the_deployments_pass() {
             .unwrap();
         let help = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success(), "{binary}: {}", String::from_utf8_lossy(&output.stderr));
+
         for variable in crate::support::list(&deployment.value, &format!("{spec}/env")) {
             let name = variable["name"].as_str().unwrap();
             assert!(help.contains(name), "{binary} --help does not know {name}");

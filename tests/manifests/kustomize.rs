@@ -55,6 +55,7 @@ fn every_folder_lists_every_file_it_holds() {
                 .flatten()
                 .filter_map(|patch| Some(patch.get("path")?.as_str()?.to_owned())),
         );
+
         let present: BTreeSet<String> = std::fs::read_dir(&path)
             .unwrap()
             .map(|entry| entry.unwrap().path())
@@ -62,6 +63,7 @@ fn every_folder_lists_every_file_it_holds() {
             .map(|entry| entry.file_name().unwrap().to_string_lossy().into_owned())
             .filter(|name| name != "kustomization.yaml")
             .collect();
+
         let files: BTreeSet<String> =
             listed.iter().filter(|name| !path.join(name).is_dir()).cloned().collect();
         assert_eq!(files, present, "manifests/{folder}/kustomization.yaml against its folder");
@@ -86,6 +88,7 @@ fn an_overlay_installs_the_same_parts() {
         .iter()
         .map(|part| format!("../../{part}"))
         .collect();
+
     for overlay in OVERLAYS {
         let kustomization = kustomization(&manifests().join(overlay));
         let resources: BTreeSet<String> = strings(&kustomization, "/resources").into_iter().collect();

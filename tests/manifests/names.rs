@@ -94,8 +94,10 @@ fn the_service_leads_to_the_webhooks_tls_port() {
     let find = |kind: &str, name: &str| {
         &installed.iter().find(|document| document.kind() == kind && document.name() == name).unwrap().value
     };
+
     let service = find("Service", "covenant-webhook");
     assert_eq!(service.pointer("/spec/ports/0/port"), Some(&443.into()));
+
     let target = text(service, "/spec/ports/0/targetPort");
     for (component, port, number) in
         [("webhook", target, 8443), ("webhook", "health", 8080), ("controller", "health", 8080)]
@@ -112,6 +114,7 @@ fn the_service_leads_to_the_webhooks_tls_port() {
             "{component} selects its own Pods"
         );
     }
+
     assert_eq!(
         service.pointer("/spec/selector"),
         find("Deployment", "covenant-webhook").pointer("/spec/template/metadata/labels")

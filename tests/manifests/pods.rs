@@ -128,6 +128,7 @@ fn less_restricted_pod_is_detected() {
                 json!([{"name": "tls", "mountPath": "/tls.crt", "subPath": "tls.crt"}]),
             ),
         ];
+
         for (index, template) in worse.iter().enumerate() {
             assert!(!errors(template).is_empty(), "looser copy {index} of {} passed", deployment.name());
         }
@@ -163,6 +164,7 @@ fn the_webhook_stays_up_through_rollouts_and_drains() {
     let find = |kind: &str| {
         &installed.iter().find(|each| each.kind() == kind && each.name() == "covenant-webhook").unwrap().value
     };
+
     let deployment = find("Deployment");
     assert_eq!(deployment.pointer("/spec/replicas"), Some(&json!(2)));
     assert_eq!(deployment.pointer("/spec/minReadySeconds"), Some(&json!(5)));
@@ -170,11 +172,13 @@ fn the_webhook_stays_up_through_rollouts_and_drains() {
         deployment.pointer("/spec/strategy/rollingUpdate"),
         Some(&json!({"maxUnavailable": 0, "maxSurge": 1}))
     );
+
     let topologies: Vec<&str> = list(deployment, "/spec/template/spec/topologySpreadConstraints")
         .iter()
         .map(|constraint| text(constraint, "/topologyKey"))
         .collect();
     assert_eq!(topologies, ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]);
+
     let budget = find("PodDisruptionBudget");
     assert_eq!(budget.pointer("/spec/maxUnavailable"), Some(&json!(1)));
     assert_eq!(text(budget, "/spec/unhealthyPodEvictionPolicy"), "AlwaysAllow");
@@ -189,6 +193,7 @@ fn a_network_policy_isolates_each_process() {
         let find = |kind: &str| {
             &installed.iter().find(|each| each.kind() == kind && each.name() == name).unwrap().value
         };
+
         let policy = find("NetworkPolicy");
         assert_eq!(strings(policy, "/spec/policyTypes"), ["Ingress", "Egress"], "{name}");
         assert_eq!(
@@ -196,6 +201,7 @@ fn a_network_policy_isolates_each_process() {
             find("Deployment").pointer("/spec/selector"),
             "{name}"
         );
+
         for rule in list(policy, "/spec/ingress") {
             let ports: Vec<Value> = list(rule, "/ports").iter().map(|port| port["port"].clone()).collect();
             let expected = if rule.get("from").is_some() { [8080] } else { [8443] };

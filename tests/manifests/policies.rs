@@ -46,6 +46,7 @@ fn every_policy_is_bound_and_denies() {
 fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
     let policies = policies("ValidatingAdmissionPolicy");
     assert_eq!(policies.iter().map(Document::name).collect::<Vec<_>>(), NAMES);
+
     for policy in policies {
         let spec = &policy.value["spec"];
         assert_eq!(text(spec, "/failurePolicy"), "Fail", "{}", policy.name());
@@ -54,6 +55,7 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             constraints.as_object().unwrap().keys().collect::<Vec<_>>(),
             ["matchPolicy", "resourceRules"]
         );
+
         let about: Vec<_> = list(constraints, "/resourceRules")
             .iter()
             .flat_map(|rule| {
@@ -72,6 +74,7 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
         } else {
             assert_eq!(about, ["database.ayatori.ddupan.top", "v1alpha1", "postgresqldatabases"]);
         }
+
         for validation in list(spec, "/validations") {
             assert_eq!(
                 text(validation, "/reason"),
@@ -101,6 +104,7 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
     let policy = policy("covenant-contract-author");
     let validations = list(&policy, "/spec/validations");
     assert_eq!(validations.len(), 19, "Secret, ExternalSecret, sixteen workloads, and the sync guard");
+
     for (index, validation) in validations.iter().take(18).enumerate() {
         let expression = text(validation, "/expression");
         let verb = index.checked_sub(2).map_or_else(
@@ -113,6 +117,7 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
             "variables.refusal",
             "the same complete text in each"
         );
+
         let subject = match index {
             0 => ("resource('secrets')", "variables.secretsAsked[0]".to_owned()),
             1 => ("resource('externalsecrets')", "variables.externalSecretsAsked[0]".to_owned()),
@@ -121,6 +126,7 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
         assert!(expression.contains(subject.0), "{index}: {expression}");
         assert!(expression.contains(&subject.1), "{index}: {expression}");
         assert!(expression.contains(".namespace(request.namespace)"), "{index}: {expression}");
+
         if let Some(workload) = index.checked_sub(2) {
             assert!(
                 expression.starts_with(&format!("size(variables.workloadsAsked) <= {workload} ||")),
@@ -128,6 +134,7 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
             );
         }
     }
+
     for variable in list(&policy, "/spec/variables") {
         assert!(
             !text(variable, "/expression").contains("authorizer"),

@@ -187,6 +187,7 @@ fn processes_have_exactly_these_permissions() {
         if !processes.contains(&role.name()) {
             continue;
         }
+
         for rule in list(&role.value, "/rules") {
             for resource in strings(rule, "/resources") {
                 let names = strings(rule, "/resourceNames");
@@ -200,6 +201,7 @@ fn processes_have_exactly_these_permissions() {
             }
         }
     }
+
     let expected = [
         "ClusterRole covenant-controller customresourcedefinitions postgresqldatabases.database.ayatori.ddupan.top,\
          postgresqlinstances.database.ayatori.ddupan.top,postgresqltenants.database.ayatori.ddupan.top: get",
@@ -249,6 +251,7 @@ fn wider_role_is_detected() {
     };
     let controller = index_of("ClusterRole", "covenant-controller");
     let webhook = index_of("ClusterRole", "covenant-webhook");
+
     let worse = [
         (index_of("ClusterRole", LEASE_VIEWER), "/rules/0/resourceNames", json!([])),
         (controller, "/rules/0/verbs", json!(["*"])),
@@ -316,6 +319,7 @@ fn wider_role_is_detected() {
             json!("covenant-database-repair"),
         ),
     ];
+
     for (index, pointer, value) in worse {
         let mut copy = shipped.clone();
         copy[index].value = with(&copy[index].value, pointer, value.clone());

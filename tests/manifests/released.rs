@@ -150,6 +150,7 @@ fn every_sample_has_its_verdict() {
     let samples = manifests().join("samples");
     let arguments = ["-o", "json", "--now", "2026-12-24T00:00:00Z", samples.to_str().unwrap()];
     let report: Value = serde_json::from_slice(&run("covenant check", &arguments).stdout).unwrap();
+
     let mut found = BTreeMap::new();
     for entry in report["results"].as_array().unwrap() {
         let items = |list: &str| entry[list].as_array().unwrap().clone();
@@ -164,6 +165,7 @@ fn every_sample_has_its_verdict() {
         words.extend(errors.map(|it| format!("{}={}", text(&it, "/field"), text(&it, "/reason"))));
         found.insert(format!("{}/{}", text(entry, "/kind"), text(entry, "/name")), words);
     }
+
     for (sample, words) in released("sample") {
         let words: BTreeSet<String> = words.into_iter().map(str::to_owned).collect();
         assert_eq!(found.get(sample), Some(&words), "{sample}");

@@ -44,11 +44,13 @@ fn every_refused_sample_says_by_whom_and_for_which_fields() {
             "{}: {first}",
             path.display()
         );
+
         let fields: Vec<&str> = content.lines().skip(1).map_while(|line| line.strip_prefix("#   ")).collect();
         assert!(!fields.is_empty(), "{} names no field", path.display());
         for field in fields {
             assert!(field.starts_with("spec"), "{}: {field} is no field path", path.display());
         }
+
         for document in documents_of(&path) {
             assert!(OURS.contains(&document.kind()), "{} holds a {}", path.display(), document.kind());
         }
@@ -63,6 +65,7 @@ fn samples_can_be_applied_side_by_side() {
             for document in documents_of(&path) {
                 let key = format!("{} {}", document.kind(), document.name());
                 assert!(seen.insert(key.clone()), "{key} of {} comes twice", path.display());
+
                 let namespace = text(&document.value, "/metadata/namespace");
                 assert!(
                     namespace.is_empty() || namespace == "covenant-system",
@@ -97,6 +100,7 @@ fn validation_errors_match_each_samples_header() {
             assert_eq!(errors(document), [], "{}", path.display());
         }
     }
+
     for (path, content) in samples("refused") {
         let listed: BTreeSet<String> =
             content.lines().skip(1).map_while(|line| line.strip_prefix("#   ")).map(str::to_owned).collect();
@@ -109,6 +113,7 @@ fn validation_errors_match_each_samples_header() {
             }
         }
     }
+
     let seven = documents_of(&manifests().join("samples/refused/contract-seven-faults.yaml"));
     assert_eq!(errors(&seven[0]).len(), 7, "two of the schema and five beyond it: {:#?}", errors(&seven[0]));
 }
@@ -123,16 +128,19 @@ fn ready_status_matches_each_samples_header() {
         if !content.contains("kind: SecretContract") || !content.contains("kind: Secret\n") {
             continue;
         }
+
         let output = Command::new(env!("CARGO_BIN_EXE_covenant"))
             .args(["check", "--output", "json"])
             .arg(&path)
             .output()
             .unwrap();
         let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+
         let ready = text(&report, "/results/0/ready");
         assert!(claim.starts_with(ready), "{}: {report:#}", path.display());
         assert!(!ready.is_empty(), "{}: {report:#}", path.display());
         checked += 1;
     }
+
     assert_eq!(checked, 2);
 }

@@ -175,6 +175,7 @@ fn wider_or_weaker_configuration_is_detected() {
         with(&shipped, "/webhooks/-", json!({"name": "more.secrets.codepop.tech"})),
         with(&shipped, "/metadata/name", json!("covenant-2")),
     ];
+
     for (index, configuration) in worse.iter().enumerate() {
         assert!(!errors(configuration).is_empty(), "worse copy {index} passed");
     }

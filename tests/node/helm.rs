@@ -63,10 +63,12 @@ fn no_call_fails_while_the_webhook_pods_are_moved() {
             sh("kubectl uncordon node-1");
             wait_for_rollout("platform");
         });
+
         none_fails_during("both Pods deleted", || {
             sh("kubectl -n platform delete pods -l app.kubernetes.io/component=webhook");
             wait_for_rollout("platform");
         });
+
         sh("helm -n platform upgrade covenant manifests/chart --set webhook.flags.drain-delay=40s");
         wait_for_rollout("platform");
         none_fails_during("both Pods deleted on a cordoned node", || {

@@ -190,18 +190,21 @@ fn with_one_login_the_restart_follows_each_rotation_without_a_wait() {
     on_node(|| {
         let server = start("", &[("orders", Value::Null)], &[DEPLOYMENT]);
         sh("kubectl get sctr --watch -o json &>$TMPDIR/contracts.json &");
+
         for round in 1..=2 {
             // Start measuring three login attempts before the rotation. The outage is the gap between two successful logins,
             // so the measurement needs a success from before the outage.
             let (old, before) = (delivered_login(), DEPLOYMENT.attempts().len().saturating_sub(3));
             sh(&format!("kubectl annotate --overwrite pgdb --all {ROTATE}={round}"));
             wait_for_pods();
+
             assert_refused(&server, &old);
             assert_eq!(DEPLOYMENT.restarts(), round);
             let attempts = DEPLOYMENT.attempts().split_off(before);
             assert!(attempts.iter().any(|attempt| attempt.error.is_some()), "the old Pods were locked out");
             eprintln!("rotation {round}: no replica could log in for {:.1} s", longest_gap(&attempts));
         }
+
         let statuses = sh("cat $TMPDIR/contracts.json");
         assert!(statuses.contains("RestartRunning"));
         assert!(!statuses.contains("the restart waits until"));
@@ -217,6 +220,7 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
             &[("orders", json!({"minOverlap": "1s"}))],
             &applications,
         );
+
         let mut retired = Vec::new();
         for round in 1..=3 {
             retired.push(delivered_login());
@@ -227,6 +231,7 @@ fn with_two_logins_no_login_fails_in_three_rotations() {
             }
             wait_for_pods();
         }
+
         let users: Vec<_> = retired.iter().map(|[user, _]| user).collect();
         assert_eq!(users, ["orders", "_orders", "orders"]);
         for application in &applications {

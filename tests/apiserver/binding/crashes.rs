@@ -181,10 +181,12 @@ fn a_new_database_deleted_during_binding_is_replaced() {
     lab.proxy.inject_once("CompleteBinding", lab.kill_before_write());
     create_shop(&lab, Asks::New);
     lab.until_killed();
+
     let name = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     let first = uid(&lab.get(DATABASE, &name));
     lab.delete(DATABASE, &name);
     lab.start();
+
     lab.until_bound("shop");
     assert_ne!(
         uid(&lab.get(DATABASE, &name)),
@@ -246,6 +248,7 @@ fn a_tenant_deleted_before_its_finalizer_is_added_gets_no_database() {
 fn two_tenants_race_for_one_name() {
     let lab = lab_for("name-race", Asks::New);
     race_for_a_name(&lab, [("shop", "shop"), ("store", "store")]);
+
     let outcome = |name: &str| ready(&lab.get(TENANT, name)).map(|(_, reason)| reason);
     let reasons = eventually("one wins and one loses", || {
         let mut reasons = vec![outcome("shop")?, outcome("store")?];
@@ -253,10 +256,12 @@ fn two_tenants_race_for_one_name() {
         (reasons == ["BindingComplete", "Conflict"]).then_some(reasons)
     });
     assert_eq!(reasons.len(), 2);
+
     // The loser reports its Conflict while its Database still has a finalizer.
     wait_until("the loser's Database goes", || lab.all(DATABASE).len() == 1);
     lab.assert_invariants();
     assert_eq!(lab.all(DATABASE).len(), 1, "the loser's Database is gone");
+
     let loser = if outcome("shop").as_deref() == Some("Conflict") { "shop" } else { "store" };
     let tenant = lab.get(TENANT, loser);
     assert_eq!(tenant["status"]["phase"], "Pending");
@@ -273,6 +278,7 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
     let lab = lab_for("stale-lease", Asks::New);
     create_shop(&lab, Asks::New);
     lab.until_bound("shop");
+
     // Remove the owner references from the Leases that reserve the database and role names. The Leases are then not
     // garbage-collected when their Database is deleted.
     for claim in lab.claims() {
@@ -282,17 +288,20 @@ fn a_claim_whose_holder_is_gone_is_taken_over() {
             lab.leases().patch(name, &PatchParams::default(), &Patch::Merge(&orphan)).await.unwrap();
         });
     }
+
     let database = lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap().to_owned();
     lab.kill();
     lab.force_delete(TENANT, "shop");
     lab.force_delete(DATABASE, &database);
     lab.start();
+
     lab.create(
         TENANT,
         "store",
         &json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "shop"}}),
     );
     let store = lab.until_bound("store");
+
     lab.assert_invariants();
     let holder = &store["status"]["databaseRef"]["uid"];
     assert!(lab.claims().iter().all(|claim| claim["spec"]["holderIdentity"] == *holder));
@@ -333,6 +342,7 @@ mod nightly {
     #[ignore = "slow"]
     fn a_restart_over_many_bound_pairs_writes_nothing() {
         let lab = lab_for("restart-many", Asks::New);
+
         for number in 0..50 {
             lab.tenant(&format!("shop{number}"));
         }
@@ -340,6 +350,7 @@ mod nightly {
             lab.until_both_bound(&format!("shop{number}"));
         }
         lab.assert_invariants();
+
         let before = lab.write_steps();
         let writes = |at: &str| before.iter().filter(|step| *step == at).count();
         for at in ["AddTenantFinalizer", "BeginBinding", "BindDatabase", "RecordBinding", "CompleteBinding"] {
@@ -348,6 +359,7 @@ mod nightly {
         // Count the Leases that reserve database and role names, not the requests to create them. On a busy machine, both the
         // Tenant's and the Database's reconcile may try to create the same Lease.
         assert_eq!(lab.claims().len(), 100);
+
         lab.restart();
         lab.assert_invariants();
         assert_eq!(lab.write_steps(), before);

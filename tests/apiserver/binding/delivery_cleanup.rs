@@ -53,15 +53,18 @@ fn delivered_objects_are_deleted_before_the_tenant() {
     let (lab, tenant) = delivered("cleanup");
     external_secret(&lab, "of-another", &of("0000"));
     external_secret(&lab, "of-a-person", &json!({names::TENANT_UID_LABEL: tenant}));
+
     // Make reads of ExternalSecrets fail, as they do when the External Secrets Operator's conversion webhook is down.
     let reads = |read: &Request| read.resource().first() == Some(&"externalsecrets");
     let rule = lab.proxy.on_reads(usize::MAX, Fault::Answer(500), reads);
+
     lab.delete(TENANT, "shop");
     wait_until("a read has failed", || lab.proxy.hits(rule) > 0);
     std::thread::sleep(Duration::from_millis(700));
     assert!(!lab.has_sent("RecordRelease"), "nothing is released before: {:?}", lab.write_steps());
     let text = message(&lab.until_reason(TENANT, "shop", "Releasing"));
     assert!(text.contains("controller is allowed to list and delete ExternalSecrets"), "{text}");
+
     lab.proxy.clear();
     lab.until_gone(TENANT, "shop");
     assert_eq!(external_secrets(&lab), "of-a-person of-another");

@@ -88,12 +88,14 @@ fn a_forged_record_of_release_deletes_nothing() {
     lab.start();
     lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, &name, "Released");
+
     for release in [json!({"completed": false}), json!({"policy": "Delete"}), json!({"policy": "Wipe"})] {
         lab.patch_status(DATABASE, &name, &json!({"release": release, "phase": "Releasing"}));
         lab.until_phase(DATABASE, &name, "Released");
         lab.until_quiet();
         assert_eq!(lab.get(DATABASE, &name)["metadata"]["deletionTimestamp"], Value::Null, "{release}");
     }
+
     assert_eq!(
         lab.get(DATABASE, &name)["status"]["release"]["policy"],
         "Retain",
@@ -177,6 +179,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     let (lab, name) = bound_and_stopped("lease-conflict");
     let before = uid(&lab.get(DATABASE, &name));
     lab.start();
+
     let lease = steal_claim(&lab);
     let shop = lab.until_reason(TENANT, "shop", "Conflict");
     assert_eq!(shop["status"]["phase"], "Bound");
@@ -185,6 +188,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     assert!(text.contains("stays bound"), "{text}");
     assert!(text.contains(&name), "{text}");
     assert!(!text.contains("other\""), "{text}");
+
     // The status messages of both Databases must advise deleting the Lease. Deleting the Database `other` is unnecessary: it
     // holds the Lease, but does not use the reserved name.
     let text = message(&lab.until_reason(DATABASE, &name, "Conflict"));
@@ -195,6 +199,7 @@ fn a_claim_of_another_holder_is_a_conflict_on_both_sides() {
     let text = message(&lab.until_reason(DATABASE, "other", "InstanceIdentityChanged"));
     assert!(text.contains(&lease), "{text}");
     assert!(text.contains("delete these Leases"), "{text}");
+
     assert_claim_is_restored(&lab, &lease, &name, &before);
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
 }
@@ -207,16 +212,19 @@ fn database_deleted_while_its_tenants_status_says_pending() {
     let before = uid(&lab.get(DATABASE, &name));
     lab.patch_status(TENANT, "shop", &json!({"phase": "Pending", "databaseRef": null, "conditions": null}));
     lab.delete(DATABASE, &name);
+
     lab.start();
     let database = lab.until_reason(DATABASE, &name, "DeletionBlocked");
     assert!(message(&database).contains("Delete the tenant first"), "{}", message(&database));
     let shop = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert_eq!(shop["status"]["phase"], "Pending");
+
     lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, &name)), before, "it stays while its Tenant lives");
     lab.restart();
     lab.until_quiet();
     assert_eq!(uid(&lab.get(DATABASE, &name)), before);
+
     lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
 }
@@ -266,14 +274,17 @@ fn tenant_with_wiped_status_is_treated_as_new() {
 fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     let lab = lab_with_orders_bound_to_shop("lost-and-emptied");
     lab.allow_forged_status();
+
     lab.kill();
     lab.force_delete(DATABASE, "orders");
     lab.start();
     lab.until_reason(TENANT, "shop", "DatabaseLost");
+
     lab.kill();
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": null}));
     lab.start();
     lab.available_database("orders");
+
     let has_message = |shop: &Value| {
         message(shop).contains("status.databaseRef of this tenant names no PostgreSQLDatabase")
     };
@@ -284,6 +295,7 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
     );
     lab.until_quiet();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
+
     lab.delete_and_wait(TENANT, "shop");
     lab.bound_tenant_for("shop", "orders");
 }
@@ -317,12 +329,14 @@ fn claim_without_database_name_blocks_until_deleted() {
         "spec": {"holderIdentity": "nobody"},
     });
     lab.patch_lease(&lease, &edit);
+
     lab.start();
     let database = lab.until_reason(DATABASE, &name, "Conflict");
     let text = message(&database);
     assert!(text.contains(&lease), "{text}");
     assert!(text.contains("its holder is not named there"), "{text}");
     assert!(text.contains("delete that Lease"), "{text}");
+
     lab.until_quiet();
     lab.delete_lease(&lease);
     let is_right =

@@ -16,6 +16,7 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
     let before = lab.get(TENANT, "shop")["status"]["databaseRef"].clone();
     let other = uid(&lab.database("other"));
     lab.until_reason(DATABASE, "other", "ServerNotObserved");
+
     for record in [json!({"name": "other", "uid": other}), json!({"name": "nothing", "uid": "0000"})] {
         lab.patch_status(TENANT, "shop", &json!({"databaseRef": record}));
         let shop = lab.until_reason(TENANT, "shop", "Conflict");
@@ -27,9 +28,11 @@ fn wrong_database_ref_is_a_conflict_on_both_sides() {
         until_recovered(&lab, &name);
     }
     lab.until_quiet();
+
     // Cause the conflict again. This time, resolve it by deleting the Tenant, as both status messages advise.
     lab.patch_status(TENANT, "shop", &json!({"databaseRef": {"name": "other", "uid": other}}));
     lab.until_reason(DATABASE, &name, "Conflict");
+
     lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, &name, "Released");
     assert_eq!(database["status"]["release"]["policy"], "Retain");

@@ -63,12 +63,14 @@ mod nightly {
         lab.tenant_for("nobody", "nothing");
         lab.until_reason(TENANT, "nobody", "NotAvailable");
         lab.delete_and_wait(TENANT, "shop0");
+
         // A new Tenant's wait becomes a problem after half a minute.
         eventually("its one Event", || {
             lab.events().into_iter().find(|event| event["reason"] == "NotAvailable")
         });
         lab.assert_invariants();
         lab.until_at_rest();
+
         let before = lab.proxy.writes().len();
         let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
         std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));

@@ -88,13 +88,16 @@ fn a_tenant_created_before_the_claims_are_back_is_bound_in_the_end() {
     lab.kill();
     lab.tenant_for("shop", "orders");
     delete_claims(&lab);
+
     let gate = Gate::default();
     lab.proxy.on_writes(usize::MAX, gate.fault(), |write| point(write).starts_with("claim"));
     lab.start();
     gate.until_holding();
+
     let early = lab.until(TENANT, "shop", "evaluated", |tenant| ready(tenant).is_some());
     assert!(lab.claims().is_empty());
     assert!(early["status"]["databaseRef"].is_null());
+
     gate.open();
     lab.until_bound("shop");
     lab.assert_invariants();

@@ -40,11 +40,13 @@ fn a_namespace_deleted_while_the_controller_is_down_only_releases_its_database()
     lab.bound_tenant("doomed-offline/bound");
     wait_until("the binding's Event is sent", || events_sent(&lab, "doomed-offline") > 0);
     lab.until_at_rest();
+
     lab.kill();
     lab.tenant("doomed-offline/new");
     let (events, steps) = (events_sent(&lab, "doomed-offline"), lab.write_steps().len());
     lab.delete_namespace("doomed-offline");
     lab.start();
+
     lab.until_namespace_gone("doomed-offline");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.assert_invariants();
@@ -60,17 +62,21 @@ fn a_namespace_is_deleted_while_the_webhook_is_down() {
     lab.another_namespace("doomed-no-webhook");
     lab.bound_tenant("doomed-no-webhook/shop");
     lab.until_quiet();
+
     let away = lab.webhook_outage(Narrowing::None);
     lab.delete_namespace("doomed-no-webhook");
     let tried = |at: &str| lab.write_steps().iter().filter(|step| *step == at).count();
     // The namespace's deletion is stuck, because the controller cannot remove the Tenant's finalizer. Without
     // `matchConditions`, the API server sends even that update to the unreachable webhook.
     wait_until("RemoveTenantFinalizer is refused again and again", || tried("RemoveTenantFinalizer") > 2);
+
     let shop = lab.get(TENANT, "doomed-no-webhook/shop");
     assert_eq!(shop["metadata"]["finalizers"], json!([names::TENANT_FINALIZER]));
+
     away.asks(Narrowing::Shipped);
     lab.until_namespace_gone("doomed-no-webhook");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
+
     let spec = json!({"provision": {"instanceRef": {"name": "main"}}});
     let Err(kube::Error::Api(status)) = lab.would_create(TENANT, "late", &spec) else { panic!("admitted") };
     assert_eq!(status.code, 500, "the webhook must still be down: {status:?}");
@@ -100,16 +106,19 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     wait_until("the binding's Event is sent", || events_sent(&lab, "doomed-first") > 0);
     lab.until_at_rest();
     let (events, steps) = (events_sent(&lab, "doomed-first"), lab.write_steps());
+
     deny_tenant_deletion(&lab);
     // Hide the new Tenant from the controller until the namespace is terminating.
     lab.proxy.pause_watch("postgresqltenants");
     lab.tenant("doomed-first/new");
     lab.delete_namespace("doomed-first");
+
     // A delay of zero changes nothing. The rule only counts the controller's reads of the namespace.
     let asked = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), |read| {
         read.target.ends_with("/namespaces/doomed-first")
     });
     lab.proxy.resume_watch("postgresqltenants");
+
     // The namespace controller waits a few seconds before it empties a terminating namespace. During that time, Covenant
     // must notice that the namespace is terminating and not bind the new Tenant. The policy makes that time long enough.
     wait_until("the controller reads the namespace", || lab.proxy.hits(asked) > 0);
@@ -118,10 +127,12 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     assert!(new["status"]["phase"].is_null(), "binding must not begin: {new:#}");
     assert!(new["metadata"]["finalizers"].is_null(), "binding must not begin: {new:#}");
     assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
+
     lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");
     lab.until_reason(DATABASE, lab.all(DATABASE)[0]["metadata"]["name"].as_str().unwrap(), "Released");
     lab.assert_invariants();
+
     assert_eq!(
         lab.write_steps()[steps.len()..],
         ["RecordRelease", "RemoveTenantFinalizer", "released"],

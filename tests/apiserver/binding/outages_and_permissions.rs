@@ -48,13 +48,16 @@ fn a_denied_binding_is_reported_and_retried_slowly() {
     let rule = lab.proxy.on_writes(usize::MAX, Fault::Answer(403), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
     });
+
     lab.tenant_for("shop", "orders");
     let tenant = lab.until_reason(TENANT, "shop", "AdmissionDenied");
     assert!(message(&tenant).contains("the fault proxy answers 403"), "{}", message(&tenant));
+
     let before = lab.proxy.hits(rule);
     std::thread::sleep(std::time::Duration::from_secs(3));
     assert!(lab.proxy.hits(rule) - before <= 3, "no hot loop");
     lab.assert_invariants();
+
     lab.proxy.clear();
     lab.until_bound("shop");
     lab.assert_invariants();
@@ -97,6 +100,7 @@ fn forged_available_phase_does_not_allow_binding() {
     let lab = Arc::new(Lab::running("forged-available"));
     lab.database("orders");
     lab.until_reason(DATABASE, "orders", "ServerNotObserved");
+
     let instance = uid(&lab.get(INSTANCE, "main"));
     let generation = lab.get(DATABASE, "orders")["metadata"]["generation"].clone();
     lab.patch_status(
@@ -104,6 +108,7 @@ fn forged_available_phase_does_not_allow_binding() {
         "orders",
         &json!({"phase": "Available", "instanceUID": instance, "observedGeneration": generation}),
     );
+
     lab.tenant_for("shop", "orders");
     lab.until_reason(TENANT, "shop", "NotAvailable");
     lab.until(DATABASE, "orders", "its true phase", |database| database["status"]["phase"] != "Available");
@@ -119,10 +124,12 @@ fn a_tenant_gets_the_same_message_for_a_bound_released_or_absent_database() {
     for name in ["taken", "spare"] {
         lab.available_database(name);
     }
+
     let owner = lab.bound_tenant_for("owner", "taken");
     lab.bound_tenant_for("former", "spare");
     lab.delete(TENANT, "former");
     lab.until_reason(DATABASE, "spare", "Released");
+
     let texts: Vec<String> = [("a", "taken"), ("b", "spare"), ("c", "absent")]
         .into_iter()
         .map(|(tenant, database)| {
@@ -134,6 +141,7 @@ fn a_tenant_gets_the_same_message_for_a_bound_released_or_absent_database() {
             text.replace(database, "x")
         })
         .collect();
+
     assert!(texts.iter().all(|text| *text == texts[0]), "{texts:#?}");
     lab.assert_invariants();
 }

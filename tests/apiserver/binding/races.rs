@@ -250,6 +250,7 @@ fn two_databases_that_name_one_tenant_report_a_conflict_and_are_kept() {
         spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&shop)});
         lab.create(DATABASE, name, &spec);
     }
+
     lab.start();
     let tenant = lab.until_reason(TENANT, "shop", "Conflict");
     assert_contains(&message(&tenant), &["orders", "goods"]);

@@ -124,6 +124,7 @@ fn restored_databases_become_released() {
     let made = store["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     let kept: Vec<(String, Value)> =
         ["orders", &made].map(|name| (name.to_owned(), backup(&lab.get(DATABASE, name)))).to_vec();
+
     lab.kill();
     for (kind, name) in [(TENANT, "shop"), (TENANT, "store"), (DATABASE, "orders"), (DATABASE, &made)] {
         lab.force_delete(kind, name);
@@ -132,10 +133,12 @@ fn restored_databases_become_released() {
     for (name, spec) in &kept {
         lab.create(DATABASE, name, spec);
     }
+
     lab.start();
     for (name, _) in &kept {
         lab.until_reason(DATABASE, name, "Released");
     }
+
     lab.tenant_for("shop", "orders");
     lab.tenant("store");
     assert_eq!(lab.get(DATABASE, "orders")["spec"]["tenantRef"]["uid"], old);
@@ -152,11 +155,13 @@ fn a_restored_status_is_not_trusted() {
     lab.kill();
     lab.tenant_for("shop", "orders");
     lab.allow_forged_status();
+
     lab.patch_status(
         TENANT,
         "shop",
         &json!({"phase": "Bound", "databaseRef": {"name": "orders", "uid": "of-another-life"}}),
     );
+
     lab.start();
     let shop = lab.until(TENANT, "shop", "reconciled", |tenant| {
         ready(tenant).is_some_and(|(_, reason)| reason == "DatabaseLost" || reason == "Conflict")
@@ -170,13 +175,16 @@ fn a_restored_status_is_not_trusted() {
 #[ignore = "slow"]
 fn another_instance_of_that_name_is_not_trusted() {
     let lab = lab_with_orders_bound_to_shop("new-instance");
+
     lab.kill();
     lab.force_delete(INSTANCE, "main");
     lab.instance("main");
     lab.start();
+
     lab.until_reason(DATABASE, "orders", "InstanceIdentityChanged");
     lab.until_reason(TENANT, "shop", "InstanceIdentityChanged");
     lab.assert_invariants();
+
     // The old Database still reserves its database and role names on the recreated Instance, so a new Tenant cannot get
     // them.
     let spec =
@@ -184,6 +192,7 @@ fn another_instance_of_that_name_is_not_trusted() {
     lab.create(TENANT, "store", &spec);
     lab.until_reason(TENANT, "store", "Conflict");
     lab.assert_invariants();
+
     lab.fake_verified();
     lab.follow(&message(&lab.get(DATABASE, "orders")), "confirmed-instance-uid");
     lab.until_reason(DATABASE, "orders", "Bound");
@@ -209,14 +218,17 @@ fn a_database_restored_after_its_tenant_got_a_new_one_is_kept_but_not_ready() {
     let first = lab.bound_tenant("shop");
     let name = first["status"]["databaseRef"]["name"].as_str().unwrap().to_owned();
     let spec = backup(&lab.get(DATABASE, &name));
+
     lab.kill();
     for (kind, name) in [(TENANT, "shop"), (DATABASE, name.as_str())] {
         lab.force_delete(kind, name);
     }
     wait_until("the claims are gone", || lab.claims().is_empty());
+
     lab.tenant("shop");
     lab.start();
     lab.until_bound("shop");
+
     lab.create(DATABASE, &name, &spec);
     let restored = lab.until(DATABASE, &name, "reconciled", |database| ready(database).is_some());
     lab.assert_invariants();

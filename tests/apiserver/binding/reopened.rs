@@ -51,21 +51,25 @@ fn a_terminating_tenant_keeps_its_database() {
     add_foreign_finalizer(&lab, TENANT, "shop");
     lab.delete(TENANT, "shop");
     lab.until_phase(DATABASE, "orders", "Releasing");
+
     let text = denied(lab.reopen("orders", &first));
     assert!(text.contains("covenant-database-reopen"), "{text}");
     assert!(text.contains("being released"), "{text}");
+
     // The controller must notice that the Tenant still exists, even if the Database's status says otherwise. Forge the phase
     // Released, so that the admission policy allows removing `spec.tenantRef`.
     lab.kill();
     lab.patch_status(DATABASE, "orders", &json!({"phase": "Released"}));
     lab.reopen("orders", &first).unwrap();
     lab.start();
+
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert!(message(&database).contains("which is still being deleted"), "{}", message(&database));
     lab.tenant_for("store", "orders");
     lab.until_reason(TENANT, "store", "NotAvailable");
     assert!(database["status"]["lastRelease"].is_null(), "it was not re-opened");
     lab.assert_invariants();
+
     // Restore `tenantRef`, as the status message advises. The Database then becomes Released when the Tenant is deleted.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": tenant_ref_to_shop(&lab, &first)}})).unwrap();
     lab.remove_finalizers(TENANT, "shop");
@@ -103,6 +107,7 @@ fn one_of_many_concurrent_reopens_succeeds() {
         let admins: Vec<_> = (0..8).map(|_| scope.spawn(|| lab.reopen("orders", &first))).collect();
         admins.into_iter().map(|admin| admin.join().unwrap()).collect()
     });
+
     let codes: Vec<u16> = results
         .iter()
         .filter_map(|result| match result {
@@ -114,8 +119,10 @@ fn one_of_many_concurrent_reopens_succeeds() {
     assert_eq!(codes.len(), 7, "one of them opens it: {results:?}");
     // The other seven requests fail the JSON patch's `test` of the UID (422), or get a conflict (409).
     assert!(codes.iter().all(|code| [409, 422].contains(code)), "{codes:?}");
+
     lab.until_reason(DATABASE, "orders", "Available");
     lab.assert_invariants();
+
     let of_this = |event: &&Value| {
         event["reason"] == "Reopened"
             && event["regarding"]["uid"] == lab.get(DATABASE, "orders")["metadata"]["uid"]
@@ -137,6 +144,7 @@ fn many_released_databases_are_not_polled() {
     for number in 0..COUNT {
         lab.tenant(&name(number));
     }
+
     for number in 0..COUNT {
         lab.until_bound(&name(number));
         lab.delete(TENANT, &name(number));
@@ -147,6 +155,7 @@ fn many_released_databases_are_not_polled() {
     });
     lab.assert_invariants();
     lab.until_at_rest();
+
     let before = (lab.proxy.reads(), lab.proxy.writes().len());
     std::thread::sleep(std::time::Duration::from_secs(10));
     assert_eq!((lab.proxy.reads(), lab.proxy.writes().len()), before, "they cost neither a read nor a write");
@@ -158,12 +167,14 @@ fn many_released_databases_are_not_polled() {
 #[ignore = "slow"]
 fn a_database_is_not_reopened_before_its_release_is_recorded() {
     let (lab, first) = lab_with_bound_orders("reopen-early");
+
     // While the controller is down, force-delete the Tenant and remove its Database's `spec.tenantRef`. The webhook would
     // reject that edit, but these tests run without it.
     lab.kill();
     lab.force_delete(TENANT, "shop");
     lab.until_gone(TENANT, "shop");
     lab.reopen("orders", &first).unwrap();
+
     lab.start();
     let database = lab.until_reason(DATABASE, "orders", "Conflict");
     assert!(message(&database).contains("status.tenantRef names PostgreSQLTenant"), "{}", message(&database));
@@ -171,11 +182,13 @@ fn a_database_is_not_reopened_before_its_release_is_recorded() {
     lab.until_reason(TENANT, "store", "NotAvailable");
     lab.assert_invariants();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null(), "nobody gets it");
+
     // To recover, restore `tenantRef`. The controller then records the Tenant's deletion in the Database's status, as usual.
     lab.patch(DATABASE, "orders", &json!({"spec": {"tenantRef": tenant_ref_to_shop(&lab, &first)}})).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["release"]["tenantRef"]["uid"], first);
     lab.assert_invariants();
+
     lab.reopen("orders", &first).unwrap();
     lab.until_bound("store");
     lab.assert_invariants();

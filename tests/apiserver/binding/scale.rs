@@ -29,6 +29,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     let lab = Arc::new(Lab::running("many"));
     lab.proxy.exempt_from_lag();
     let count = count();
+
     lab.until_quiet();
     let reads = lab.proxy.reads();
     let begun = Instant::now();
@@ -44,6 +45,7 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
         }
     });
     let made = begun.elapsed();
+
     wait_until("all are bound", || {
         let bound = lab
             .all(TENANT)
@@ -54,17 +56,20 @@ fn binding_costs_at_most_six_writes_and_ten_reads() {
     });
     println!("{count} Tenants: made in {made:.1?}, bound {:.1?} after the first was made", begun.elapsed());
     lab.assert_invariants();
+
     let reads = lab.proxy.reads() - reads;
     let mut writes: HashMap<String, usize> = HashMap::new();
     for step in lab.write_steps() {
         *writes.entry(step).or_default() += 1;
     }
     println!("{reads} reads; writes: {writes:?}");
+
     // The limit of six writes per Tenant does not include Events, or the Leases that reserve database and role names.
     let objects: usize =
         writes.iter().filter(|(step, _)| !step.starts_with("claim-")).map(|(_, count)| count).sum();
     assert!(objects <= 6 * count, "{objects} writes for {count} Tenants: {writes:?}");
     assert!(reads <= READS * count, "{reads} reads for {count} Tenants; run this test alone");
+
     for step in ["AddTenantFinalizer", "BindDatabase", "RecordBinding", "CompleteBinding"] {
         assert_eq!(writes[step], count, "{step}");
     }

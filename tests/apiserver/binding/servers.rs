@@ -211,12 +211,15 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     let world = with_verified_server("server-replaced");
     let lab = &world.lab;
     let before = bindings(lab);
+
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.77"}}})).unwrap();
     lab.until_reason(INSTANCE, "main", "ServerNotObserved");
     lab.assert_invariants();
     assert_eq!(bindings(lab), before, "an edit moves nothing");
+
     world.set_working_server("main", "7002");
     assert_identity_changed(&world, &before);
+
     // Make the server unresponsive and restart the controllers. The reason InstanceIdentityChanged must persist.
     world.controllers.servers.set("main", Found::Silence);
     world.restart();
@@ -224,6 +227,7 @@ fn another_server_at_the_endpoint_is_not_trusted() {
     lab.assert_invariants_now();
     lab.until_reason(INSTANCE, "main", "InstanceIdentityChanged");
     lab.until_reason(DATABASE, "spare", "InstanceIdentityChanged");
+
     // Restore the original address, where the original server still runs. All objects must recover.
     lab.patch(INSTANCE, "main", &json!({"spec": {"endpoint": {"hostaddr": "192.0.2.10"}}})).unwrap();
     world.set_working_server("main", "7001");
@@ -247,6 +251,7 @@ fn new_system_identifier_needs_confirmation() {
         let annotation = json!({"database.ayatori.ddupan.top/confirmed-system-identifier": identifier});
         lab.patch(INSTANCE, "main", &json!({"metadata": {"annotations": annotation}})).unwrap();
     };
+
     confirm("7003");
     lab.assert_invariants();
     assert_eq!(
@@ -254,6 +259,7 @@ fn new_system_identifier_needs_confirmation() {
         "InstanceIdentityChanged",
         "confirming a wrong identifier must change nothing"
     );
+
     confirm("7002");
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
     assert_eq!(instance["status"]["systemIdentifier"], "7002");
@@ -283,6 +289,7 @@ fn server_messages_are_sanitized_and_truncated() {
     lab.instance("main");
     world.set_server("main", Found::Fault(hostile_text()));
     database(lab, "main", "orders");
+
     let until_sanitized = |kind: &str, name: &str, part: &str| {
         let object = lab.until(kind, name, part, |object| message(object).contains(part));
         assert_sanitized(&message(&object));
@@ -290,6 +297,7 @@ fn server_messages_are_sanitized_and_truncated() {
     until_sanitized(DATABASE, "orders", "no  kind: Secret");
     until_sanitized(INSTANCE, "main", "no  kind: Secret");
     lab.assert_invariants();
+
     // The server's version and identifier are sanitized too.
     let instance = lab.get(INSTANCE, "main");
     let server = Found::Server {
@@ -298,6 +306,7 @@ fn server_messages_are_sanitized_and_truncated() {
         generation: instance["metadata"]["generation"].as_i64().unwrap(),
         uid: uid(&instance),
     };
+
     world.set_server("main", server);
     let instance = lab.until_reason(INSTANCE, "main", "Ready");
     assert_sanitized(instance["status"]["postgresqlVersion"].as_str().unwrap());
@@ -305,6 +314,7 @@ fn server_messages_are_sanitized_and_truncated() {
     assert!(identifier.starts_with("7031mrmrf11"), "{identifier:?}");
     assert_eq!(identifier.len(), 64, "{identifier:?}");
     lab.until_reason(DATABASE, "orders", "Available");
+
     // Denial messages from admission are sanitized too.
     lab.proxy.on_writes(usize::MAX, Fault::Say(403, hostile_text()), |write| {
         matches!(point(write), "BindDatabase" | "BindDatabase-dry")
@@ -312,12 +322,14 @@ fn server_messages_are_sanitized_and_truncated() {
     lab.tenant("shop");
     lab.until_reason(TENANT, "shop", "AdmissionDenied");
     until_sanitized(TENANT, "shop", "refused: no  kind: Secret");
+
     lab.proxy.clear();
     lab.until_both_bound("shop");
     lab.assert_invariants();
     for event in lab.events().into_iter().chain(lab.events_in("default")) {
         assert_sanitized(event["note"].as_str().unwrap_or_default());
     }
+
     // The sanitized text is stable, so a restarted controller has nothing to rewrite.
     lab.proxy.clear();
     lab.until_at_rest();
@@ -336,6 +348,7 @@ mod nightly {
         const COUNT: usize = 30;
         let world = FakeServer::new("silent-server");
         let lab = &world.lab;
+
         // A listener that allows TCP connections but never responds.
         let hole = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
         hole.set_nonblocking(true).unwrap();
@@ -346,10 +359,12 @@ mod nightly {
         });
         lab.create(INSTANCE, "far", &spec);
         world.instance("main", "7001");
+
         for number in 0..COUNT {
             database(lab, "far", &format!("far{number}"));
             lab.tenant_for(&format!("far{number}"), &format!("far{number}"));
         }
+
         // More Tenants are now waiting for the silent server than the controller has workers. Tenants on the healthy Instance
         // must still get their Databases.
         for number in 0..5 {
@@ -358,6 +373,7 @@ mod nightly {
             lab.tenant_for(&name, &name);
             lab.tenant(&format!("{name}n"));
         }
+
         for number in 0..5 {
             lab.until_bound(&format!("near{number}"));
             lab.until_bound(&format!("near{number}n"));
@@ -369,12 +385,14 @@ mod nightly {
         }
         lab.until_silent();
         lab.assert_invariants_now();
+
         // A Tenant that requests a new Database is bound even if the server does not respond. Only provisioning needs the
         // server.
         lab.create(TENANT, "new", &json!({"provision": {"instanceRef": {"name": "far"}}}));
         lab.until_bound("new");
         lab.until_silent_for(Duration::from_secs(5));
         lab.assert_invariants_now();
+
         let before = lab.proxy.requests().len();
         std::thread::sleep(Duration::from_secs(5));
         // A long wait is announced once, and on a slow machine that time may have come. Nothing else may be written.
@@ -387,6 +405,7 @@ mod nightly {
             });
             assert_eq!(repeats.count(), 1, "{:#}", write.body);
         }
+
         assert!(hole.accept().is_err(), "the fake backend must open no connection");
         lab.until_silent();
         lab.assert_invariants_now();

@@ -85,6 +85,7 @@ fn a_database_bound_after_its_tenant_is_gone_is_released() {
 fn policy_retain_keeps_the_database() {
     let lab = lab_with_available_orders("policy-retain");
     let shop = lab.bound_tenant_for("shop", "orders");
+
     lab.delete_and_wait(TENANT, "shop");
     let database = lab.until_reason(DATABASE, "orders", "Released");
     assert_eq!(database["status"]["phase"], "Released");
@@ -92,6 +93,7 @@ fn policy_retain_keeps_the_database() {
     assert_eq!((&release["policy"], &release["completed"]), (&json!("Retain"), &json!(true)));
     assert_eq!(release["tenantRef"]["uid"], uid(&shop));
     lab.assert_invariants();
+
     let steps = lab.write_steps();
     let at = |step: &str| steps.iter().position(|found| found == step).unwrap();
     assert!(
@@ -227,6 +229,7 @@ fn every_propagation_policy_has_the_same_result() {
             "foreground"
         });
         lab.bound_tenant_for("shop", "orders");
+
         lab.delete_with(
             TENANT,
             "shop",
@@ -250,8 +253,10 @@ fn two_databases_that_name_a_deleted_tenant_are_retained_despite_policy_delete()
         spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&shop)});
         lab.create(DATABASE, name, &spec);
     }
+
     lab.start();
     lab.until_reason(TENANT, "shop", "Conflict");
+
     lab.delete_and_wait(TENANT, "shop");
     for name in ["orders", "goods"] {
         let database = lab.until_reason(DATABASE, name, "Released");
@@ -270,12 +275,14 @@ fn only_the_recorded_database_is_deleted() {
     lab.set_reclaim_policy("orders", "Delete");
     lab.until_reason(DATABASE, "orders", "Available");
     let shop = lab.bound_tenant_for("shop", "orders");
+
     let mut spec = Lab::database_spec("goods");
     spec["reclaimPolicy"] = json!("Delete");
     spec["tenantRef"] = json!({"namespace": lab.namespace, "name": "shop", "uid": uid(&shop)});
     lab.create(DATABASE, "goods", &spec);
     lab.until_reason(TENANT, "shop", "Conflict");
     lab.until_reason(DATABASE, "goods", "Conflict");
+
     lab.delete_and_wait(TENANT, "shop");
     lab.until_gone(DATABASE, "orders");
     let goods = lab.until_reason(DATABASE, "goods", "Released");

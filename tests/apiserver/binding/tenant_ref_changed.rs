@@ -156,12 +156,14 @@ fn removed_and_the_tenant_is_deleted_while_the_controller_is_down() {
     set_tenant_ref(&lab, &Value::Null);
     lab.patch_status(DATABASE, "orders", &Value::Null);
     lab.delete(TENANT, "shop");
+
     // The controller must record the Tenant in the Database's status before it removes the Tenant's finalizer. Only the
     // Tenant still shows that the two are bound, so with the opposite order a crash could lose that fact.
     lab.proxy.inject_once("RecordBinding", lab.kill_after_write());
     lab.start();
     lab.until_killed();
     assert!(lab.find(TENANT, "shop").is_some(), "the record comes first");
+
     lab.start();
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Conflict");

@@ -108,6 +108,7 @@ fn a_list_that_fails_is_not_empty() {
     lab.tenant_for("shop", "orders");
     lab.until_both_bound("shop");
     lab.until_quiet();
+
     let databases_of_tenant = |read: &Request| read.target.contains("fieldSelector=spec.tenantRef.uid");
     assert_no_write_while_reads_fail(&lab, databases_of_tenant, |number| {
         if number == 0 {
@@ -118,6 +119,7 @@ fn a_list_that_fails_is_not_empty() {
     lab.until_gone(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     lab.until_quiet();
+
     let databases_of_instance = |read: &Request| read.target.contains("fieldSelector=spec.instanceRef.name");
     assert_no_write_while_reads_fail(&lab, databases_of_instance, |number| {
         if number == 0 {
@@ -137,6 +139,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
     lab.until_both_bound("shop");
     lab.until_quiet();
     let holders: Vec<Value> = lab.claims();
+
     let claims = |read: &Request| matches!(read.resource()[..], ["leases", name] if name.starts_with("covenant-claim-"));
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "shop", "loginRole": "store"}});
@@ -146,6 +149,7 @@ fn a_claim_that_cannot_be_read_is_not_free() {
         }
         trigger_reconcile(&lab, TENANT, "store", number);
     });
+
     lab.until_reason(TENANT, "store", "Conflict");
     lab.assert_invariants();
     assert_eq!(lab.claims(), holders, "the Leases must be unchanged");
@@ -168,6 +172,7 @@ fn emptied_records_grant_nothing() {
     let bound = lab.bound_tenant_for("shop", "orders");
     lab.tenant_for("thief", "orders");
     lab.until_reason(TENANT, "thief", "Conflict");
+
     let both = [(TENANT, "shop"), (DATABASE, "orders")];
     for objects in [&both[..1], &both[1..], &both[..]] {
         restart_with_empty_status(&lab, objects);
@@ -177,6 +182,7 @@ fn emptied_records_grant_nothing() {
         lab.until_reason(TENANT, "thief", "Conflict");
         lab.assert_invariants();
     }
+
     lab.delete_and_wait(TENANT, "shop");
     lab.until_reason(DATABASE, "orders", "Released");
     restart_with_empty_status(&lab, &[(DATABASE, "orders")]);
@@ -206,6 +212,7 @@ fn a_free_database_that_was_emptied_is_verified_again() {
 #[ignore = "slow"]
 fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     let lab = Arc::new(Lab::running("later-rule"));
+
     // Prepare a Tenant that will become invalid. The Secret's name contains the names of the Tenant and the Instance. With
     // this long Tenant name, switching to a longer Instance name makes the Secret's name too long.
     let long = "s".repeat(200);
@@ -213,6 +220,7 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     lab.create(TENANT, &long, &asks("main"));
     let bound = lab.until_bound(&long);
     lab.until_quiet();
+
     let rules = lab.without_rules_of_tenants();
     let edit = json!({"spec": asks(&"m".repeat(60))});
     lab.patch(TENANT, &long, &edit).unwrap();
@@ -221,18 +229,21 @@ fn an_object_that_a_later_rule_forbids_gets_a_status_and_can_be_deleted() {
     lab.create(TENANT, "1", &json!({"provision": {"instanceRef": {"name": "main"}}}));
     lab.patch(TENANT, "1", &unfit).unwrap();
     drop(rules);
+
     for (name, phase) in [(long.as_str(), "Bound"), ("1", "Pending")] {
         let invalid = lab.until_reason(TENANT, name, "InvalidSpec");
         assert_eq!(invalid["status"]["phase"], phase, "{}", message(&invalid));
         assert_eq!(invalid["status"]["observedGeneration"], invalid["metadata"]["generation"]);
     }
     lab.assert_invariants();
+
     // With the CRD's validation rules restored, an invalid Tenant cannot be created, but the stored ones can still be
     // updated.
     assert!(lab.would_create(TENANT, &format!("{long}s"), &asks(&"m".repeat(60))).is_err());
     lab.restart();
     lab.patch_status(TENANT, &long, &json!({"conditions": null}));
     lab.until_reason(TENANT, &long, "InvalidSpec");
+
     for name in [long.as_str(), "1"] {
         lab.delete_and_wait(TENANT, name);
     }
@@ -251,6 +262,7 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     let name = format!("tenant-{}", uid(&shop));
     lab.until_phase(DATABASE, &name, "Bound");
     lab.set_reclaim_policy(&name, "Delete");
+
     let is_ours = |step: &&String| !step.starts_with("claim-") && !step.starts_with("instance-");
     let ours = || lab.write_steps().iter().filter(is_ours).count();
     wait_until("both statuses are written", || ours() >= 7);
@@ -263,6 +275,7 @@ fn the_invariant_checker_knows_the_controllers_writes() {
     );
     lab.assert_invariants();
     assert_eq!(lab.own_versions(), 7, "the checker must attribute all seven writes to the controllers");
+
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &name);
     lab.assert_invariants();

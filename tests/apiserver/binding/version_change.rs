@@ -83,6 +83,7 @@ fn stored_names_are_stable_across_versions() {
     lab.tenant("shop");
     let tenant = lab.until_both_bound("shop");
     lab.assert_invariants();
+
     let instance = lab.get(INSTANCE, "main");
     let database = lab.get(DATABASE, &format!("tenant-{}", uid(&tenant)));
     for (object, finalizer) in
@@ -95,6 +96,7 @@ fn stored_names_are_stable_across_versions() {
         database["metadata"]["labels"],
         json!({"app.kubernetes.io/managed-by": "covenant", "database.ayatori.ddupan.top/tenant-uid": uid(&tenant)})
     );
+
     for what in ["database", "role"] {
         let name = claim_name(what, &uid(&instance), "shop");
         let claims = lab.claims();
@@ -106,6 +108,7 @@ fn stored_names_are_stable_across_versions() {
         assert_eq!(*annotation, database["metadata"]["name"]);
         assert_eq!(metadata["ownerReferences"][0]["uid"], uid(&database));
     }
+
     assert_eq!(tenant["status"]["phase"], "Bound");
     assert_eq!(database["status"]["instanceUID"], uid(&instance));
     assert_eq!(database["status"]["tenantRef"]["uid"], uid(&tenant));
@@ -123,6 +126,7 @@ fn rollback_preserves_state_of_a_newer_version() {
     }
     let tenants: Vec<Value> = (0..5).map(|number| lab.until_both_bound(&format!("shop{number}"))).collect();
     lab.assert_invariants();
+
     let later = json!({"type": "Delivered", "status": "True", "reason": "Delivered", "message": "It was tried.",
         "lastTransitionTime": "2026-01-01T00:00:00Z"});
     let add = |kind: &str, name: &str| {
@@ -134,10 +138,12 @@ fn rollback_preserves_state_of_a_newer_version() {
         conditions.push(later.clone());
         lab.patch_status(kind, name, &json!({"conditions": conditions}));
     };
+
     let database = tenants[0]["status"]["databaseRef"]["name"].as_str().unwrap();
     add(TENANT, "shop0");
     add(DATABASE, database);
     lab.assert_invariants();
+
     let before = versions(&lab);
     for _ in 0..2 {
         let next = lab.second_replica();
@@ -150,6 +156,7 @@ fn rollback_preserves_state_of_a_newer_version() {
         lab.assert_invariants();
         assert_eq!(versions(&lab), before, "neither replica may rewrite an object");
     }
+
     // When this controller updates the objects, it must keep the newer version's finalizer and condition.
     lab.delete(TENANT, "shop0");
     lab.until_only_finalizer(TENANT, "shop0", theirs);
@@ -158,9 +165,11 @@ fn rollback_preserves_state_of_a_newer_version() {
         conditions.iter().any(|condition| condition["message"] == later["message"])
     };
     assert!(has_theirs(&lab.get(TENANT, "shop0")));
+
     lab.remove_finalizers(TENANT, "shop0");
     let released = lab.until_reason(DATABASE, database, "Released");
     assert!(has_theirs(&released), "{}", message(&released));
+
     lab.delete(DATABASE, database);
     lab.until_only_finalizer(DATABASE, database, theirs);
     lab.remove_finalizers(DATABASE, database);

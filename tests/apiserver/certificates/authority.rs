@@ -66,6 +66,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
 fn missing_objects_are_logged_and_picked_up_when_created() {
     let setup = CertificateSetup::new();
     setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", AUTHORITY]).success();
+
     let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     for words in [
         "ValidatingWebhookConfiguration \\\"covenant\\\" does not exist",
@@ -75,6 +76,7 @@ fn missing_objects_are_logged_and_picked_up_when_created() {
         wait_until(words, || setup.log("controller").contains(words));
     }
     assert!(metric(port, "covenant_ca_bundle_in_sync") < 0.5);
+
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     wait_until("there is a certificate", || !setup.value(LEAF, "tls.crt").is_empty());
     setup.start_webhook(&[]);

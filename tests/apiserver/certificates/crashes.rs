@@ -101,22 +101,26 @@ fn controller_recovers_from_a_crash_at_any_write() {
 fn two_racing_controllers_create_one_ca() {
     let setup = CertificateSetup::new();
     let proxy = setup.proxy("certificates-race");
+
     // Hold the writes, so that both controllers read the empty CA Secret before either one fills it.
     let gate = Gate::default();
     proxy.on_writes(usize::MAX, gate.fault(), |write| write.resource() == ["secrets", AUTHORITY]);
     setup.apply_configuration();
     setup.start_webhook(&[]);
     let before = setup.writes();
+
     let _both: [Running; 2] = [0, 1].map(|_| authority(&proxy.kubeconfig, Lifetimes::default()));
     gate.until_racing("/data/tls.crt");
     gate.open();
     setup.until_ready();
     setup.until_strict();
     std::thread::sleep(Duration::from_secs(2));
+
     let after = setup.writes();
     let wrote = |what: &str| after.get(what).unwrap_or(&0) - before.get(what).unwrap_or(&0);
     assert_eq!(wrote(&format!("secrets/{AUTHORITY}")), 1, "one authority");
     assert_eq!(wrote(&format!("secrets/{LEAF}")), 1, "one leaf");
+
     let signing = setup.value(AUTHORITY, "tls.crt");
     assert_eq!(setup.value(LEAF, "ca.crt"), signing);
     setup.shown(&signing).unwrap();

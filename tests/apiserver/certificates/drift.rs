@@ -41,21 +41,25 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     setup.until_strict();
     let right = entries(&setup);
     let before = until_writes(&setup, SETUP_WRITES);
+
     hundred(&setup);
     until_writes(&setup, before + EDITS);
     std::thread::sleep(Duration::from_secs(2));
     assert_eq!(writes(&setup), before + EDITS, "one write for each edit");
+
     for (patch, name) in &edits() {
         wait_until(&format!("an Event names {name} after {patch}"), || {
             drift_events(&setup).iter().any(|note| note.contains(name))
         });
     }
+
     let repaired = |field: &str| {
         metric(port, &format!("covenant_webhook_configuration_repairs_total{{field=\"{field}\"}}"))
     };
     for field in covenant::authority::FIELDS {
         assert_eq!(repaired(field) > 0.5, field != "admissionReviewVersions", "{field}");
     }
+
     // Reapplying the manifest resets `failurePolicy` to Ignore. The controller must repair the configuration with a single
     // write.
     let before = writes(&setup);
@@ -64,6 +68,7 @@ fn drift_is_corrected_with_one_write_and_an_event() {
     until_writes(&setup, before + 1);
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(writes(&setup), before + 1, "and none afterwards");
+
     // After a reinstall, `failurePolicy` starts as Ignore, and the controller must set it to Fail again.
     setup.cluster.kubectl(&["delete", "validatingwebhookconfiguration", "covenant"]).success();
     setup.apply_configuration();
@@ -77,12 +82,14 @@ fn user_owned_fields_are_left_alone() {
     setup.start_controller(&CONTROLLER);
     setup.until_strict();
     let before = until_writes(&setup, SETUP_WRITES);
+
     let own = json!({"metadata": {
         "labels": {"team": "platform"},
         "annotations": {"cert-manager.io/inject-ca-from": "covenant-system/covenant-webhook"},
     }});
     let patch = ["patch", "validatingwebhookconfiguration", "covenant", "--type=merge", "-p"];
     setup.cluster.kubectl(&[&patch[..], &[&own.to_string()]].concat()).success();
+
     let url = |path: &str| json!(format!("https://covenant.example.com/{path}"));
     let by_url: Vec<Value> = [(0, "validate"), (1, "validate"), (2, "protect")]
         .into_iter()
@@ -95,11 +102,13 @@ fn user_owned_fields_are_left_alone() {
         })
         .collect();
     edit(&setup, &Value::from(by_url));
+
     std::thread::sleep(Duration::from_secs(3));
     let found = setup.configuration();
     assert_eq!(found["webhooks"][0]["clientConfig"]["url"], url("validate"));
     assert_eq!(found["metadata"]["labels"]["team"], "platform");
     assert_eq!(writes(&setup), before, "the controller must not revert these edits");
+
     // The controller must still revert an edit to a field that it owns, without resetting the user's URL.
     edit(&setup, &json!([{"op": "replace", "path": "/webhooks/0/timeoutSeconds", "value": 29}]));
     wait_until("the time limit is put back", || setup.configuration()["webhooks"][0]["timeoutSeconds"] == 5);

@@ -12,6 +12,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     let setup = CertificateSetup::new();
     setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     setup.start_webhook(&[]);
+
     let (code, text) = setup.health("/readyz").unwrap();
     assert_eq!(code, 503);
     assert!(text.contains("[-]certificate failed: "), "{text}");
@@ -20,17 +21,21 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
         text.contains("cannot read Secret \"covenant-system/covenant-webhook-tls\": it does not exist")
             .then_some(())
     });
+
     let ours = authority();
     assert!(setup.shown(&ours.cert_pem()).is_err(), "TLS must fail without a certificate");
+
     // Create the Secret from the manifests, in which it is empty.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("readiness reports the empty Secret", || {
         setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
     });
+
     let pair = good(&ours);
     setup.put_pair(&pair);
     setup.until_ready();
     assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
+
     let end = setup.metric("covenant_certificate_expiry_timestamp_seconds");
     assert!(end > 1_600_000_000.0, "{end}");
     assert!(setup.health("/livez").unwrap().0 == 200);
@@ -45,6 +50,7 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
     let pairs = [good(&ours), good(&ours), good(&ours)];
     setup.put_pair(&pairs[0]);
     setup.start_webhook(&[]);
+
     for pair in &pairs {
         setup.put_pair(pair);
         eventually("the new pair is served", || {
@@ -53,6 +59,7 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
         setup.until_ready();
     }
     assert!((setup.metric("covenant_certificate_reloads_total{result=\"ok\"}") - 3.0).abs() < 0.1);
+
     let (log, readiness) = (setup.log("webhook"), setup.health("/readyz?verbose").unwrap().1);
     for pair in &pairs {
         let key = pair.key_pem.pem();
@@ -74,11 +81,13 @@ fn deleting_the_secret_keeps_the_current_key_pair() {
     setup.put_pair(&pair);
     setup.start_webhook(&[]);
     setup.until_ready();
+
     setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     let failed = "covenant_certificate_reloads_total{result=\"failed\"}";
     wait_until("its loss is noticed", || setup.metric(failed) > 0.5);
     assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
     assert_eq!(setup.health("/readyz").unwrap().0, 200);
+
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     let next = good(&ours);
     setup.put_pair(&next);

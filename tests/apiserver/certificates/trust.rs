@@ -70,12 +70,14 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
     let ours = authority();
     setup.put_pair(&good(&ours));
     setup.apply_configuration();
+
     let role = setup.cluster.get("clusterrole", "", "covenant-webhook");
     let rules: Vec<&Value> = role["rules"].as_array().unwrap().iter().collect();
     let less: Vec<&&Value> =
         rules.iter().filter(|rule| rule["resources"] != json!(["validatingwebhookconfigurations"])).collect();
     assert_eq!(less.len() + 1, rules.len());
     setup.cluster.patch("clusterrole", "", "covenant-webhook", &json!({"rules": less}));
+
     let who = "--as=system:serviceaccount:covenant-system:covenant-webhook";
     let question = [
         "auth",
@@ -85,10 +87,12 @@ fn a_webhook_that_may_not_read_the_configuration_is_ready_and_says_so() {
         who,
     ];
     wait_until("the right is gone", || !setup.cluster.kubectl(&question).is_success());
+
     setup.start_webhook(&[]);
     setup.until_ready();
     until_trust_is(&setup, "unknown");
     until_logged(&setup, "the webhook's account may not get it; apply manifests/rbac");
+
     // Restore the permission. The webhook must recover without a restart.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac")]).success();
     until_trust_is(&setup, "untrusted");

@@ -62,6 +62,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     let asks = existing(&shop, "asks", "legacy");
     let uid = covenant.created(&asks);
     covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
+
     let reopen = || covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
     let expected = |text: &str| invalid(&legacy, &[&format!("spec.tenantRef: Forbidden: {text}")]);
     assert_eq!(
@@ -71,10 +72,12 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
              delete the tenant, and wait for phase Released"
         )
     );
+
     let release = json!({"policy": "Retain", "tenantRef": tenant_ref(&asks, &uid), "releasedAt": "2026-01-01T00:00:00Z"});
     covenant.set_status(&legacy, &json!({"phase": "Released", "release": release}));
     let live = expected("cannot be removed while the tenant still exists; wait until it is gone");
     assert_eq!(reopen().failure(), live);
+
     covenant.cluster.kubectl(&["-n", &shop, "delete", "postgresqltenant", "asks"]).success();
     let more = json!({"spec": {"tenantRef": null, "reclaimPolicy": "Delete"}});
     covenant.patch(&legacy, &more, &[]).failure();
@@ -98,9 +101,11 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     let (first_uid, second_uid) = (covenant.created(&first), covenant.created(&second));
     let remove = || covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &[]);
     let has_it = json!({"phase": "Bound", "databaseRef": {"name": "legacy", "uid": made}});
+
     covenant.patch(&legacy, &bind(&second, &second_uid), &[]).success();
     let unrecorded = remove().failure();
     assert!(unrecorded.contains("cannot be removed until the status shows"), "{unrecorded}");
+
     // Removing `spec.tenantRef` must be rejected while the Tenant that it names (`second`) is bound. This holds even if the
     // Database's status names another Tenant (`first`).
     covenant.set_status(&second, &has_it);
@@ -108,18 +113,21 @@ fn tenant_ref_set_without_admission_can_be_restored() {
     refused("the removal", || {
         covenant.patch(&legacy, &json!({"spec": {"tenantRef": null}}), &["--dry-run=server"])
     });
+
     covenant.set_status(&second, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
     let recorded_only = "may only be restored to the value recorded in status.tenantRef, because that binding has not been released yet";
     let printed = covenant.patch(&legacy, &bind(&second, &second_uid), &[]).failure();
     assert!(printed.contains(recorded_only), "{printed}");
     covenant.patch(&legacy, &bind(&first, &first_uid), &[]).success();
+
     // The same rule applies if the Database's status is empty. `spec.tenantRef` now names `first`, so the field can be
     // removed only while `first` is not bound. It does not matter whether `second` is bound.
     covenant.set_status(&first, &has_it);
     covenant.set_status(&legacy, &json!({"phase": null, "tenantRef": null}));
     let printed = remove().failure();
     assert!(printed.contains("cannot be removed until the status shows"), "{printed}");
+
     covenant.set_status(&second, &has_it);
     covenant.set_status(&first, &json!({"phase": "Pending", "databaseRef": null}));
     wait_until("it is removed", || remove().is_success());
@@ -133,6 +141,7 @@ fn targets_are_frozen_from_phase_binding_on() {
     covenant.create(&instance("main")).success();
     let orders = dynamic(&shop, "orders", "main");
     covenant.create(&orders).success();
+
     let edits = [
         (
             json!({"spec": {"provision": {"database": "other"}}}),
@@ -146,6 +155,7 @@ fn targets_are_frozen_from_phase_binding_on() {
              docs/databases/move.md#rename-its-secret",
         ),
     ];
+
     let edit = |patch: &Value| covenant.patch(&orders, patch, &["--dry-run=server"]);
     for phase in ["", "Pending"] {
         covenant.set_status(&orders, &json!({"phase": phase}));
@@ -153,6 +163,7 @@ fn targets_are_frozen_from_phase_binding_on() {
             edit(patch).success();
         }
     }
+
     for phase in ["Binding", "Bound"] {
         covenant.set_status(&orders, &json!({"phase": phase}));
         for (patch, line) in &edits {
@@ -164,6 +175,7 @@ fn targets_are_frozen_from_phase_binding_on() {
             assert!(printed.contains(words), "{phase}: {printed}");
         }
     }
+
     // A Tenant's database and Secret name become immutable as soon as a Database refers to the Tenant in `spec.tenantRef`.
     // The Tenant may have no status yet. In that case only the webhook can reject the edit, because CEL rules cannot see the
     // Database.
@@ -172,6 +184,7 @@ fn targets_are_frozen_from_phase_binding_on() {
     let asks = existing(&shop, "asks", "legacy");
     let uid = covenant.created(&asks);
     covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
+
     let frozen = &edits[1];
     let printed = refused("the edit", || covenant.patch(&asks, &frozen.0, &["--dry-run=server"]));
     assert_eq!(printed, invalid(&asks, &[frozen.1]));
@@ -188,6 +201,7 @@ fn webhook_waits_for_an_uncached_tenant() {
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "behind");
     covenant.restart_webhook_with(&proxy.kubeconfig);
     covenant.ready();
+
     let received = || metric(covenant.health_port, "covenant_webhook_body_bytes_count");
     // The webhook waits only one second for an unknown Tenant. A busy machine can miss that, so a round is repeated if
     // the webhook's log shows that the whole second has passed.
@@ -197,11 +211,13 @@ fn webhook_waits_for_an_uncached_tenant() {
         let name = format!("legacy{round}");
         let legacy = database(&name, "main", &name, &name);
         covenant.create(&legacy).success();
+
         proxy.pause_watch("postgresqltenants");
         let asks = existing(&shop, &format!("asks{round}"), &name);
         let uid = covenant.created(&asks);
         let printed = covenant.patch(&legacy, &bind(&asks, &uid), &[]).failure();
         assert_eq!(printed, invalid(&legacy, &[&format!("spec.tenantRef.uid: Not found: \"{uid}\"")]));
+
         let before = received();
         let bound = std::thread::scope(|scope| {
             let bound = scope.spawn(|| covenant.patch(&legacy, &bind(&asks, &uid), &[]));
@@ -211,6 +227,7 @@ fn webhook_waits_for_an_uncached_tenant() {
             proxy.resume_watch("postgresqltenants");
             bound.join().unwrap()
         });
+
         let logged = eventually("three reviews are logged", || {
             let logged = covenant.logged_reviews(&name);
             (logged.len() >= 3).then_some(logged)
@@ -218,6 +235,7 @@ fn webhook_waits_for_an_uncached_tenant() {
         for refusal in logged.iter().filter(|review| review["verdict"] == "refused") {
             assert!(refusal["seconds"].as_f64().unwrap() >= 1.0, "the webhook has not waited: {refusal}");
         }
+
         if !bound.is_success() {
             assert_eq!(bound.stderr, printed);
             return None;

@@ -21,11 +21,13 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
         json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "half"},
             "rules": rules})
     };
+
     covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances"]));
     covenant.cluster.kubectl(&["create", "serviceaccount", "half", "-n", "covenant-system"]).success();
     let binding = ["create", "clusterrolebinding", "half", "--clusterrole=half"];
     covenant.cluster.kubectl(&[&binding[..], &["--serviceaccount=covenant-system:half"]].concat()).success();
     let half = covenant.cluster.kubeconfig_of("covenant-system", "half");
+
     covenant.restart_webhook_with(&half);
     let (code, text) = eventually("only Tenants are missing", || {
         let ok = |check: &str| Some(covenant.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
@@ -36,6 +38,7 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     assert_eq!(code, 503, "{text}");
     assert_contains(&text, &["[-]postgresqltenants failed", "cannot list postgresqltenants"]);
     assert_contains(&text, &["[+]postgresqldatabases ok", "[+]postgresqlinstances ok"]);
+
     // If the unready webhook is called anyway, it must not warn about missing objects, because its cache is incomplete. It
     // still rejects conflicts with the objects that it has cached.
     covenant.wait_until_asked();
@@ -45,6 +48,7 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     assert!(output.stderr.is_empty(), "{output:?}");
     let printed = covenant.dry_run(&database("new", "main", "old", "free")).failure();
     assert!(printed.contains("spec.database: Duplicate value"), "{printed}");
+
     covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));
     eventually("ready once all is listed", || (covenant.webhook_health("/readyz")?.0 == 200).then_some(()));
     let output = covenant.dry_run(&dynamic(&shop, "orders", "missing"));
@@ -60,16 +64,19 @@ fn the_stores_survive_a_restart_of_the_api_server() {
         covenant.create(&object).success();
     }
     refused("a name taken before", || covenant.dry_run(&dynamic(&shop, "before", "main")));
+
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
     covenant.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
     assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "the webhook must stay ready");
     covenant.cluster.processes().start_again(KUBE_APISERVER).unwrap();
     covenant.cluster.wait_until_ready().unwrap();
     covenant.wait_until_asked();
+
     let known = covenant.dry_run(&dynamic(&shop, "before", "main")).failure();
     assert!(known.contains("Duplicate value: \"before\""), "{known}");
     covenant.create(&database("after", "main", "after", "after")).success();
     refused("a name taken after", || covenant.dry_run(&dynamic(&shop, "after", "main")));
+
     covenant.cluster.kubectl(&["delete", "postgresqldatabase", "before"]).success();
     wait_until("a name that is free again passes", || {
         covenant.dry_run(&dynamic(&shop, "before", "main")).is_success()

@@ -53,6 +53,7 @@ fn names_on_a_server_are_taken_once() {
     ] {
         covenant.create(&object).success();
     }
+
     let spec =
         json!({"provision": {"instanceRef": {"name": "main"}, "database": "old", "loginRole": "orders"}});
     let of_database = format!("spec.database: Duplicate value: \"orders\": {DATABASE}");
@@ -65,6 +66,7 @@ fn names_on_a_server_are_taken_once() {
         format!("spec.provision.database: Duplicate value: \"orders\": {DATABASE}"),
         format!("spec.provision.loginRole: Duplicate value: \"orders\": {ROLE}"),
     ];
+
     all_are_refused(
         &covenant,
         &[
@@ -74,6 +76,7 @@ fn names_on_a_server_are_taken_once() {
             (database("new", "main", "free", "owner"), &[&of_role]),
         ],
     );
+
     for free in [dynamic(&other, "orders", "second"), database("new", "second", "old", "owner")] {
         let output = covenant.dry_run(&free);
         assert!(output.is_success(), "{output:?}");
@@ -99,6 +102,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
     ] {
         covenant.create(&object).success();
     }
+
     let secret = "is delivered to another Tenant in this namespace; set another secretName";
     let delivery = "is taken in this namespace by another Tenant; rename this Tenant";
     let declared = format!("spec.secretName: Duplicate value: \"login\": {secret}");
@@ -108,6 +112,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
         format!("spec.provision.instanceRef.name: Duplicate value: \"main-a-b-postgresql\": {delivery}");
     let place = "spec.credentialRef.path: Duplicate value: \"team/imported\": is the location of another \
                  Database's credential; give each Database its own";
+
     all_are_refused(
         &covenant,
         &[
@@ -118,6 +123,7 @@ fn secret_names_and_credential_paths_must_be_unique() {
             (import("again", "team/imported"), &[place]),
         ],
     );
+
     let elsewhere = covenant.namespace("delivered-elsewhere");
     covenant.dry_run(&with_secret(dynamic(&elsewhere, "two", "main"), "login")).success();
     covenant.dry_run(&import("again", "team/other")).success();
@@ -134,10 +140,12 @@ fn instance_admin_database_cannot_be_claimed() {
         instance
     };
     covenant.create(&connecting("main", "admin")).success();
+
     let first = database("first", "main", "admin", "free");
     let own = "spec.database: Invalid value: \"admin\": must not be the database that the Instance itself connects to (its \
                endpoint.database)";
     all_are_refused(&covenant, &[(first, &[own])]);
+
     for claim in [database("legacy", "main", "old", "owner"), dynamic(&shop, "orders", "main")] {
         covenant.create(&claim).success();
     }
@@ -164,6 +172,7 @@ fn name_of_a_departing_holder_is_only_a_warning() {
     let covenant = start();
     let shop = covenant.namespace("leaving");
     covenant.create(&instance("main")).success();
+
     for (way, status) in [
         ("releasing", json!({"phase": "Releasing"})),
         ("released", json!({"phase": "Released"})),
@@ -174,11 +183,13 @@ fn name_of_a_departing_holder_is_only_a_warning() {
         covenant.create(&holder).success();
         let newcomer = dynamic(&shop, way, "main");
         refused(way, || covenant.dry_run(&newcomer));
+
         if status.is_null() {
             covenant.cluster.kubectl(&["delete", "postgresqldatabase", way, "--wait=false"]).success();
         } else {
             covenant.set_status(&holder, &status);
         }
+
         let warned = eventually("the newcomer passes", || {
             let output = covenant.dry_run(&newcomer);
             output.is_success().then_some(output.stderr)
@@ -196,6 +207,7 @@ fn missing_database_or_instance_is_only_a_warning() {
     let covenant = start();
     let shop = covenant.namespace("order");
     let missing = "Not found: \"main\"";
+
     for (object, warning) in [
         (
             existing(&shop, "legacy", "legacy"),
@@ -209,6 +221,7 @@ fn missing_database_or_instance_is_only_a_warning() {
         assert!(output.is_success(), "{output:?}");
         assert_eq!(output.stderr, format!("Warning: {warning}\n"));
     }
+
     let output = covenant.create(&instance("main"));
     assert!(output.is_success(), "{output:?}");
     assert!(output.stderr.is_empty(), "{output:?}");

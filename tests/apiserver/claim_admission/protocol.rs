@@ -105,20 +105,24 @@ fn a_terminating_tenant_still_keeps_its_database() {
     let shop = covenant.namespace("terminating");
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
+
     let held = json!(["database.ayatori.ddupan.top/tenant-release", "covenant.test/hold"]);
     set_tenant_finalizers(&covenant, &shop, &held);
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop, "--wait=false"]).success();
     let releasing =
         covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Releasing");
+
     let printed = reopen(&covenant, &name).failure();
     assert!(printed.contains("covenant-database-reopen"), "{printed}");
     assert!(printed.contains("being released"), "{printed}");
+
     // Set the Database's phase to Released, which falsely claims that its Tenant is gone. The webhook must still refuse to
     // let `spec.tenantRef` be removed.
     drop(controller);
     covenant.set_status(&releasing, &json!({"phase": "Released"}));
     let text = not_reopened(&name, "cannot be removed while the tenant still exists; wait until it is gone");
     wait_until("the webhook knows of the release", || reopen(&covenant, &name).failure() == text);
+
     set_tenant_finalizers(&covenant, &shop, &json!(null));
     wait_until("it is opened once the Tenant is gone", || reopen(&covenant, &name).is_success());
     let _controller = covenant.start_controller();
@@ -135,12 +139,15 @@ fn reopening_is_refused_before_the_release_is_recorded() {
     let controller = covenant.start_controller();
     let name = bound(&covenant, &shop);
     covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Bound");
+
     drop(controller);
     set_tenant_finalizers(&covenant, &shop, &json!(null));
     covenant.cluster.kubectl(&["delete", "postgresqltenant", "shop", "-n", &shop]).success();
+
     let text = "cannot be removed until the status shows that the database is released; set reclaimPolicy Retain to keep the data, \
                 delete the tenant, and wait for phase Released";
     assert_eq!(reopen(&covenant, &name).failure(), not_reopened(&name, text));
+
     let _controller = covenant.start_controller();
     covenant.cluster.wait_for("pgdb", "", &name, |database| database["status"]["phase"] == "Released");
     wait_until("it is opened then", || reopen(&covenant, &name).is_success());
@@ -160,15 +167,18 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     let _controllers = Verifying::start(&covenant, &uid);
     covenant.create(&database("lagging-legacy", "main", "old", "owner")).success();
     covenant.cluster.wait_for("pgdb", "", "lagging-legacy", |found| ready(found).0 == "Available");
+
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "lagging");
     covenant.restart_webhook_with(&proxy.kubeconfig);
     covenant.ready();
     proxy.pause_watch("postgresqltenants");
     covenant.create(&existing(&shop, "asks", "lagging-legacy")).success();
+
     // The webhook counts a review before it answers, but may log it later.
     let labels = r#"kind="PostgreSQLDatabase",operation="update",verdict="refused",dry_run="false""#;
     let refusals = || metric(covenant.health_port, &format!("covenant_webhook_reviews_total{{{labels}}}"));
     let reasons = std::cell::RefCell::new(Vec::new());
+
     let reported = covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| {
         let reason = ready(tenant).0.to_owned();
         if !reason.is_empty() && reason != "Binding" {
@@ -179,6 +189,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     });
     assert!(!reasons.borrow().iter().any(|reason| reason == "AdmissionDenied"), "{reasons:?}");
     assert_eq!(reported["status"]["phase"], "Binding");
+
     proxy.resume_watch("postgresqltenants");
     let tenant =
         covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| tenant["status"]["phase"] == "Bound");
@@ -193,6 +204,7 @@ fn a_credential_location_belongs_to_one_database() {
     let covenant = start();
     let shop = covenant.namespace("credential-path");
     covenant.create(&instance("main")).success();
+
     let import = |name: &str, mount: &str, path: &str| {
         let mut database = database(name, "main", &name.replace('-', "_"), &name.replace('-', "_"));
         database["spec"]["source"] = json!("Import");
@@ -201,11 +213,13 @@ fn a_credential_location_belongs_to_one_database() {
     };
     let owner = import("path-owner", "kv", "team/orders");
     covenant.create(&owner).success();
+
     let line = "spec.credentialRef.path: Duplicate value: \"team/orders\": is the location of another Database's credential; give \
                 each Database its own";
     let thief = import("path-thief", "kv", "team/orders");
     let printed = refused("an import of another one's credential", || covenant.dry_run(&thief));
     assert_eq!(printed, invalid(&thief, &[line]));
+
     // Another Database cannot take the credential path through a later edit, or by spelling the path differently.
     covenant.create(&import("path-thief", "kv", "team/other")).success();
     let edit = json!({"spec": {"credentialRef": {"path": "team/orders"}}});
@@ -216,11 +230,13 @@ fn a_credential_location_belongs_to_one_database() {
     {
         covenant.dry_run(&import("path-other", "kv", path)).failure();
     }
+
     // The duplicate check must not block edits to the Database that already uses the credential path. It must also allow the
     // same path under a different `mount`.
     covenant.patch(&owner, &json!({"metadata": {"labels": {"a": "b"}}}), &[]).success();
     covenant.patch(&owner, &json!({"spec": {"reclaimPolicy": "Delete"}}), &[]).success();
     covenant.dry_run(&import("path-other", "secret", "team/orders")).success();
+
     // The webhook must admit a Database that was restored from a backup, and only warn about its duplicate credential path.
     // It recognizes such a Database by its `spec.tenantRef`, which points to a Tenant that no longer exists.
     let gone = dynamic(&shop, "gone", "main");

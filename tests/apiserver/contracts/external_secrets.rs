@@ -226,6 +226,7 @@ fn operator_statuses_map_to_conditions() {
     let now = clock::now();
     let long_ago = now - SignedDuration::from_hours(2);
     let failed = ("False", "SecretSyncedError");
+
     let rows = [
         ("synced", synced("synced"), true, ("True", "ExternalSecretReady")),
         ("never", status(failed, "", None), false, ("False", "ExternalSecretNotReady")),
@@ -254,6 +255,7 @@ fn operator_statuses_map_to_conditions() {
             ("Unknown", "ExternalSecretStale"),
         ),
     ];
+
     for (name, status, owned, _) in &rows {
         site.contract(name, V1);
         let uid = site.external_secret(
@@ -266,6 +268,7 @@ fn operator_statuses_map_to_conditions() {
         }
         site.report(name, status);
     }
+
     for (name, _, _, (status, reason)) in &rows {
         let found = site.until_sync_is(name, status, reason);
         assert!(!found["status"].to_string().contains("free text"), "the status quotes the operator");
@@ -355,6 +358,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
     ]);
     let account = "without-producers";
     let subject = json!([{"kind": "ServiceAccount", "name": account, "namespace": "covenant-system"}]);
+
     let object = |kind: &str, rest: Value| {
         let mut object = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": {"name": account}});
         object.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
@@ -367,6 +371,7 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
             json!({"metadata": {"name": name}, "roleRef": reference, "subjects": subject}),
         )
     };
+
     site.kubectl(&["create", "serviceaccount", account, "-n", "covenant-system"]).success();
     site.cluster.apply(&object("ClusterRole", json!({"rules": rules})));
     site.cluster.apply(&binding("without-producers-own", account));
@@ -382,16 +387,19 @@ fn forbidden_external_secret_is_reported_and_controller_stays_ready() {
         &account,
     ])
     .success();
+
     let account = "without-producers";
     let arguments = ["--leader-elect=false", "--watch-namespace", site.namespace.as_str()];
     let controller = Controller::start_as(cluster(), account, &site.namespace, &arguments);
     controller.ready();
+
     let uid = site.external_secret("web", V1, &json!({}));
     site.secret("web", Some(&uid));
     site.contract("web", V1);
     let found = site.until_sync_is("web", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("True".into(), "SecretFound".into())));
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "AccessDenied".into())));
+
     // The watch fails independently of the reconcile.
     let warnings = eventually("the failed watch is logged", || {
         let count = controller.log().matches("cannot watch externalsecrets").count();

@@ -21,6 +21,7 @@ fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
     for number in 0..40 {
         create(&slow, &format!("web-{number}"));
     }
+
     let proxy = Proxy::start(cluster(), "covenant-controller", &slow);
     let hanging = proxy.on_writes(usize::MAX, Fault::Delay(Duration::from_hours(1)), move |write| {
         write.target.contains(&slow)
@@ -28,6 +29,7 @@ fn a_contract_does_not_wait_for_the_writes_of_another_namespace() {
     let _controller = Controller::start_with(cluster(), &proxy.kubeconfig, &other, &["--leader-elect=false"]);
     // Eight workers that wait for their timeouts would not get this far before the test gives up.
     wait_until("all writes hang at once", || proxy.hits(hanging) >= 40);
+
     create(&other, "web");
     until(&["sctr", &other, "web"], "Ready", "False", "SecretNotFound");
 }

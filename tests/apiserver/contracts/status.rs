@@ -58,6 +58,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
     let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", namespace.as_str(), "web"];
+
     let reported = || {
         let events = get(&["events", namespace, ""]);
         let events = events["items"].as_array().unwrap();
@@ -71,6 +72,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
         apply(&made.to_string());
         until(&object, "Ready", "True", "ContractSatisfied");
     };
+
     // Each round creates the Secret and deletes it again. Creating it causes an ImmutableSecretReplaced Event only if the
     // previous round's Secret was immutable. `expected` is the total number of these Events.
     for (immutable, expected) in [(false, 0), (true, 0), (true, 1), (false, 2)] {
@@ -79,6 +81,7 @@ fn replacing_an_immutable_secret_emits_an_event() {
         cluster().kubectl(&["delete", "secret", "web", "-n", namespace]).success();
         until(&object, "SecretExists", "False", "SecretNotFound");
     }
+
     assert_eq!(reported(), 2, "replacing a mutable Secret must cause no Event");
     assert_eq!(controller.stop(), Some(0));
 }
@@ -196,6 +199,7 @@ fn status_writes_are_rate_limited_and_converge() {
     let controller = Controller::ready_in(namespace);
     apply(&contract(namespace, "web", &simple("web")));
     let object = ["secretcontract", namespace.as_str(), "web"];
+
     for round in 0..20 {
         let value = if round % 2 == 0 { "bad" } else { "good enough" };
         apply(&secret(namespace, "web", &json!({"PASSWORD": value})));
@@ -208,6 +212,7 @@ fn status_writes_are_rate_limited_and_converge() {
         }
     }
     until(&object, "Ready", "True", "ContractSatisfied");
+
     wait_until("the audit log has three writes", || status_writes(namespace).len() >= 3);
     let writes: Vec<Timestamp> = status_writes(namespace)
         .iter()
@@ -232,12 +237,15 @@ fn forbidden_secret_makes_the_status_unknown() {
     });
     apply(&account.to_string());
     apply(&binding.to_string());
+
     let arguments = ["--leader-elect=false", "--watch-namespace", namespace.as_str()];
     let controller = Controller::start_as(cluster(), "limited", namespace, &arguments);
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
+
     let found = until(&["secretcontract", namespace, "web"], "Ready", "Unknown", "AccessDenied");
     assert_eq!(condition(&found, "SecretExists"), Some(("Unknown".into(), "AccessDenied".into())));
+
     // The status comes from a direct read, which can be refused before the watch of Secrets has tried to list them.
     let refused = format!("[-]secrets-{namespace} failed: cannot list secrets: ");
     let (code, text) = eventually(&refused, || {
@@ -276,6 +284,7 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
         json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "ca.crt", "minValidity": "1h"}]});
     apply(&contract(namespace, "web", &spec));
     let object = ["secretcontract", namespace.as_str(), "web"];
+
     let satisfied_until = Cell::new(Timestamp::MIN);
     let issue = |deadline: Timestamp| {
         // A certificate's times have no fractions of a second.
@@ -285,6 +294,7 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
         let certificate = parameters.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
         apply(&secret(namespace, "web", &json!({"ca.crt": certificate.pem()})));
     };
+
     before_a_deadline("the contract is satisfied", issue, || {
         let found = get(&object);
         let is_satisfied = condition(&found, "Ready") == Some(("True".into(), "ContractSatisfied".into()));
@@ -297,6 +307,7 @@ fn min_validity_fails_when_the_time_comes_although_nothing_changes() {
         }
         is_satisfied
     });
+
     let found = until(&object, "Ready", "False", "KeysInvalid");
     assert_eq!(found["status"]["violations"][0]["reason"], "ValidityTooShort");
     assert_eq!(controller.stop(), Some(0));

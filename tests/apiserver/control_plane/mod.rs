@@ -39,6 +39,7 @@ fn dependents_are_garbage_collected() {
     let uid = cluster()
         .kubectl(&["create", "configmap", "owner", "-n", &namespace, "-o", "jsonpath={.metadata.uid}"])
         .success();
+
     let dependent = format!(
         "apiVersion: v1
 kind: ConfigMap
@@ -48,6 +49,7 @@ metadata:
 "
     );
     cluster().kubectl_with_input(&["create", "-n", &namespace, "-f", "-"], &dependent).success();
+
     cluster().kubectl(&["delete", "configmap", "owner", "-n", &namespace]).success();
     wait_until("the dependent is gone", || cluster().find("configmap", &namespace, "dependent").is_none());
 }
@@ -119,6 +121,7 @@ fn audit_log_records_writes_without_secret_values() {
     cluster()
         .kubectl(&["create", "secret", "generic", "rehearsal", literal, "-n", &namespace, "--dry-run=server"])
         .success();
+
     let cluster = cluster();
     let writes: Vec<(String, String)> = audit(cluster)
         .into_iter()
@@ -128,6 +131,7 @@ fn audit_log_records_writes_without_secret_values() {
         .map(|(user, object)| (user, object.name))
         .collect();
     assert_eq!(writes, [("kubernetes-admin".to_owned(), "login".to_owned())]);
+
     let raw = std::fs::read_to_string(cluster.folder().join("audit.log")).unwrap();
     let encoded = "bmV2ZXItaW4tdGhlLWF1ZGl0LWxvZw";
     assert!(!raw.contains("never-in-the-audit-log"), "the audit log holds a Secret");
@@ -159,9 +163,11 @@ fn taken_port_is_retried_and_components_restart_with_their_data() {
     let etcd = scratch.folder().join("etcd-that-fails-once");
     let text = "mkdir \"$0.tried\" 2>/dev/null && echo 'listen tcp 127.0.0.1:1: bind: address already in use' && exit 1";
     binaries.etcd = script(&etcd, &format!("{text}\nexec '{}' \"$@\"", binaries.etcd.display()));
+
     let cluster = ControlPlane::start(&binaries, &[]).unwrap();
     assert!(std::fs::exists(etcd.with_extension("tried")).unwrap(), "nothing failed");
     cluster.kubectl(&["create", "configmap", "kept"], None).unwrap().success();
+
     for part in [KUBE_APISERVER, ETCD] {
         cluster.processes().stop(part, Signal::TERM, Duration::from_secs(1)).unwrap();
     }
@@ -170,6 +176,7 @@ fn taken_port_is_retried_and_components_restart_with_their_data() {
     }
     cluster.wait_until_ready().unwrap();
     cluster.kubectl(&["get", "configmap", "kept"], None).unwrap().success();
+
     let error = cluster.processes().start_again("stranger").unwrap_err();
     assert_eq!(error.to_string(), "stranger was never started");
 }

@@ -32,10 +32,12 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     if let Some(file) = std::env::var_os(HOLDER) {
         return hold(file.into());
     }
+
     // Download the Kubernetes binaries now if they are missing, so that the download does not count against the timeouts
     // below.
     binaries();
     make_room();
+
     let file = std::env::temp_dir().join(format!("covenant-test-holder-{}", std::process::id()));
     let mut holder = Command::downloading(std::env::current_exe().unwrap());
     holder
@@ -45,6 +47,7 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     let mut holder = holder.spawn().unwrap();
     let folder = eventually("the holder tells its folder", || std::fs::read_to_string(&file).ok());
     std::fs::remove_file(file).unwrap();
+
     let watch = || {
         let commands = std::fs::read_dir("/proc").unwrap().flatten();
         let mut commands = commands.filter_map(|entry| std::fs::read(entry.path().join("environ")).ok());
@@ -53,6 +56,7 @@ fn a_control_plane_ends_with_the_process_that_started_it() {
     };
     wait_until("the watch runs", watch);
     assert_eq!(processes_in(Path::new(&folder)).len(), 3, "etcd, kube-apiserver, kube-controller-manager");
+
     holder.kill().unwrap();
     holder.wait().unwrap();
     wait_until("the processes are gone", || processes_in(Path::new(&folder)).is_empty() && !watch());

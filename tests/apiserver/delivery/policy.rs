@@ -101,6 +101,7 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
     let client = team.account("neighbour");
     let account = format!("system:serviceaccount:{}:neighbour", team.namespace);
     let user = User::new(&account).with_cluster_role("covenant-controller");
+
     let object = |kind: &str, spec: Value| {
         json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind,
             "metadata": {"name": "namespaces-need-owner"}, "spec": spec})
@@ -112,6 +113,7 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
         "validations": [{"expression": "object.metadata.?labels.?owner.hasValue()"}],
     });
     let binding = json!({"policyName": "namespaces-need-owner", "validationActions": ["Deny"]});
+
     let items =
         [object("ValidatingAdmissionPolicy", policy), object("ValidatingAdmissionPolicyBinding", binding)];
     let list = json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string();
@@ -120,6 +122,7 @@ fn another_policy_on_namespaces_does_not_stop_delivery() {
         let output = user.kubectl(&["create", "namespace", "unowned", "--dry-run=server"], "");
         output.stderr.contains("namespaces-need-owner")
     });
+
     assert_eq!(team.runtime.block_on(check_guard(&client)), Ok(()));
     cluster().kubectl_with_input(&["delete", "-f", "-"], &list).success();
 }

@@ -38,6 +38,7 @@ fn password_appears_in_no_error_or_log() {
         .with_writer(move || writer.clone())
         .finish();
     let mut outputs = Vec::new();
+
     // The subscriber is thread-local, so use a single-threaded runtime to capture the HTTP client's log lines too.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     // Keep other tests from disabling log statements for this test. `tracing` caches globally whether each statement is
@@ -45,12 +46,14 @@ fn password_appears_in_no_error_or_log() {
     // dispatcher.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let guard = subscriber.set_default();
+
     runtime.block_on(async {
         let client = covenant::cluster::client::connect(Some(&team.proxy.kubeconfig), "covenant-controller");
         let client = client.await.unwrap();
         let store = covenant::controller::database::credentials::CredentialStore::new(client.clone());
         let login = Credential { next: Some(Password::new(CANARY.into())), ..credential(CANARY) };
         let owner = Owner { name: "orders", uid: &format!("silence-{}", team.tenant_uid) };
+
         // Imitate an admission webhook that quotes the password in its denial message.
         let encoded = STANDARD.encode(format!("postgresql://orders:{CANARY}@"));
         for quoted in [CANARY, &encoded] {
@@ -63,6 +66,7 @@ fn password_appears_in_no_error_or_log() {
                 .unwrap_err();
             outputs.push(format!("{error:?} {error}"));
         }
+
         let stored = store.create(&owner, &login).await.unwrap();
         outputs.push(format!("{stored:?}"));
         store.replace(&owner, &stored, &credential(CANARY)).await.unwrap();
@@ -70,9 +74,11 @@ fn password_appears_in_no_error_or_log() {
         outputs.push(format!("{:?}", team.delivery(&login)));
     });
     drop(guard);
+
     let log = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
     assert!(log.contains("/secrets"), "the requests are in the log");
     outputs.push(log);
+
     // Also search for the password inside longer base64 text. Base64 encodes three bytes at a time, so the password has
     // three possible encodings, depending on where it starts. Use only the middle of each, because the ends depend on the
     // surrounding bytes.

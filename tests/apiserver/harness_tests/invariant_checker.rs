@@ -158,6 +158,7 @@ fn checker_detects_each_violation() {
         json!({"metadata": {"managedFields": [{"manager": "kubectl-edit", "subresource": "status"}]}});
     bound().database(managed, false).breaks(&["one status writer"]);
     bound().database(json!({"spec": {"tenantRef": reference("u")}}), false).breaks(&["whole reference"]);
+
     let second = |story: Story| {
         story.then(TENANT, "u", json!({"metadata": {"finalizers": [names::TENANT_FINALIZER]}}), false)
     };
@@ -170,10 +171,12 @@ fn checker_detects_each_violation() {
     second(Story::begin()).then(TENANT, "u", complete.clone(), true).breaks(&["mutual binding"]);
     second(bound()).then(TENANT, "u", complete.clone(), false).breaks(&["one tenant"]);
     second(bound()).then(TENANT, "u", complete, false).forging().breaks(&[]);
+
     let emptied = json!({"status": {"databaseRef": null, "phase": "Pending"}});
     bound().tenant(emptied.clone(), true).forging().breaks(&["fixed record"]);
     bound().tenant(emptied.clone(), false).breaks(&["fixed record"]);
     bound().tenant(emptied, false).forging().breaks(&[]);
+
     bound().releases("Retain").breaks(&["really gone"]);
     bound().tenant(json!({"status": {"phase": "Lost"}}), true).breaks(&["really gone"]);
     bound().delete_tenant().finalize_tenant().breaks(&["verified and free"]);
@@ -183,9 +186,11 @@ fn checker_detects_each_violation() {
         .database(json!({"spec": {"tenantRef": reference("t")}}), false)
         .completes()
         .breaks(&["mutual binding"]);
+
     let mut unverified = Story::begin();
     unverified.verified.clear();
     unverified.breaks(&["verified and free"]);
+
     let mut outside = Story::begin();
     let target = "/api/v1/namespaces/team/secrets".to_owned();
     outside.requests.push(Request { method: "POST".into(), target, body: json!({}) });
@@ -217,9 +222,11 @@ fn release_is_required_even_if_database_records_are_lost() {
     // `spec.tenantRef` is removed.
     let lost = || Story::begin().binds("t").completes().database(taken_off.clone(), false).delete_tenant();
     lost().finalize_tenant().breaks(&["verified and free"]);
+
     let left = json!({"status": {"phase": "Bound", "tenantRef": reference("t")}});
     lost().database(left.clone(), true).finalize_tenant().breaks(&[]);
     lost().database(left.clone(), true).finalize_tenant().available().breaks(&["verified and free"]);
+
     // Two cases in which the Database's status is cleared. In the first, the Tenant still exists, so the controller must
     // still record the Tenant's deletion. In the second, the Tenant is already gone. No object shows that the Database was
     // ever bound, so the Database may become Available.
@@ -231,6 +238,7 @@ fn release_is_required_even_if_database_records_are_lost() {
         .finalize_tenant()
         .breaks(&["verified and free"]);
     empty(lost().database(left, true).finalize_tenant()).available().breaks(&[]);
+
     // The Database may also become Available after its Tenant is force-deleted. Only the Tenant showed that the two were
     // bound.
     lost().tenant(json!({"metadata": {"finalizers": null}}), false).available().breaks(&[]);

@@ -73,6 +73,7 @@ async fn read_faults_fire_the_given_number_of_times() {
         Api::namespaced(client::connect(Some(&proxy.kubeconfig), "proxy").await.unwrap(), &space);
     maps.create(&PostParams::default(), &map("one")).await.unwrap();
     let writes = proxy.writes().len();
+
     let one = |read: &Request| read.resource() == ["configmaps", "one"];
     let rules = [proxy.on_reads(1, Fault::Answer(403), one), proxy.on_reads(1, Fault::FailBefore, one)];
     let Err(kube::Error::Api(status)) = maps.get("one").await else { panic!("it is read") };
@@ -80,8 +81,10 @@ async fn read_faults_fire_the_given_number_of_times() {
     assert!(maps.get("one").await.is_err());
     maps.get("one").await.unwrap();
     maps.list(&ListParams::default()).await.unwrap();
+
     let lists = proxy.on_reads(1, Fault::Answer(500), |read| read.resource() == ["configmaps"]);
     assert!(maps.list(&ListParams::default()).await.is_err());
+
     assert_eq!([proxy.hits(rules[0]), proxy.hits(rules[1]), proxy.hits(lists)], [1, 1, 1]);
     assert_eq!(proxy.writes().len(), writes, "a read is no write");
     assert_eq!(proxy.requests()[0].body["data"]["a"], "b");
@@ -97,6 +100,7 @@ fn watch_events_are_held_back_while_reads_stay_current() {
         command.arg("--kubeconfig").arg(&proxy.kubeconfig).args(["-n", &space]).args(arguments);
         command
     };
+
     let seen = cluster().folder().join("proxy-watch.txt");
     let out = std::fs::File::create(&seen).unwrap();
     let mut watching = kubectl_through(&["get", "configmaps", "--watch", "-o", "name"])
@@ -105,13 +109,16 @@ fn watch_events_are_held_back_while_reads_stay_current() {
         .spawn()
         .unwrap();
     let has = |name: &str| std::fs::read_to_string(Path::new(&seen)).unwrap().contains(name);
+
     cluster().kubectl(&["create", "configmap", "one", "-n", &space]).success();
     wait_until("an event comes", || has("configmap/one"));
+
     proxy.pause_watch("configmaps");
     cluster().kubectl(&["create", "configmap", "two", "-n", &space]).success();
     let read = kubectl_through(&["get", "configmap", "two", "-o", "name"]).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&read.stdout), "configmap/two\n");
     assert!(!has("configmap/two"));
+
     proxy.resume_watch("configmaps");
     wait_until("the event comes after all", || has("configmap/two"));
     watching.kill().unwrap();
@@ -130,6 +137,7 @@ fn each_write_is_classified_as_its_step_of_binding() {
     let phase = |phase: &str| json!({"status": {"phase": phase}});
     let claim = |kind: &str| json!({"metadata": {"labels": {"database.ayatori.ddupan.top/claim": kind}}});
     let bound = json!({"metadata": {"finalizers": [ours]}, "spec": {"tenantRef": {"uid": "u"}}});
+
     for (method, target, body, expected) in [
         ("PUT", tenant.clone(), finalizers(&["other/one", ours]), "AddTenantFinalizer"),
         ("PUT", tenant.clone(), finalizers(&["other/one"]), "RemoveTenantFinalizer"),

@@ -60,6 +60,7 @@ fn only_a_failing_test_prints_the_end_of_a_log() {
         assert_eq!(outcome, "pass");
         return;
     }
+
     for (outcome, code) in [("pass", 0), ("fail", 101)] {
         let mut again = Command::new(env::current_exe().unwrap());
         again.args(["--nocapture", "--exact", thread::current().name().unwrap()]);

@@ -22,6 +22,7 @@ fn lease_expiry_uses_the_local_clock() {
                     "leaseTransitions": 4},
             });
             apply(&lease.to_string());
+
             let begun = covenant::process::clock::now();
             // Run as the cluster administrator, because the controller's service account may only use Leases in
             // `covenant-system`.
@@ -31,6 +32,7 @@ fn lease_expiry_uses_the_local_clock() {
             (namespace, begun, controller)
         })
         .collect();
+
     for (namespace, begun, controller) in waiting {
         wait_until("it leads", || controller.metric("covenant_leader") > 0.0);
         let lease = get(&["lease", &namespace, "covenant-controller"]);

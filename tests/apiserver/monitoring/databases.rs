@@ -46,16 +46,20 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
     let (world, lab) = (&measured.world, &measured.world.lab);
     let password = world.tenant("shop", &new_database())["password"].as_str().unwrap().to_owned();
     let database = world.database_of("shop");
+
     world.rotate_through_database("shop", "1");
     lab.until(TENANT, "shop", "rotated", |tenant| tenant["status"]["rotation"] == "1");
     assert_eq!(lab.get(TENANT, "shop")["status"]["reclaimPolicy"], "Retain");
+
     world.lab.set_reclaim_policy(&database, "Delete");
     lab.until(TENANT, "shop", "the policy follows", |tenant| tenant["status"]["reclaimPolicy"] == "Delete");
     let table = world.kubectl_in_namespace(&["get", "pgt"]);
     assert!(table.contains(" POLICY "), "{table}");
     assert!(table.contains(" Delete "), "{table}");
+
     lab.delete(TENANT, "shop");
     lab.until_gone(DATABASE, &database);
+
     let changes =
         |change: &str| measured.value(&format!("covenant_database_changes_total{{change=\"{change}\"}}"));
     for change in [
@@ -69,6 +73,7 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
         assert_eq!(changes(change), 1, "{change}");
     }
     assert_eq!(changes("SecretDelivered"), 2);
+
     for (name, reason, note) in [
         (
             database.as_str(),
@@ -86,6 +91,7 @@ fn every_change_is_counted_and_the_main_ones_are_events() {
         assert_eq!(event["note"], note);
         assert!(!event.to_string().contains(&password));
     }
+
     for reason in ["PasswordRotated", "LoginClosed", "DatabaseDropped"] {
         let is_it =
             |event: &serde_json::Value| event["reason"] == reason && event["regarding"]["name"] == "shop";
@@ -146,15 +152,18 @@ fn a_rotation_waits_for_a_stopped_server_without_a_busy_loop() {
     let (world, lab) = (&measured.world, &measured.world.lab);
     lab.database("free");
     lab.until_reason(DATABASE, "free", "Available");
+
     world.server.stop().unwrap();
     world.annotate(DATABASE, "free", "rotate", "1");
     lab.until_reason(INSTANCE, "main", "ServerUnreachable");
     measured.until_counted(r#"covenant_not_ready{kind="PostgreSQLInstance",reason="ServerUnreachable"}"#);
+
     let reconciles = || measured.value(r#"covenant_reconcile_seconds_count{kind="PostgreSQLDatabase"}"#);
     let before = reconciles();
     std::thread::sleep(Duration::from_secs(3));
     let since = reconciles() - before;
     assert!(before > 0 && since < 30, "{since} reconciles in three seconds");
+
     world.server.restart().unwrap();
     lab.until(DATABASE, "free", "rotated", |database| database["status"]["rotation"] == "1");
 }

@@ -133,6 +133,7 @@ mod nightly {
             world.lab.until_reason(INSTANCE, "main", "ServerUnreachable");
             world.server.restart().unwrap();
         };
+
         for _ in 0..2 {
             flap();
             world.lab.until_reason(INSTANCE, "main", "Ready");
@@ -140,6 +141,7 @@ mod nightly {
         flap();
         wait_until("three failures and two recoveries", || events(world) == 5);
         world.lab.until_quiet();
+
         let before = world.lab.proxy.writes();
         let begun = Instant::now();
         while begun.elapsed() < Duration::from_secs(20) {
@@ -147,6 +149,7 @@ mod nightly {
             std::thread::sleep(Duration::from_secs(3));
         }
         assert_eq!(world.lab.proxy.writes(), before);
+
         world.lab.until_reason(INSTANCE, "main", "Ready");
         wait_until("the recovery is reported once it has lasted", || events(world) == 6);
     }

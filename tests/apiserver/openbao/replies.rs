@@ -204,6 +204,7 @@ fn standby_forwards_requests_or_the_error_says_it_does_not() {
     let proxy = VaultProxy::start(&standby);
     let store = bench.store(&[&proxy.flag]);
     unavailable(bench.read(&store), "(503");
+
     let leader = format!("http://127.0.0.1:{}", bench.vault.plain_port);
     standby.post("sys/storage/raft/join", &json!({"leader_api_addr": leader}));
     standby.post("sys/unseal", &json!({"key": bench.vault.unseal_key}));
@@ -211,11 +212,13 @@ fn standby_forwards_requests_or_the_error_says_it_does_not() {
     assert_eq!(eventually("the standby forwards", || bench.read(&store).ok()), None);
     bench.create(&store).unwrap();
     assert_eq!(bench.vault.get(DATA)["data"]["password"], "canary");
+
     proxy.forbid_forwarding();
     let remedy = "this standby does not forward requests";
     let other = Owner { name: "goods", uid: "not-forwarded" };
     unavailable(bench.runtime.block_on(store.create(&other, &credential("canary"))).map(drop), remedy);
     assert!(bench.vault.get("secret/data/covenant/not-forwarded").is_null());
+
     // Vault's standbys refuse a read too. OpenBao's answer it from their own copy, which may lag.
     match eventually("the standby answers", || bench.read(&store).transpose()) {
         Ok(found) => assert_eq!(found, credential("canary")),
@@ -229,12 +232,14 @@ fn entries_stored_by_an_earlier_build_are_still_read() {
     let released: serde_json::Value = serde_json::from_str(include_str!("3bbf7ba.json")).unwrap();
     let bench = Bench::new(IN_MEMORY);
     let store = bench.store(&[]);
+
     for entry in ["entry", "entryDuringRotation"] {
         let data = &released[entry]["data"];
         let text = |key: &str| data[key].as_str().map(str::to_owned);
         bench.vault.post(released["path"].as_str().unwrap(), &json!({"data": data}));
         let stored = bench.runtime.block_on(store.read(&text("database-uid").unwrap()));
         let credential = stored.unwrap().unwrap().credential;
+
         assert_eq!(Some(credential.password), text("password").map(Password::new));
         assert_eq!(credential.next, text("next-password").map(Password::new));
         assert_eq!(credential.rotation.database.rotate, text("rotation-request"));

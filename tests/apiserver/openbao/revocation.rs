@@ -17,11 +17,13 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
     let (world, _operator) = (&platform.world, platform.operator());
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
+
     for (kind, name, round) in [(TENANT, "shop", "first"), (DATABASE, &database, "second")] {
         let before = world.secret("shop");
         world.begin_rotation_held_by_pod(round, round);
         let logins = [before, world.secret("shop")];
         let _sessions = logins.each_ref().map(|login| world.open_session(login, "shop", "SELECT 1"));
+
         platform.vault.seal();
         world.annotate(kind, name, "revoke", "leak");
         let message = world.until_message(TENANT, "shop", HALF_DONE);
@@ -29,12 +31,14 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         assert!(!message.contains("may still work"), "{message}");
         assert_eq!((world.open_logins().as_str(), world.session_count().as_str()), ("", "0"));
         assert_eq!(world.status_of_shop_within("0s").code, 1);
+
         // A revocation that has started must finish, even if the `revoke` annotation is removed and the controller restarts.
         // So after Vault is unsealed, the controller must still set a new password.
         world.remove_annotation(kind, name, "revoke");
         world.kill();
         platform.vault.unseal();
         world.start();
+
         assert_eq!(world.status_of_shop_within("2m").code, 0);
         assert!(world.logs_in(&world.secret("shop")));
         assert!(!logins.iter().any(|login| world.logs_in(login)));

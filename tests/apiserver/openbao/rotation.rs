@@ -45,6 +45,7 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
         (&platform.world, platform.operator(), VaultProxy::start(&platform.vault));
     world.restart_with(platform.vault.flags(&[&proxy.flag]));
     let first = world.tenant("shop", &new_database());
+
     let (vault, crashed) = (platform.vault.clone(), Arc::downgrade(world));
     let seal = move || {
         vault.seal();
@@ -54,9 +55,11 @@ fn a_store_that_is_sealed_in_the_middle_of_a_rotation_ends_readiness() {
     proxy.fail_after(1, Fault::KillBefore(Arc::new(seal)));
     world.annotate(DATABASE, &world.database_of("shop"), "rotate", "1");
     wait_until("the controller is killed", || proxy.has_failed() && !world.is_running());
+
     world.start();
     assert!(world.until_message(TENANT, "shop", "refuses the credentials").contains("sealed"));
     assert!(!world.logs_in(&first));
+
     platform.vault.unseal();
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.logs_in(&world.secret("shop")));

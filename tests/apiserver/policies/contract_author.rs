@@ -143,6 +143,7 @@ fn the_answer_is_the_same_whether_or_not_the_secret_exists() {
     let spec = json!({"secretRef": {"name": "web"}, "requiredKeys": [{"name": "token", "pattern": "^a"}]});
     let object = contract(&namespace, "c", &spec).to_string();
     let answer = || author.kubectl(&["create", "-f", "-"], &object).failure();
+
     let absent = answer();
     cluster()
         .kubectl(&[
@@ -155,6 +156,7 @@ fn the_answer_is_the_same_whether_or_not_the_secret_exists() {
             &namespace,
         ])
         .success();
+
     assert_eq!(answer(), absent);
     assert!(
         absent.trim_end().ends_with("user \"author-oracle\" must be allowed to get each of: secrets \"web\""),
@@ -259,6 +261,7 @@ fn status_update_needs_no_extra_permission() {
         &namespace,
         &json!([{"apiGroups": ["secrets.codepop.tech"], "resources": ["secretcontracts", "secretcontracts/status"], "verbs": ["get", "patch"]}]),
     );
+
     let status = json!({"status": {"observedGeneration": 1}}).to_string();
     let arguments = [
         "patch",
@@ -281,6 +284,7 @@ fn status_update_needs_no_extra_permission() {
 fn an_author_without_permission_is_denied_even_with_very_long_names() {
     let namespace = namespace("author-long");
     let author = User::new("author-long").with_rules(&namespace, &json!([contracts_rule()]));
+
     let long = |letter: usize| {
         let label = char::from(b'a' + u8::try_from(letter).unwrap()).to_string().repeat(63);
         [label.as_str(); 3].join(".")
@@ -292,6 +296,7 @@ fn an_author_without_permission_is_denied_even_with_very_long_names() {
         "externalSecretRef": {"name": long(17), "apiVersion": "external-secrets.io/v1"},
         "workloadRefs": workload_refs(&workloads),
     });
+
     let answer =
         author.kubectl(&["create", "-f", "-"], &contract(&namespace, "c", &spec).to_string()).failure();
     assert!(answer.contains(POLICY), "{answer}");
@@ -316,16 +321,19 @@ fn restarting_contract_needs_patch_on_each_workload() {
             "resources": ["deployments", "statefulsets", "daemonsets"]}));
         User::new(name).with_rules(&namespace, &rules)
     };
+
     // The users need no `patch` permission on CronJobs or Jobs, because Covenant never restarts those kinds.
     let (most, all) = (user("patches-most", 15), user("patches-all", 16));
     let apply = |user: &User, spec: &Value| {
         user.kubectl(&["apply", "-f", "-"], &contract(&namespace, "web", spec).to_string())
     };
+
     let mut spec = full_spec();
     apply(&most, &spec).success();
     spec["rotation"] = json!({"restartOnChange": true});
     assert!(apply(&most, &spec).failure().contains("and to patch each workload"));
     apply(&all, &spec).success();
+
     spec["requiredKeys"] = json!([{"name": "other"}]);
     assert!(apply(&most, &spec).failure().contains("and to patch each workload"));
 }
@@ -340,6 +348,7 @@ fn injecting_contract_needs_patch_on_each_workload() {
         rules.as_array_mut().unwrap().push(patch);
         User::new(name).with_rules(&namespace, &rules)
     };
+
     let reader = User::new("injects-nothing").with_rules(&namespace, &rules(None));
     let (most, all) = (user("injects-no-jobs", &["apps"]), user("injects-all", &["apps", "batch"]));
     let apply = |user: &User, spec: &Value| {
@@ -350,6 +359,7 @@ fn injecting_contract_needs_patch_on_each_workload() {
             .iter()
             .all(|user| apply(user, spec).failure().contains("because injection.mode is or was EnvVars"))
     };
+
     let mut spec = full_spec();
     spec["injection"] = json!({"mode": "EnvVars"});
     assert!(is_refused(&spec), "creation");

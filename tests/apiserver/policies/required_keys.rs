@@ -77,6 +77,7 @@ fn the_warning_arrives_among_500_contracts() {
     let cluster = start();
     let contracts: Vec<Value> = (1..500).map(|number| contract(&format!("contract-{number}"))).collect();
     apply(cluster, &json!({"apiVersion": "v1", "kind": "List", "items": contracts}), &[]).success();
+
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let client = runtime.block_on(admin_client(cluster));
     let median_write = |namespace: &str| {
@@ -92,12 +93,14 @@ fn the_warning_arrives_among_500_contracts() {
         times.sort_unstable();
         times[100]
     };
+
     let without = median_write("default");
     install_policy(cluster);
     let (with, elsewhere) = (median_write("default"), median_write("kube-public"));
     eprintln!(
         "median write: {without:?} without the policy, {with:?} with it, {elsewhere:?} without contracts"
     );
+
     assert!(
         apply(cluster, &secret("contract-499", &json!({})), &[]).stderr.contains("\"contract-499\" requires")
     );

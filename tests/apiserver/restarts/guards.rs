@@ -142,6 +142,7 @@ fn equal_values_have_other_fingerprints_in_another_namespace_and_at_another_time
         &namespaces[0],
         &["--leader-elect=false", "--watch-namespace", &namespaces.join(",")],
     );
+
     let set = |namespace: &str, value: &str| {
         let patch = json!({"stringData": {"password": value, "salt": value}});
         let content = write(cluster(), namespace, "web", &patch)["content"].take();
@@ -149,10 +150,12 @@ fn equal_values_have_other_fingerprints_in_another_namespace_and_at_another_time
         ["fingerprint", "ignoredFingerprint"]
             .map(|field| content[field].as_str().unwrap().rsplit(':').next().unwrap().to_owned())
     };
+
     let first = set(&namespaces[0], "first");
     let elsewhere = set(&namespaces[1], "first");
     set(&namespaces[0], "second");
     let later = set(&namespaces[0], "first");
+
     for (index, code) in first.iter().enumerate() {
         assert_ne!(*code, elsewhere[index], "in another namespace");
         assert_ne!(*code, later[index], "at another time");

@@ -109,6 +109,7 @@ fn a_late_secret_restarts_no_pod_that_is_still_pulling_its_image() {
     let app = Application::without_secret();
     let _controller = app.start_controller_before_secret();
     app.create_secret("first");
+
     // Each reconcile could take a cached count for the reason to restart.
     let mut touches = 0;
     wait_until("the Pod counts as current", || {
@@ -118,6 +119,7 @@ fn a_late_secret_restarts_no_pod_that_is_still_pulling_its_image() {
         assert!(status["workloads"][0]["restart"].is_null(), "{status:#}");
         status["workloads"][0]["reason"] == "AllPodsCurrent"
     });
+
     app.start_pod(FUTURE);
     app.touch_secret("started");
     assert_eq!(app.generation(), 2);

@@ -197,10 +197,12 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     .success();
     wait_until("the old Pod is gone", || app.cluster.list("pods", &app.namespace).is_empty());
     app.kubectl("scale deployment/web --replicas=1").success();
+
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("True", "AllPodsCurrent");
     let waited = app.status(&["--wait=0s"]);
     waited.assert_code(1).assert_stderr_has("a key that the Secret lacks");
+
     app.set_key("token", "present");
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     controller.kill();
@@ -316,6 +318,7 @@ fn controller_may_patch_only_the_restart_annotation() {
         ];
         cluster().kubectl(&arguments)
     };
+
     let template = |template| json!({"spec": {"template": template}});
     for other in [
         json!({"spec": {"replicas": 0}}),
@@ -329,6 +332,7 @@ fn controller_may_patch_only_the_restart_annotation() {
             patch(&other).stderr.contains("may change only the annotation")
         });
     }
+
     patch(&template(json!({"metadata": {"annotations": {"secrets.codepop.tech/secret-changed-at": "now"}}})))
         .success();
 }

@@ -184,11 +184,13 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     let first = app.start_controller(&app.flags());
     let mut status = app.write(&json!({"stringData": {"password": "bad"}}));
     first.kill();
+
     // Move the change, and so the start of the block, back by years.
     status["workloads"][0]["waitingSince"] = json!("2021-01-01T00:00:00Z");
     app.cluster.patch("sctr", &app.namespace, "web/status", &json!({"status": status}));
     app.kubectl("set image deployment/web web=next").success();
     app.set_key("password", "repaired");
+
     let _second = app.start_controller(&app.flags());
     let is_decided = |contract: &Value| {
         let workload = &contract["status"]["workloads"][0];
@@ -197,6 +199,7 @@ fn a_release_that_ends_a_long_block_is_waited_for() {
     };
     app.cluster.wait_for("sctr", &app.namespace, "web", is_decided);
     app.until_message("for a rollout to end");
+
     app.start_pod(FUTURE);
     app.until_pods_current("True", "AllPodsCurrent");
     assert_eq!(app.generation(), 2);

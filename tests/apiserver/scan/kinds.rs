@@ -65,6 +65,7 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
         definition("example.com", "Quota", "Namespaced", sizes),
         definition("bitnami.com", "SealedSecret", "Namespaced", free_form()),
     ];
+
     create(cluster, "default", &definitions);
     cluster.wait_for_definitions();
     wait_until("the schemas are published", || {
@@ -74,6 +75,7 @@ fn custom_resources_are_scanned_as_far_as_they_can_be_listed() {
     for namespace in ["shop", "operator"] {
         cluster.kubectl(&["create", "namespace", namespace]).success();
     }
+
     references_are_compared_with_stored_secrets(cluster);
     failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster);
     unreadable_kinds_are_counted_in_one_note(cluster);

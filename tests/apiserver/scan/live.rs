@@ -21,6 +21,7 @@ fn the_scan_reports_failing_operators_and_secrets_that_exist_but_do_not_work() {
     ];
     create(cluster, "default", &definitions);
     cluster.wait_for_definitions();
+
     failing_makers_are_named_with_their_reasons(cluster);
     certificates_fail_only_if_stuck_or_unhandled(cluster);
     a_new_tenant_conflicts_with_a_secret_of_someone_else(cluster);

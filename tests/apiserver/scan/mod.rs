@@ -26,6 +26,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
             "spec": {"selector": {"matchLabels": {"app": name}}, "template": template}});
         apply(&deployment.to_string());
     }
+
     let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
     for part in ["does not have Secret \"other\"", "Deployment \"key\" takes the key \"login\"", "; 2 errors"]
     {
@@ -33,6 +34,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
         assert!(run.out.contains(part), "{part:?} is not in {}{}", run.out, run.err);
     }
     assert!(!run.out.contains("CANARY"));
+
     // Pass a new version of the Secret on stdin. The scan must check it against the workloads in the cluster.
     let run = covenant(
         cluster().kubeconfig(),
@@ -40,6 +42,7 @@ fn the_scan_finds_pods_that_will_not_start_again() {
         &secret(json!({"login": "a"})).to_string(),
     );
     assert_contains(&run.out, &["Deployment \"good\" takes the key \"token\"", "; 1 error"]);
+
     // A contract must not approve a Secret whose values are all empty.
     apply(&secret(json!({"token": ""})).to_string());
     let run = covenant(cluster().kubeconfig(), &["scan", "--server", "--contracts", "-n", namespace], "");
@@ -70,12 +73,14 @@ mod nightly {
             let keys: Value = STANDARD_KEYS.into_iter().map(|key| (key, "value")).collect();
             cluster().create(&json!({"apiVersion": "v1", "kind": "Secret", "stringData": keys,
                 "metadata": {"name": "main-orders-postgresql", "namespace": namespace}}));
+
             let env = json!([{"name": "A", "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}}]);
             let template = json!({"metadata": {"labels": {"app": "web"}},
                 "spec": {"containers": [{"name": "app", "image": "example.com/app", "env": env}]}});
             cluster().apply(&json!({"apiVersion": "apps/v1", "kind": "Deployment",
                 "metadata": {"name": "web", "namespace": namespace},
                 "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": template}}));
+
             let run = covenant(cluster().kubeconfig(), &["scan", "--server", "-n", namespace], "");
             assert_eq!(run.code, 1, "{said:?} is not in {}{}", run.out, run.err);
             assert!(run.out.contains(said), "{said:?} is not in {}{}", run.out, run.err);

@@ -153,11 +153,13 @@ fn a_contract_that_guards_nothing_says_so() {
         ),
         ("reference", json!({"spec": {"externalSecretRef": null}}), "the spec was not"),
     ];
+
     for (name, patch, cause) in cases {
         team.secret(name, json!({"stringData": {"token": "canary"}}));
         team.contract(name, &json!([{"name": "token"}]));
         team.until_guarded(name);
         until(&["sctr", &team.namespace, name], "SecretExists", "True", "SecretFound");
+
         cluster().patch("sctr", &team.namespace, name, &patch);
         team.until_note(name, &format!("has no effect, because {cause}"));
         wait_until(name, || team.sync(name, &emptied()).is_none());

@@ -33,6 +33,7 @@ fn a_write_among_500_unlabelled_contracts_is_not_slowed() {
         team.secret("web", json!({}));
         cluster().create(&team.object("v1", "ConfigMap", "web", json!({})));
     }
+
     guarded.contract("web", &json!([{"name": "token"}]));
     for number in 0..500 {
         let spec = json!({"spec": {"secretRef": {"name": "web"}}});
@@ -43,11 +44,13 @@ fn a_write_among_500_unlabelled_contracts_is_not_slowed() {
             spec,
         ));
     }
+
     let before = teams.each_ref().map(relative_time);
     cluster().apply_folder("sync-guard");
     guarded.until_guarded("web");
     let unlabelled = relative_time(unguarded) / before[0];
     let labelled = relative_time(guarded) / before[1];
+
     eprintln!(
         "with the guard, a sync takes {unlabelled:.2} times as long; {labelled:.2} times with a labelled contract"
     );

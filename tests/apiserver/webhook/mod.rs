@@ -53,6 +53,7 @@ fn two_invalid_objects_get_one_complete_message_each() {
         .cluster
         .kubectl_with_input(&["apply", "--dry-run=server", "-f", "-"], &format!("{one}---\n{two}"))
         .failure();
+
     for name in ["five-faults", "five-more"] {
         let message = format!(
             "admission webhook \"contract.secrets.codepop.tech\" denied the request: \
@@ -74,12 +75,14 @@ fn schema_rejects_first_and_check_reports_all_errors() {
         &["Unsupported value: \"XML\": supported values: \"None\", \"JSON\", \"URI\", \"PEM\""],
     );
     assert!(!printed.contains("DB_PASSWORD"), "the webhook was not asked: {printed}");
+
     let checked = Command::new(binary("covenant")).args(["check", "-o", "json", &file]).output().unwrap();
     assert_eq!(checked.status.code(), Some(1));
     let report: Value = serde_json::from_slice(&checked.stdout).unwrap();
     let findings = report["results"][0]["findings"].as_array().unwrap();
     let errors: Vec<&Value> = findings.iter().filter(|finding| finding["severity"] == "error").collect();
     assert!(errors.len() >= 7, "{report:#}");
+
     // `covenant check` reports the enum errors in the same words as the API server.
     for finding in errors.iter().filter(|finding| {
         ["FieldEnum", "enum"].iter().any(|word| finding["reason"].as_str().unwrap_or_default().contains(word))
@@ -120,6 +123,7 @@ fn cluster_and_check_refuse_the_same_grants() {
         json!({"name": "analytics/reports"}),
         json!({"namespace": "a.b", "name": "Reports"}),
     ];
+
     let cases: [(Value, &[&str]); 4] = [
         (many(32), &[]),
         (many(33), &[": Too many: 33"]),
@@ -142,11 +146,13 @@ fn cluster_and_check_refuse_the_same_grants() {
             ],
         ),
     ];
+
     for (grants, errors) in cases {
         let tenant = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLTenant",
             "metadata": {"name": "orders", "namespace": "default"},
             "spec": {"provision": {"instanceRef": {"name": "main"}}, "grants": grants}})
         .to_string();
+
         let created = covenant.cluster.kubectl_with_input(&["create", "--dry-run=server", "-f-"], &tenant);
         let checked = program::run(Command::new(binary("covenant")).args(["check", "-"]), &tenant);
         for (is_accepted, printed) in
@@ -164,12 +170,14 @@ fn existing_error_does_not_block_updates() {
     let covenant = &Installation::new();
     let namespace = covenant.namespace("webhook-ratchet");
     let faulty = json!({"secretRef": {"name": "s"}, "requiredKeys": [{"name": "a", "envName": "9BAD"}]});
+
     covenant.kill_webhook();
     let mut stored = contract(&namespace, "old", faulty.clone());
     stored["metadata"]["finalizers"] = json!(["covenant.test/hold"]);
     covenant.apply(&stored);
     covenant.start_webhook();
     covenant.wait_until_asked();
+
     let edit = |patch: Value| {
         covenant.cluster.kubectl(&[
             "-n",
@@ -182,6 +190,7 @@ fn existing_error_does_not_block_updates() {
             &patch.to_string(),
         ])
     };
+
     edit(json!({"metadata": {"labels": {"a": "b"}}})).success();
     // An unrelated edit passes, with a warning about the existing error.
     let output = edit(json!({"spec": {"secretRef": {"name": "other"}}}));
@@ -190,10 +199,12 @@ fn existing_error_does_not_block_updates() {
         output.stderr.contains("Warning: spec.requiredKeys[0].envName: Invalid value: \"9BAD\""),
         "{output:?}"
     );
+
     let worse = json!({"spec": {"requiredKeys": [{"name": "a", "envName": "9BAD"}, {"name": "b", "envName": "8BAD"}]}});
     let printed = edit(worse).failure();
     assert!(printed.contains("8BAD"), "{printed}");
     assert!(!printed.contains("* spec.requiredKeys[0]"), "{printed}");
+
     covenant.cluster.kubectl(&["-n", &namespace, "delete", "sctr", "old", "--wait=false"]).success();
     edit(json!({"metadata": {"finalizers": null}})).success();
     covenant.cluster.kubectl(&["-n", &namespace, "get", "sctr", "old"]).failure();
@@ -204,6 +215,7 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
     let covenant = &Installation::new();
     let namespace = covenant.namespace("webhook-away");
     covenant.kill_webhook();
+
     let printed = covenant
         .cluster
         .kubectl(&[
@@ -216,9 +228,11 @@ fn webhook_outage_blocks_nothing_and_crd_rules_still_apply() {
         ])
         .failure();
     assert!(printed.contains("may not be set together with provision"), "{printed}");
+
     covenant.apply(&contract(&namespace, "any", json!({"secretRef": {"name": "s"}})));
     covenant.cluster.kubectl(&["-n", &namespace, "label", "sctr", "any", "a=b"]).success();
     covenant.cluster.kubectl(&["-n", &namespace, "delete", "sctr", "any"]).success();
+
     covenant.start_webhook();
     covenant.wait_until_asked();
 }
@@ -244,6 +258,7 @@ fn crd_rules_and_library_rules_agree() {
                 .cluster
                 .kubectl_with_input(&["apply", "--dry-run=server", "-f", "-"], &object.to_string())
                 .failure();
+
             let lines =
                 printed.lines().filter(|line| line.starts_with("* ") || line.contains("is invalid: spec"));
             assert_eq!(lines.count(), findings.errors().count(), "{file}: {printed}{findings:#?}");

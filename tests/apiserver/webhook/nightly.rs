@@ -112,10 +112,12 @@ fn denial_with_causes_is_printed_like_a_built_in_error() {
                 {"reason": "FieldValueInvalid", "message": "Invalid value: 1: must be 2", "field": "spec.b"}]}}}),
         )
     });
+
     assert_eq!(
         webhook.create("web").failure(),
         "The Probe \"web\" is invalid: \n* spec.a: Required value\n* spec.b: Invalid value: 1: must be 2\n"
     );
+
     let two = ["one", "two"].map(|name| {
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": webhook.namespace}}).to_string()
     });
@@ -164,10 +166,13 @@ fn too_many_requests_with_retry_after_is_tried_again() {
             _ => Reply::allow(),
         }
     });
+
     webhook.create("again").success();
     assert_eq!(webhook.calls("again").len(), 3);
+
     webhook.create("once").failure();
     assert_eq!(webhook.calls("once").len(), 1, "only an integer is a Retry-After");
+
     let printed = webhook.create("down").failure();
     assert_eq!(webhook.calls("down").len(), 1);
     assert!(!printed.contains("later"), "the body of a 503 is lost: {printed}");
@@ -197,15 +202,18 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
         };
         Reply::review(json!({"allowed": true, "warnings": warnings}))
     });
+
     let warnings = |name: &str| -> Vec<String> {
         let output = webhook.create(name);
         assert!(output.is_success(), "{output:?}");
         output.stderr.lines().filter_map(|line| Some(line.strip_prefix("Warning: ")?.to_owned())).collect()
     };
+
     assert_eq!(warnings("many").len(), 40);
     let long = warnings("long");
     assert_eq!(long.len(), 3);
     assert!(long.iter().all(|line| line.len() <= 256), "{long:?}");
+
     let flood = warnings("flood");
     assert!(!flood.is_empty(), "{}", flood.len());
     assert!(flood.len() < 20, "{}", flood.len());

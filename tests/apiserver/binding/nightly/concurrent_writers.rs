@@ -27,13 +27,16 @@ fn a_tenant_binds_its_database_if_another_client_creates_it_first() {
         let (name, spec) = database_for_shop(lab);
         lab.create(DATABASE, &name, &spec);
     });
+
     let shop = lab.bound_tenant("shop");
     lab.assert_invariants();
     assert_eq!(lab.proxy.hits(rule), 1, "the test must create the Database first");
+
     let steps = lab.write_steps();
     let reports =
         steps.iter().filter(|step| ["BeginBinding", "tenant-status"].contains(&step.as_str())).count();
     assert_eq!(reports, 1, "the lost race must cause no extra status write: {steps:?}");
+
     assert_eq!(shop["status"]["databaseRef"]["name"], format!("tenant-{}", uid(&shop)));
     assert_eq!(lab.all(DATABASE).len(), 1, "no second Database may be created");
     assert!(
@@ -54,12 +57,14 @@ fn a_tenant_waits_for_a_terminating_database_of_its_name_and_gets_a_new_one() {
         lab.patch(DATABASE, &name, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
         lab.delete(DATABASE, &name);
     });
+
     let shop = lab.tenant("shop");
     let name = format!("tenant-{}", uid(&shop));
     let waiting = lab.until_reason(TENANT, "shop", "DatabaseDeleting");
     assert!(waiting["status"]["databaseRef"].is_null(), "a terminating Database must not be bound");
     let first = uid(&lab.get(DATABASE, &name));
     lab.assert_invariants();
+
     lab.remove_finalizers(DATABASE, &name);
     let shop = lab.until_bound("shop");
     assert_ne!(
@@ -106,6 +111,7 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
         body["spec"].as_object_mut().unwrap().remove("tenantRef");
     });
     let rule = lab.proxy.on_writes(2, Fault::Change(change), |write| point(write) == "BindDatabase");
+
     lab.tenant_for("shop", "orders");
     wait_until("it was changed", || lab.proxy.hits(rule) > 0);
     // The proxy strips `tenantRef` from the first two writes to the Database. The Tenant must not become Bound until a write
@@ -113,6 +119,7 @@ fn a_database_is_not_bound_if_admission_strips_the_binding() {
     let shop = lab.until_bound("shop");
     lab.assert_invariants();
     assert!(ready(&shop).is_some());
+
     let steps = lab.write_steps();
     let last = steps.iter().rposition(|step| step == "BindDatabase").unwrap();
     let done = steps.iter().position(|step| step == "CompleteBinding").unwrap();

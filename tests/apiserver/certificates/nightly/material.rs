@@ -43,6 +43,7 @@ fn invalid_key_pair_never_replaces_the_current_one() {
     setup.put_pair(&current);
     setup.start_webhook(&[]);
     setup.until_ready();
+
     let kinds = kinds();
     assert_eq!(kinds.len(), 12);
     let failed = || setup.metric("covenant_certificate_reloads_total{result=\"failed\"}");
@@ -52,12 +53,14 @@ fn invalid_key_pair_never_replaces_the_current_one() {
         wait_until(&format!("{what}: counted"), || failed() > before + 0.5);
         assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&current.cert_pem), "{what}");
         assert_eq!(setup.health("/readyz").unwrap().0, 200, "{what}");
+
         current = good(&ours);
         setup.put_pair(&current);
         eventually(&format!("after {what}: the next good pair"), || {
             (setup.shown(&ours.cert_pem()).ok()? == der(&current.cert_pem)).then_some(())
         });
     }
+
     let lines =
         setup.log("webhook").lines().filter(|line| line.contains("keeping the certificate in use")).count();
     assert_eq!(lines, 12, "one line for each");

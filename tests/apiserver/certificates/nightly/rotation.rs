@@ -87,6 +87,7 @@ fn late_renewal_fails_readiness_and_recovers() {
     setup.until_ready();
     setup.until_strict();
     let bundle = setup.value(AUTHORITY, "ca.crt");
+
     let blocked =
         proxy.on_writes(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
     eventually("the webhook says that it has expired", || {
@@ -96,6 +97,7 @@ fn late_renewal_fails_readiness_and_recovers() {
     assert!(proxy.hits(blocked) > 0);
     assert_eq!(setup.health("/livez").unwrap().0, 200);
     setup.shown(&bundle).unwrap_err();
+
     proxy.clear();
     eventually("a valid one is shown", || setup.shown(&bundle).ok());
     setup.until_ready();
@@ -110,9 +112,11 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
     let _running = setup.start_authority(Lifetimes::default());
     setup.until_ready();
     setup.until_strict();
+
     let bundle = setup.value(AUTHORITY, "ca.crt");
     let (certificate, key) = (setup.value(LEAF, "tls.crt"), setup.value(LEAF, "tls.key"));
     let stranger = harness::certificates::tls::good(&harness::certificates::tls::authority());
+
     for (what, certificate, key) in [
         ("damaged", Some(certificate.chars().take(certificate.len() / 2).collect()), Some(key.clone())),
         ("of another key", Some(certificate.clone()), Some(stranger.key_pem.pem().to_owned())),
@@ -130,6 +134,7 @@ fn a_damaged_or_foreign_leaf_is_replaced() {
             setup.shown(&bundle) == Ok(stored())
         });
     }
+
     assert_eq!(setup.value(AUTHORITY, "ca.crt"), bundle, "the authority is the same");
     assert!(setup.is_strict());
 }

@@ -139,6 +139,7 @@ fn check_uses_stored_objects_and_existing_claims() {
             "spec": {"provision": {"instanceRef": {"name": instance}, "database": database, "loginRole": database}}})
     };
     apply(&tenant("first", "orders").to_string());
+
     let second =
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("second", "orders").to_string());
     let report = second.json();
@@ -146,17 +147,20 @@ fn check_uses_stored_objects_and_existing_claims() {
     let findings = report["results"][0]["findings"].to_string();
     assert!(findings.contains("is taken on this Instance by another Tenant or Database"), "{findings}");
     assert!(findings.contains("Ready cannot be known in advance"), "{findings}");
+
     // Checking a Tenant that is already stored must not report a name conflict with itself.
     let again =
         covenant(admin, &["check", "--server", "-o", "json", "-"], &tenant("first", "orders").to_string());
     let findings = again.json()["results"][0]["findings"].to_string();
     assert!(!findings.contains("is taken on this Instance"), "{findings}");
     assert!(findings.contains("in the cluster, but the controller has not evaluated it yet"), "{findings}");
+
     // Both Tenants get the note "Ready cannot be known in advance". The text output must print it only once.
     let both =
         [tenant("third", "third"), tenant("fourth", "fourth")].map(|tenant| tenant.to_string()).concat();
     let output = covenant(admin, &["check", "--server", "-"], &both);
     assert_eq!(output.out.matches("Ready cannot be known in advance").count(), 1, "{}", output.out);
+
     // If the stored object already has the same validation error, the check only warns, as the webhook does.
     let mut old = contract(namespace);
     old["spec"]["requiredKeys"] = json!([{"name": "a", "envName": "9A"}]);
@@ -165,6 +169,7 @@ fn check_uses_stored_objects_and_existing_claims() {
     let same = covenant(admin, &["check", "--server", "-o", "json", "-"], &old.to_string()).json();
     assert_eq!(same["results"][0]["verdict"], "Valid", "{same}");
     assert_eq!(same["summary"]["warnings"], 1, "{same}");
+
     cluster()
         .kubectl(&["delete", "postgresqltenants", "first", "--namespace", namespace, "--wait=false"])
         .success();
@@ -265,11 +270,13 @@ fn unreachable_cluster_is_a_one_line_error() {
     let text = "apiVersion: v1\nkind: Config\ncurrent-context: x\nclusters: [{name: x, cluster: {server: 'http://127.0.0.1:1'}}]\n\
                 contexts: [{name: x, context: {cluster: x, user: x}}]\nusers: [{name: x, user: {}}]\n";
     std::fs::write(&kubeconfig, text).unwrap();
+
     for arguments in [&["status"][..], &["check", "--server", "-"]] {
         let run = covenant(&kubeconfig, arguments, "{}");
         assert_eq!((run.code, run.out.as_str(), run.err.lines().count()), (2, "", 1), "{}", run.err);
         assert!(run.err.starts_with("covenant: the cluster does not answer: "), "{}", run.err);
     }
+
     // `--kubeconfig` and `--context` take precedence over the KUBECONFIG variable.
     let there = cluster().kubeconfig().to_str().unwrap();
     let output = covenant(&kubeconfig, &["status", "--kubeconfig", there, "--namespace", "default"], "");

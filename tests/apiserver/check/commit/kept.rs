@@ -243,15 +243,18 @@ fn a_changed_certificate_does_not_promise_a_ca_that_its_issuer_never_returned() 
     let certificate = team.object(CERTIFICATE, "web", json!({"secretName": "web"}));
     let changed = with(&certificate, "dnsNames", json!(["shop.example"]));
     cluster().create(&certificate);
+
     let is_promised = |key| {
         let report = expect("Unknown", &[&changed, &team.contract(key)]);
         let is_promised = report.contains("and include every required key");
         assert_ne!(is_promised, report.contains("only if the issuer returns a CA certificate"), "{report}");
         is_promised
     };
+
     team.secret(&["tls.crt", "tls.key"]);
     assert!(!is_promised("ca.crt"));
     assert!(is_promised("tls.crt"));
+
     team.secret(&["tls.crt", "tls.key", "ca.crt"]);
     assert!(is_promised("ca.crt"));
 }

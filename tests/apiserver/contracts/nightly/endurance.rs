@@ -49,10 +49,12 @@ fn idle_contracts_are_written_only_when_their_check_is_scheduled() {
     apply(&many(namespace, 100));
     let controller = Controller::alone(namespace);
     all_ready(namespace, 100);
+
     // A status can be read before its write is in the audit log.
     let before = eventually("every first write is audited", || {
         Some(status_writes(namespace).len()).filter(|writes| *writes >= 100)
     });
+
     std::thread::sleep(idle());
     let written = status_writes(namespace).len() - before;
     // The controller rechecks each of the 100 contracts periodically, at least 270 seconds apart (5 minutes minus jitter).
@@ -86,6 +88,7 @@ async fn constantly_changing_secret_costs_one_write_a_second() {
     apply(&secret(&namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(&namespace, "web", &simple("web")));
     until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
+
     let secrets: Api<Secret> =
         Api::namespaced(client::connect(Some(cluster().kubeconfig()), "toggle").await.unwrap(), &namespace);
     let begun = Instant::now();
@@ -105,11 +108,13 @@ async fn constantly_changing_secret_costs_one_write_a_second() {
             .await
             .unwrap();
     }
+
     let changed = secrets.get("web").await.unwrap().metadata.resource_version;
     cluster().wait_for("sctr", &namespace, "web", |found| {
         found["status"]["observedSecret"]["resourceVersion"].as_str() == changed.as_deref()
     });
     until(&["secretcontract", &namespace, "web"], "Ready", "True", "ContractSatisfied");
+
     let lasted = usize::try_from(begun.elapsed().as_secs()).unwrap() + 1;
     let writes = status_writes(&namespace).len();
     assert!(writes <= lasted + 2, "{writes} writes in {lasted} s");
@@ -137,11 +142,13 @@ fn expensive_patterns_hit_the_limit_without_blocking_others() {
     apply(&contract(namespace, "costly", &costly(namespace)));
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
+
     until(&["secretcontract", namespace, "web"], "Ready", "True", "ContractSatisfied");
     let object = ["secretcontract", namespace.as_str(), "costly"];
     let found = until(&object, "KeysValid", "Unknown", "EvaluationLimitExceeded");
     assert_eq!(condition(&found, "Ready"), Some(("Unknown".into(), "EvaluationLimitExceeded".into())));
     assert_eq!(found["status"]["violationCount"], 0);
+
     // Switch to cheap patterns. They must stay within the evaluation limit, even though the Secret has the maximum size.
     let keys: Vec<Value> =
         (0..256).map(|number| json!({"name": format!("K{number}"), "pattern": "b$"})).collect();
@@ -156,11 +163,13 @@ fn many_expensive_contracts_do_not_block_others() {
     const MANY: usize = 12;
     let namespace = &namespace("costly-many");
     let controller = Controller::ready_in(namespace);
+
     // Create more expensive contracts than the controller has workers.
     let costly = costly(namespace);
     for number in 0..MANY {
         apply(&contract(namespace, &format!("costly-{number}"), &costly));
     }
+
     apply(&secret(namespace, "web", &json!({"PASSWORD": "long enough"})));
     apply(&contract(namespace, "web", &simple("web")));
     until(&["secretcontract", namespace, "web"], "Ready", "True", "ContractSatisfied");
@@ -193,6 +202,7 @@ async fn large_secrets_of_others_stay_out_of_memory() {
     let controller = cluster_wide(cluster, "without");
     let without = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
+
     let foreign: Api<Secret> =
         Api::namespaced(client::connect(Some(cluster.kubeconfig()), "fill").await.unwrap(), "default");
     let controller = cluster_wide(cluster, "watching");
@@ -201,15 +211,18 @@ async fn large_secrets_of_others_stay_out_of_memory() {
         let secret = json!({"metadata": {"name": format!("large-{number}")}, "data": {"value": value}});
         foreign.create(&PostParams::default(), &serde_json::from_value(secret).unwrap()).await.unwrap();
     }
+
     // Create one more contract after all the Secrets. When it has a status, the controller's watches have caught up.
     let mark = contract("default", "mark", &json!({"secretRef": {"name": "large-89"}}));
     cluster.kubectl_with_input(&["apply", "-f", "-"], &mark).success();
     cluster.wait_for("sctr", "default", "mark", |found| condition(found, "Ready").is_some());
     let watching = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
+
     let controller = cluster_wide(cluster, "listing");
     let listing = memory(controller.pid);
     assert_eq!(controller.stop(), Some(0));
+
     for (name, (_, most)) in [("watched", watching), ("listed", listing)] {
         let more = most.saturating_sub(without.1);
         assert!(

@@ -86,10 +86,12 @@ fn every_command_in_a_message_is_listed() {
     let patterns: Vec<Regex> = patterns.map(|pattern| Regex::new(&pattern).unwrap()).collect();
     let messages = messages();
     let commands: BTreeSet<&str> = messages.iter().flat_map(|message| extract::all(message)).collect();
+
     let untested: Vec<_> =
         commands.iter().filter(|command| !patterns.iter().any(|pattern| pattern.is_match(command))).collect();
     let unused: Vec<_> =
         patterns.iter().filter(|pattern| !commands.iter().any(|command| pattern.is_match(command))).collect();
+
     assert!(
         untested.is_empty(),
         "follow these in a test, and add it to commands.yaml: {untested:#?}\nno message has these: {unused:?}"
@@ -105,6 +107,7 @@ fn every_listed_test_takes_a_command_from_a_message() {
     let files =
         ["tests/apiserver", "tests/postgresql"].map(|folder| sources(&Path::new(ROOT).join(folder))).concat();
     let follows = Regex::new(r"\bfollow\w*\(|advice::|statements\(").unwrap();
+
     let mut tests: BTreeSet<String> =
         table().with_commands.into_values().flat_map(BTreeMap::into_values).collect();
     tests.retain(|test| {
@@ -116,5 +119,6 @@ fn every_listed_test_takes_a_command_from_a_message() {
         });
         !body.is_some_and(|body| follows.is_match(body))
     });
+
     assert!(tests.is_empty(), "these tests are missing, or follow no message: {tests:#?}");
 }

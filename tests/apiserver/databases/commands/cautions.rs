@@ -173,9 +173,11 @@ mod nightly {
             world.store_credential("old", &json!({"username": "old", "password": password}));
         };
         store("CANARY\n");
+
         let spec = json!({"instanceRef": {"name": "main"}, "database": "old", "loginRole": "old", "source": "Import",
         "credentialRef": {"mount": "kubernetes", "path": "old"}});
         world.lab.create(DATABASE, "old", &spec);
+
         let message = world.until_message(
             DATABASE,
             "old",

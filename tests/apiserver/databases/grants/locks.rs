@@ -19,6 +19,7 @@ fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
         create_owner(world);
         create_guest(world, "reports");
         create_guest(world, "worker");
+
         let released = format!("BEGIN; SAVEPOINT a; {LOCK}; RELEASE a");
         // `reports` is ended first, so the lock of `worker` is in its way too.
         for (holder, statements) in [("reports", format!("BEGIN; {LOCK}")), ("worker", released)] {
@@ -27,10 +28,12 @@ fn a_leaving_guest_loses_only_the_session_that_holds_the_lock() {
             let secret = world.secret(holder);
             let _lock = world.open_session(&secret, holder, &statements);
             let _other = world.open_session(&secret, holder, "BEGIN; CREATE TEMPORARY TABLE scratch ()");
+
             set_grants(world, &[]);
             for (name, secret) in &secrets {
                 until_ended(world, name, secret);
             }
+
             let left = format!(
                 "SELECT count(*) FROM pg_stat_activity WHERE usename = '{holder}' AND backend_xid IS NOT NULL"
             );

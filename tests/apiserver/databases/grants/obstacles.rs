@@ -88,6 +88,7 @@ fn a_deletion_says_how_to_end_the_grants_of_a_database_with_another_owner() {
 fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
     let world = &World::builder("grant-drift").major(majors()[0]).inspected_often().start();
     let (_, reader) = owner_and_reader(world);
+
     let logins = |user: &str| world.server.log().matches(&format!("authorized: user={user} ")).count();
     // Returns how often the Tenants log in during two inspections. A repair logs in as the admin role too, so counting
     // that role's logins alone would end too early.
@@ -102,6 +103,7 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
     };
     // A repair ends with test logins. While one is due, it could find the next damage in place of the inspection.
     let until_at_rest = || wait_until("the test logins end", || logins_during_inspections() == 0);
+
     for damage in [
         r#"SET ROLE ADMIN; REVOKE "orders-readers" FROM reports"#,
         "REVOKE CONNECT ON DATABASE orders FROM reports",
@@ -111,6 +113,7 @@ fn the_inspection_finds_lost_access_and_needs_no_login_of_a_tenant() {
         world.sql("orders", &damage.replace("ADMIN", &world.server.administrator));
         wait_until(damage, || may_run(world, &reader, READ));
     }
+
     until_at_rest();
     assert_eq!(logins_during_inspections(), 0);
 }

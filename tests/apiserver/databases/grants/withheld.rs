@@ -109,6 +109,7 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
         set_grants(world, &[("reports", "ReadWrite")]);
         until_admitted(world, "reports");
         world.sql_as(&owner, &format!("CREATE TABLE tokens (); REVOKE ALL ON tokens FROM {GROUPS}"));
+
         // pg_upgrade does not restore an ACL that equals the default, so the withheld table then looks like a transferred one.
         world.sql(
             "orders",
@@ -116,6 +117,7 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
              CREATE SCHEMA loaded; CREATE TABLE loaded.items (id serial);
              ALTER SCHEMA loaded OWNER TO orders; ALTER TABLE loaded.items OWNER TO orders",
         );
+
         let insert = "INSERT INTO loaded.items DEFAULT VALUES";
         for name in [r#""loaded"."items""#, r#""loaded"."items_id_seq""#] {
             recheck(world);
@@ -123,6 +125,7 @@ fn a_transferred_table_is_shared_only_by_the_statement_in_its_note() {
             assert!(!may_run(world, &guest, insert));
             world.sql_as(&owner, advice::sql(&note, name));
         }
+
         recheck(world);
         until_entry_says(world, "tokens");
         assert!(may_run(world, &guest, insert));

@@ -92,6 +92,7 @@ fn a_server_that_cannot_be_used_says_why() {
         world.restart_controllers();
         let instance = world.lab.until_reason(INSTANCE, "main", reason);
         assert!(message(&instance).contains(hint), "{}", message(&instance));
+
         match right {
             Some(statement) => world.sql("postgres", statement),
             None => world.follow_sql("postgres", &message(&instance), hint),
@@ -109,10 +110,13 @@ fn foreign_secret_with_the_same_name_is_left_alone() {
     let taken =
         ["create", "secret", "generic", "main-shop-postgresql", "-n", &namespace, "--from-literal=a=b"];
     world.lab.cluster().kubectl(&taken).success();
+
     world.lab.create(TENANT, "shop", &new_database());
     let tenant = world.lab.until_reason(TENANT, "shop", "SecretNameTaken");
+
     world.lab.follow(&message(&tenant), "delete secret main-shop-postgresql");
     world.lab.until_reason(TENANT, "shop", "Ready");
+
     // The controller must restore the Tenant's Secret after a user deletes it, or edits it and makes it immutable.
     let before = world.secret("shop");
     let of_secret = ["secret", "main-shop-postgresql", "-n", &namespace];

@@ -22,12 +22,14 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
             world.annotate(DATABASE, &world.database_of(team), "rotate", "1");
             (team, secret, session)
         });
+
         for (team, secret, _) in &teams {
             world.until_message(DATABASE, &world.database_of(team), "an open or prepared transaction");
             assert_eq!(ready(&world.lab.get(TENANT, team)).unwrap().1, "Ready");
             assert!(world.logs_in(secret));
         }
         assert!(world.logs_in(&world.tenant("shop", &new_database())));
+
         for (team, ..) in &teams {
             world.lab.until_gone(DATABASE, &world.drop_tenant(team));
             assert_eq!(world.databases_and_roles(team), (0, 0));

@@ -38,12 +38,15 @@ fn a_slow_api_server_causes_no_further_checks() {
     // Each check begins by reading the stored credential. The zero delay only counts those reads.
     let checks =
         proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), reads_of(names::CREDENTIALS_NAMESPACE));
+
     // Stop after the first check has been reported.
     let is_report = |write: &Request| write.body.pointer("/status/attempt").is_some();
     let report = proxy.on_writes(1, proxy.cut_at(Cut::Everything), is_report);
+
     world.lab.create(TENANT, "shop", &new_database());
     wait_until("the first check is reported", || proxy.hits(report) > 0);
     assert_eq!(proxy.hits(checks), 1);
+
     proxy.clear();
     proxy.heal();
 }
@@ -57,6 +60,7 @@ fn no_output_contains_a_password() {
         let first = world.tenant("shop", &new_database());
         world.rotate_through_database("shop", "1");
         let second = world.secret("shop");
+
         // Make the controller's login fail. The controller copies PostgreSQL's error into the status, which must not leak a
         // password.
         let database = world.database_of("shop");
@@ -64,11 +68,13 @@ fn no_output_contains_a_password() {
         // This edit only triggers a check.
         world.annotate(DATABASE, &database, "former-uid", "x");
         world.lab.until_reason(DATABASE, &database, "CredentialRefused");
+
         let objects = [TENANT, DATABASE, INSTANCE].iter().flat_map(|kind| world.lab.all(kind));
         let events = [world.lab.events(), world.lab.events_in("default")].concat();
         assert!(!events.is_empty());
         let output =
             objects.chain(events).collect::<Value>().to_string() + &controller.output() + &world.server.log();
+
         assert!(output.contains("CREATE ROLE"), "both logs are there");
         assert!(output.contains("CreateDatabase done"), "both logs are there");
         for secret in [&first["password"], &second["password"], &json!(world.server.administrator_password)] {
@@ -89,6 +95,7 @@ mod nightly {
         let world = World::builder("many").major(major).start();
         let dead = server(major);
         world.instance("dead", &dead);
+
         let slow = plain_server(major);
         let wire = Wire::start(slow.port);
         world.admin_secret(
@@ -101,12 +108,14 @@ mod nightly {
         for instance in ["dead", "slow"] {
             world.lab.until_reason(INSTANCE, instance, "Ready");
         }
+
         let frozen = Frozen::new(&dead);
         wire.delay(Duration::from_millis(300));
         for number in 0..5 {
             world.lab.create(TENANT, &format!("dead{number}"), &on("dead"));
             world.lab.create(TENANT, &format!("slow{number}"), &on("slow"));
         }
+
         let (most, is_over) = (AtomicU32::new(0), AtomicBool::new(false));
         std::thread::scope(|scope| {
             scope.spawn(|| {
@@ -122,12 +131,14 @@ mod nightly {
             }
             is_over.store(true, Ordering::Relaxed);
         });
+
         assert!((1..=3).contains(&most.into_inner()), "three connections at most");
         for number in 0..5 {
             world.lab.until_reason(TENANT, &format!("slow{number}"), "Ready");
             let late = world.lab.get(TENANT, &format!("dead{number}"));
             assert_eq!(late["status"]["phase"], "Bound", "its server does not answer");
         }
+
         drop(frozen);
         for number in 0..5 {
             world.lab.until_reason(TENANT, &format!("dead{number}"), "Ready");

@@ -34,8 +34,10 @@ fn an_edit_of_the_secret_is_undone_with_an_event() {
     world.tenant("shop", &new_database());
     world.rotate_through_database("shop", "1");
     let before = world.secret("shop");
+
     let edit = json!({"stringData": {"DATABASE_URL": "canary", "host": "canary"}}).to_string();
     world.kubectl_in_namespace(&["patch", "secret", "main-shop-postgresql", "-p", &edit]);
+
     let events = eventually("an Event", || {
         let events: Vec<_> =
             world.lab.events().into_iter().filter(|event| event["reason"] == "SecretEditUndone").collect();

@@ -152,10 +152,12 @@ fn an_expired_ca_ends_readiness() {
         world.server.write("server.crt", &pair.cert_pem).unwrap();
         world.server.write("server.key", pair.key_pem.pem()).unwrap();
         world.server.restart().unwrap();
+
         let (user, password) = (&world.server.administrator, &world.server.administrator_password);
         world.admin_secret("main", &json!({"username": user, "password": password, "ca.crt": ca.cert_pem()}));
         let by_name = json!({"spec": {"endpoint": {"hostaddr": null, "addressPolicy": "Resolve"}}});
         world.lab.patch(INSTANCE, "main", &by_name).unwrap();
+
         world.until_message(
             INSTANCE,
             "main",

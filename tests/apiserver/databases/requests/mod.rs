@@ -18,6 +18,7 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
     world.tenant("shop", &rotating_database());
     let database = world.database_of("shop");
     world.revoke("shop", "git");
+
     for (kind, name, annotation, in_git) in [
         (TENANT, "shop", "revoke", Some("git")),
         (TENANT, "shop", "rotate", None),
@@ -32,9 +33,11 @@ fn a_request_that_is_taken_back_is_carried_out_after_a_restart() {
             Some(value) => world.annotate(kind, name, annotation, value),
             None => world.remove_annotation(kind, name, annotation),
         }
+
         world.kill();
         let output = world.status_of_shop_within("0s");
         output.assert_code(1).assert_stderr_has(&format!("{annotation}=\"leak\""));
+
         world.server.restart().unwrap();
         world.start();
         assert_eq!(world.status_of_shop_within("2m").code, 0, "{kind} {annotation}");
@@ -69,16 +72,19 @@ fn waiting_fails_if_the_request_vanishes_unseen() {
     let secret = world.tenant("shop", &new_database());
     world.kill();
     world.annotate(TENANT, "shop", "revoke", "leak");
+
     // `covenant status` must see the Tenant's `revoke` annotation before the test removes it. So wait until the command
     // reads the Database: by then it has already read the Tenant. The zero delay only counts that read.
     let is_read = |read: &Request| read.target.contains("/postgresqldatabases/");
     let rule = world.lab.proxy.on_reads(1, Fault::Delay(Duration::ZERO), is_read);
+
     let output = std::thread::scope(|scope| {
         let waiting = scope.spawn(|| world.status_of_shop_within("2m"));
         wait_until("the command has seen the request", || world.lab.proxy.hits(rule) == 1);
         world.remove_annotation(TENANT, "shop", "revoke");
         waiting.join().unwrap()
     });
+
     output.assert_code(1).assert_stderr_has("disappeared before it was handled");
     assert!(world.logs_in(&secret));
 }
@@ -90,19 +96,23 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
     let mut tenant = "shop";
     world.tenant(tenant, &rotating_database());
     let database = world.database_of(tenant);
+
     // Rotate from the role `shop` to `_shop` and back, which leaves `_shop` unused. The loop below then gives the Database
     // to new Tenants that do not use rotation.
     for request in ["1", "2"] {
         world.switch_login(tenant, request);
     }
     assert_eq!(world.lab.get(DATABASE, &database)["status"]["twinRole"], "_shop");
+
     for next in ["second", "third"] {
         let former = world.secret(tenant);
         let _session = world.open_session(&former, "shop", "SELECT 1");
+
         let available = world.reopen(tenant);
         assert!(!world.logs_in(&former), "{tenant}");
         assert_eq!(world.session_count(), "0", "{tenant}");
         assert!(!message(&available).contains("former tenant"));
+
         assert!(world.logs_in(&world.tenant(next, &json!({"databaseRef": {"name": database}}))));
         tenant = next;
     }
@@ -129,18 +139,22 @@ fn a_hand_back_repeats_no_revocation_and_its_annotation_value_can_be_used_again(
     let world = World::new("no-replay");
     world.tenant("shop", &new_database());
     let (database, secret) = (world.database_of("shop"), world.revoke("shop", "1"));
+
     for is_in_manifest in [true, false] {
         world.release("shop");
         world.lab.create(TENANT, "shop", &new_database());
         if is_in_manifest {
             world.annotate(TENANT, "shop", "revoke", "1");
         }
+
         world.until_message(DATABASE, &database, "hand-back");
         world.annotate(DATABASE, &database, "hand-back", "now");
         world.lab.until_reason(DATABASE, &database, "Bound");
+
         assert_eq!(world.status_of_shop_within("2m").code, 0);
         assert_eq!(world.secret("shop"), secret);
         assert!(world.logs_in(&secret));
     }
+
     world.revoke("shop", "1");
 }

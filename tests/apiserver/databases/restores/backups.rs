@@ -122,14 +122,17 @@ fn a_backup_of_an_earlier_release_needs_only_a_hand_back() {
             .remove(CREDENTIAL_UID_ANNOTATION)
             .unwrap();
     }
+
     lose_cluster(&world);
     world.sql(
         "postgres",
         "ALTER DATABASE shop RENAME TO dumped; CREATE DATABASE shop TEMPLATE dumped OWNER shop",
     );
+
     restore(&world, &backup);
     world.start();
     hand_back(&world, &["shop"]);
+
     world.lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.secret("shop") == secret, "the Secret has changed");
     assert_eq!(sql_as_tenant(&world, "shop", "TABLE rows"), "shop");
@@ -255,12 +258,14 @@ fn a_namespace_is_restored_twice_with_its_status() {
     let database = world.database_of("shop");
     let secret = world.secret("shop");
     let backup = of_namespace(&world, &back_up(&world));
+
     for _ in 0..2 {
         delete_with_secret(&world, "shop");
         world.lab.until_reason(DATABASE, &database, "Released");
         restore(&world, &backup);
         restore_status(&world, &backup);
         hand_back(&world, &["shop"]);
+
         let tenant = world.lab.until_reason(TENANT, "shop", "Ready");
         assert!(world.secret("shop") == secret, "the Secret has changed");
         assert_eq!(sql_as_tenant(&world, "shop", "TABLE rows"), "shop");

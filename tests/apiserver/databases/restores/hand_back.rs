@@ -254,6 +254,7 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
     tenant_with_row(&world, "pruned", &import(&world, "pruned"), "Delete");
     let secrets = [world.secret("shop"), world.secret("pruned")];
     let _reinstall = Reinstall(&world);
+
     // Delete the Tenant CRD first. The controller must still let the Instances and Databases be deleted, although it can no
     // longer list Tenants.
     for plurals in [&["postgresqltenants"][..], &["postgresqlinstances", "postgresqldatabases"]] {
@@ -265,6 +266,7 @@ fn deleting_the_crds_finishes_and_keeps_the_data() {
             .kubectl(&["delete", "--timeout=2m"].into_iter().chain(crds).collect::<Vec<_>>())
             .success();
     }
+
     assert!(secrets.iter().all(|secret| world.logs_in(secret)));
 }
 
@@ -276,16 +278,19 @@ fn controller_started_without_one_crd_finishes_deleting_the_others() {
     tenant_with_row(&world, "shop", &new_database(), "Delete");
     let secret = world.secret("shop");
     let _reinstall = Reinstall(&world);
+
     let [instances, databases, tenants] =
         ["instances", "databases", "tenants"].map(|kind| format!("crd/postgresql{kind}.{GROUP}"));
     lab.cluster().kubectl(&["delete", "--timeout=2m", &instances]).success();
     world.kill();
     lab.cluster().kubectl(&["delete", "--wait=false", &databases, &tenants]).success();
+
     // Start the controller directly. `World::start` waits for readiness, which the controller never reaches without the
     // CRDs.
     let _controller = Running::start(&lab.proxy.kubeconfig, async |client, tasks, stop| {
         database_controller(client, Fence::open(), &[]).start(tasks, stop);
     });
+
     wait_until("the CRDs are gone", || {
         lab.cluster().kubectl(&["get", "--ignore-not-found", &databases, &tenants]).success().is_empty()
     });
@@ -315,16 +320,19 @@ fn former_uid_cannot_take_over_an_existing_database() {
     let lab = &world.lab;
     world.tenant("shop", &new_database());
     let owner = uid(&lab.get(DATABASE, &world.database_of("shop")));
+
     // Let a second Database ask for the name `shop`. A name can be reserved only once per Instance, so register the same
     // server as a second Instance.
     world.instance("twin", &world.server);
     lab.until_reason(INSTANCE, "twin", "Ready");
     let spec = json!({"instanceRef": {"name": "twin"}, "database": "shop", "loginRole": "shop", "source": "Provision"});
     lab.create(DATABASE, "copy", &spec);
+
     let first = message(&lab.until_reason(DATABASE, "copy", "Conflict"));
     assert!(first.contains("still exists"), "{first}");
     assert!(first.contains("with other names"), "{first}");
     assert!(!first.contains("former-uid"), "{first}");
+
     lab.cluster().kubectl(&["annotate", "pgdb", "copy", &format!("{GROUP}/former-uid={owner}")]).success();
     lab.until_quiet();
     world.until_message(DATABASE, "copy", "still exists");

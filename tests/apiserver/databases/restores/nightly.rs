@@ -34,16 +34,19 @@ fn a_restore_needs_no_list_for_each_database() {
     let lab = &world.lab;
     let tenants = create_tenants(&world, 4);
     let backup = back_up(&world);
+
     // After the second restore, the markers name Databases that the backup knows nothing of. Each of the two connections
     // may look for them once.
     for allowed in [0, 2] {
         world.kill();
         lose(&world, &back_up(&world));
         world.start();
+
         let is_list =
             |read: &Request| matches!(read.resource()[..], ["postgresqldatabases" | "postgresqltenants"]);
         // The zero delay only counts the lists.
         let lists = lab.proxy.on_reads(usize::MAX, Fault::Delay(Duration::ZERO), is_list);
+
         restore(&world, &backup);
         for database in lab.all(DATABASE) {
             let name = database["metadata"]["name"].as_str().unwrap();
@@ -52,6 +55,7 @@ fn a_restore_needs_no_list_for_each_database() {
         for tenant in &tenants {
             lab.until_reason(TENANT, tenant, "Ready");
         }
+
         assert!(lab.proxy.hits(lists) <= allowed, "{} lists", lab.proxy.hits(lists));
         lab.proxy.clear();
     }
@@ -64,6 +68,7 @@ fn a_restart_reads_a_limited_number_of_credentials_at_once() {
     let lab = &world.lab;
     let tenants = create_tenants(&world, LIMIT + 2);
     world.kill();
+
     // A slow API server lets the reads pile up.
     let (waiting, most) = (AtomicUsize::new(0), Arc::new(AtomicUsize::new(0)));
     let record = most.clone();
@@ -73,11 +78,13 @@ fn a_restart_reads_a_limited_number_of_credentials_at_once() {
         waiting.fetch_sub(1, Ordering::SeqCst);
     }));
     let reads = lab.proxy.on_reads(2 * tenants.len(), slow, |read| read.target.contains(CREDENTIALS));
+
     world.start();
     wait_until("each Database and Tenant has read its credential", || {
         lab.proxy.hits(reads) == 2 * tenants.len()
     });
     world.rotate_through_database(&tenants[0], "1");
+
     let most = most.load(Ordering::SeqCst);
     assert!((2..=LIMIT).contains(&most), "{most} reads at once");
 }

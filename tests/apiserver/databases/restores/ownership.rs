@@ -129,8 +129,10 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
     let [(taken, _), (left, secret)] = ["taken", "left"].map(|tenant| released(&world, tenant));
     let former = uid(&lab.get(DATABASE, &taken));
     replace_cluster(&world, &back_up(&world), Statuses::Lost);
+
     world.annotate(DATABASE, &taken, "former-uid", &former);
     lab.until(DATABASE, &taken, "taken over", |found| !found["status"]["identity"].is_null());
+
     for (database, reason) in [(&taken, "Available"), (&left, "Conflict")] {
         lab.until_reason(DATABASE, database, "Released");
         lab.start_command(&format!("covenant reopen pgdb/{database}"));
@@ -138,6 +140,7 @@ fn a_database_restored_without_status_is_dropped_only_after_a_take_over() {
         world.lab.set_reclaim_policy(database, "Delete");
         world.lab.delete_and_wait(DATABASE, database);
     }
+
     assert_eq!([world.databases_and_roles("taken"), world.databases_and_roles("_taken")], [(0, 0); 2]);
     until_event(&world, &left, "their data and passwords stay");
     assert_eq!(world.sql_as(&secret, "TABLE rows"), "left");

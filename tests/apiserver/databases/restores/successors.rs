@@ -103,12 +103,14 @@ fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
     spec["rotation"] = json!({"minOverlap": "0s"});
     world.tenant("next", &spec);
     world.until_message(TENANT, "next", note);
+
     // The first and the third rotation both retire the owner, but only the first retires the former team's password.
     for request in ["1", "2", "3"] {
         let session = world.open_session(&world.secret("next"), "shop", "SELECT 1");
         world.annotate(TENANT, "next", "rotate", request);
         let overlapping = message(&world.until_rotation("next", "SessionsOpen", ""));
         assert_eq!([overlapping.contains(note), world.logs_in(&former)], [request == "1"; 2], "{request}");
+
         drop(session);
         world.restart_controllers();
         world.until_rotated("next", request);

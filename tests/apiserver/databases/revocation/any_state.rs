@@ -52,10 +52,12 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
         lab.delete(TENANT, "held");
         lab.until_reason(DATABASE, database, "Releasing");
     });
+
     assert_revokes_after(&world, "deleting", |database, _| {
         lab.delete(DATABASE, database);
         lab.until_reason(DATABASE, database, "DeletionBlocked");
     });
+
     assert_revokes_after(&world, "refused", |_, _| {
         let is_deletion =
             |write: &Request| write.method == "DELETE" && write.target.contains("/postgresqldatabases/");
@@ -63,12 +65,14 @@ fn revoke_runs_while_a_deletion_or_a_hand_back_waits() {
         world.drop_tenant("refused");
         wait_until("the deletion is refused", || lab.proxy.hits(rule) > 0);
     });
+
     assert_revokes_after(&world, "returned", |database, _| {
         lab.delete(TENANT, "returned");
         lab.until_reason(DATABASE, database, "Released");
         lab.until_gone(TENANT, "returned");
         lab.create(TENANT, "returned", &new_database());
         lab.until_reason(TENANT, "returned", "Conflict");
+
         // The new Tenant has no right to the database yet, so its own request can only be named.
         world.annotate(TENANT, "returned", "revoke", "early");
         world.until_message(TENANT, "returned", "requested revocation");

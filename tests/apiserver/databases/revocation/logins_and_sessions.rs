@@ -42,6 +42,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
     on_each("revoke", |world| {
         world.tenant("shop", &rotating_database());
         let database = world.database_of("shop");
+
         for (kind, name, annotation, answer, sessions) in [
             (TENANT, "shop", "revoke", "/status/login/revoked", "0"),
             (DATABASE, &database, "revoke", "/status/revocation", "0"),
@@ -50,6 +51,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
         ] {
             let logins = with_two_logins(world, &format!("{annotation}-{}", kind.to_lowercase()));
             assert!(!is_marked_as_revoked(world));
+
             // Simulate an intruder who tries to block `revoke`. The intruder connects to another database and locks the role
             // in an open transaction.
             let held =
@@ -58,10 +60,12 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
                 world.open_session(&logins[0], "postgres", held),
                 world.open_session(&logins[1], "shop", "SELECT 1"),
             ];
+
             world.annotate(kind, name, annotation, "1");
             world
                 .lab
                 .until(TENANT, "shop", answer, |tenant| tenant.pointer(answer).is_some() && is_ready(tenant));
+
             assert_eq!(
                 (world.session_count().as_str(), world.open_logins().as_str()),
                 (sessions, "shop"),
@@ -72,6 +76,7 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
             assert!(is_marked_as_revoked(world));
             world.until_rotation("shop", "Complete", "");
         }
+
         let is_advice = |event: &Value| {
             event["reason"] == "LoginClosed"
                 && event.to_string().contains("pooler")

@@ -127,6 +127,7 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
         let guest = guest_of("shop");
         let mut leaked = world.tenant("shop", &owner);
         let reader = world.tenant("reports", &guest);
+
         world.sql(
             "postgres",
             "CREATE DATABASE legacy TEMPLATE template0 ENCODING 'LATIN1';
@@ -137,17 +138,20 @@ fn names_in_another_encoding_delay_no_revocation_and_no_end_of_a_grant() {
             r#"CREATE ROLE "josé" IN ROLE "shop-readers"; COMMENT ON ROLE "josé" IS 'café';
                CREATE DATABASE "café" OWNER "josé"; GRANT CONNECT ON DATABASE "café" TO monitoring"#,
         );
+
         // In SQL_ASCII, the server itself rejects a text that is invalid for the client.
         for database in ["postgres", "raw"] {
             let spec = json!({"spec": {"connectRole": "monitoring", "endpoint": {"database": database}}});
             world.lab.patch(INSTANCE, "main", &spec).unwrap();
             world.restart_controllers();
+
             world.annotate(TENANT, "shop", "revoke", database);
             wait_until("a new password", || world.secret("shop") != leaked);
             assert!(!world.logs_in(&leaked));
             world.lab.until_reason(INSTANCE, "main", "Ready");
             leaked = world.secret("shop");
         }
+
         world.patch_spec(TENANT, "shop", &json!({"grants": []}));
         wait_until("the access ends", || !world.logs_in(&reader));
     }

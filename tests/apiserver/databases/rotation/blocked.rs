@@ -145,6 +145,7 @@ fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
     long["provision"]["loginRole"] = json!("a".repeat(63));
     import(&world);
     let imported = json!({"databaseRef": {"name": "old"}, "rotation": {}});
+
     for (tenant, spec, cause) in [("long", long, "63 bytes"), ("old", imported, "imported database")] {
         let secret = world.tenant(tenant, &spec);
         world.until_rotation(tenant, "RotationBlocked", cause);
@@ -153,6 +154,7 @@ fn an_import_and_a_role_of_63_bytes_say_at_once_that_they_are_not_rotated() {
         assert_eq!(world.secret(tenant), secret);
         assert!(world.logs_in(&secret));
     }
+
     world.annotate(TENANT, "old", "revoke", "1");
     world.until_message(TENANT, "old", "have no effect here");
     world.lab.until_quiet();

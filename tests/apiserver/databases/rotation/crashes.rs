@@ -71,6 +71,7 @@ fn rotation_survives_a_crash_at_any_statement() {
     for major in majors() {
         let (world, wire) = World::builder(&format!("twin-sql-{major}")).major(major).start_wired();
         world.lab.proxy.exempt_from_lag();
+
         for (index, (word, fault)) in faults(&world).into_iter().enumerate() {
             world.tenant("shop", &rotating_database());
             for (statement, skipped) in [("CREATE ROLE", 0)].into_iter().chain(STATEMENTS) {
@@ -78,6 +79,7 @@ fn rotation_survives_a_crash_at_any_statement() {
                 assert_rotates_once(&world, &format!("{statement} {skipped}, {word}"));
                 assert!(wire.has_matched(), "{statement} was never sent");
             }
+
             wire.fail(["NOLOGIN", "DROP ROLE", "COMMIT"][index], fault);
             let database = world.drop_tenant("shop");
             world.until_despite_crashes(word, || world.lab.find(DATABASE, &database).is_none());
@@ -94,6 +96,7 @@ fn rotation_survives_a_crash_at_any_write() {
     world.lab.proxy.exempt_from_lag();
     world.tenant("shop", &rotating_database());
     let kill = controller_killer(&Arc::downgrade(&world));
+
     let writes =
         (0..STORE_WRITES).map(|skipped| ("/covenant-credentials/", skipped)).chain([("-postgresql", 0)]);
     for (path, skipped) in writes {
@@ -106,6 +109,7 @@ fn rotation_survives_a_crash_at_any_write() {
             let is_it = move |write: &Request| {
                 write.target.contains(path) && seen.fetch_add(1, Ordering::Relaxed) == skipped
             };
+
             let rule = world.lab.proxy.on_writes(1, fault, is_it);
             assert_rotates_once(&world, &format!("{path} {skipped}, {word}"));
             assert_eq!(world.lab.proxy.hits(rule), 1, "{path} {skipped} was never sent");
@@ -131,18 +135,22 @@ fn two_leaders_rotate_once() {
 fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
     let (world, wire) = World::builder("twin-late").start_wired();
     world.tenant("shop", &rotating_database());
+
     let resume = wire.hold("NOLOGIN PASSWORD NULL");
     world.annotate(TENANT, "shop", "rotate", "1");
     wait_until("the first leader is about to close the owner", || wire.has_matched());
+
     let _second = world.second_replica();
     world.until_rotated("shop", "1");
     let owner = world.switch_login("shop", "2");
+
     // This fault only lets `has_matched` show that the first leader has rolled back.
     wire.fail("ROLLBACK", Fault::LoseReply);
     resume.send(()).unwrap();
     // Also accept a timeout: on a slow machine, PostgreSQL may have aborted the paused transaction already.
     let is_over = || wire.has_matched() || fatal_errors(&world.server, "25P03") > 0;
     wait_until("its transaction is rolled back", is_over);
+
     assert_eq!(owner["username"], "shop");
     assert!(world.logs_in(&owner));
 }
@@ -152,6 +160,7 @@ fn a_former_leader_cannot_close_a_login_that_is_in_use_again() {
 fn a_revocation_is_finished_after_a_crash() {
     let (world, wire) = World::builder("revoke-crash").start_wired();
     world.tenant("shop", &rotating_database());
+
     for (word, fault) in faults(&world) {
         for skipped in [0, 1, 2] {
             let (case, before) = (format!("{word} {skipped}"), world.secret("shop"));
@@ -160,6 +169,7 @@ fn a_revocation_is_finished_after_a_crash() {
             world.until_despite_crashes(&case, || {
                 world.lab.get(TENANT, "shop")["status"]["login"]["revoked"] == case
             });
+
             assert!(wire.has_matched(), "{case}");
             assert!(world.logs_in(&world.secret("shop")), "{case}");
             assert!(!world.logs_in(&before), "{case}");

@@ -68,12 +68,14 @@ fn max_overlap_holds_against_the_old_logins_settings_and_transaction() {
              ALTER DATABASE shop SET default_transaction_read_only = on;
              BEGIN ISOLATION LEVEL SERIALIZABLE; CREATE TABLE held ()",
         );
+
         // Only a login test that gets its answer records the new limit.
         let database = world.database_of("shop");
         world.patch_spec(DATABASE, &database, &json!({"connectionLimit": 9}));
         world
             .lab
             .until(DATABASE, &database, "verified", |database| database["status"]["connectionLimit"] == 9);
+
         end_overlap(world);
         world.until_rotated("shop", "1");
         assert!(!world.logs_in(&old));
@@ -106,10 +108,12 @@ fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
         let webhook = hold_secrets(world, &world.lab.namespace);
         world.annotate(TENANT, "shop", "rotate", "1");
         eventually("the write is held", || held(&webhook).pop_first());
+
         // Timestamps have whole seconds, and the Pod must be newer than the write's.
         std::thread::sleep(Duration::from_millis(1100));
         world.create_pod("api", &["uri"]);
         assert_eq!(world.secret("shop"), old);
+
         drop(webhook);
         let tenant = world.lab.until(TENANT, "shop", "delivered", |tenant| {
             let reason = &rotation(tenant)["reason"];
@@ -118,6 +122,7 @@ fn a_pod_that_starts_during_a_slow_write_keeps_the_old_login_open() {
         });
         assert_eq!(rotation(&tenant)["reason"], "PodsOutdated");
         assert!(world.logs_in(&old));
+
         world.delete_pod("api");
         world.until_rotated("shop", "1");
     });
@@ -130,12 +135,14 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         // There is one more Tenant than the controller has connections.
         let leaked = ["one", "two", "three"].map(|name| (name, world.tenant(name, &new_database())));
         let webhook = hold_secrets(world, "covenant-credentials");
+
         for (name, _) in &leaked {
             world.annotate(TENANT, name, "revoke", "1");
         }
         // A revocation sends NOLOGIN only after its write. So none may have got that far by the time all three are held.
         wait_until("all writes are held", || held(&webhook).len() == leaked.len());
         assert!(!world.server.log().contains("NOLOGIN"), "one revocation has waited for another");
+
         drop(webhook);
         for (name, secret) in &leaked {
             wait_until("a new password", || world.secret(name) != *secret);

@@ -20,6 +20,7 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
     let before = world.tenant("shop", &new_database());
     world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 1");
     let sessions = || world.sql("postgres", "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop'");
+
     // The server may still count the controller's login test, and would then refuse psql.
     wait_until("the role has no session", || sessions() == "0");
     // Use up the role's only connection. psql stays connected until its stdin is closed.
@@ -29,9 +30,11 @@ fn a_rotation_at_the_connection_limit_is_delivered() {
         .spawn()
         .unwrap();
     wait_until("the role is at its limit", || sessions() == "1");
+
     world.rotate_through_database("shop", "1");
     world.until_answered(TENANT, "shop", "rotation", "1");
     assert_eq!(sessions(), "1");
+
     drop(application.stdin.take());
     application.wait().unwrap();
     wait_until("the delivered Secret logs in", || world.logs_in(&world.secret("shop")));
@@ -98,6 +101,7 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
         let edit = json!({"metadata": {"annotations": {"database.ayatori.ddupan.top/rotate": request}}});
         lab.patch(TENANT, "shop", &edit).unwrap();
     };
+
     ask(json!("1"));
     let note = world.until_message(TENANT, "shop", "no effect on a tenant");
     let output = world.run_covenant(&["status", "pgt", "shop", "-n", &lab.namespace]);
@@ -105,9 +109,11 @@ fn a_tenant_says_that_the_annotation_belongs_on_its_database() {
     output.assert_code(0).assert_prints(&command);
     let output = world.status_of_shop_within("2m");
     output.assert_code(1).assert_stderr_has("has no spec.rotation");
+
     ask(Value::Null);
     lab.until(TENANT, "shop", "without the note", |tenant| !message(tenant).contains("no effect"));
     assert!(world.logs_in(&secret));
+
     lab.follow(&note, "covenant rotate");
     assert!(!world.logs_in(&secret));
 }
@@ -120,6 +126,7 @@ fn waiting_ends_when_the_object_is_deleted() {
     lab.create(TENANT, "shop", &json!({"databaseRef": {"name": "absent"}}));
     lab.until(TENANT, "shop", "is evaluated", |tenant| tenant["status"]["conditions"].is_array());
     lab.until_quiet();
+
     let is_poll = |read: &Request| read.target.contains("/postgresqltenants/shop");
     // The zero delay only counts the command's polls.
     let rule = lab.proxy.on_reads(2, Fault::Delay(Duration::ZERO), is_poll);
@@ -127,6 +134,7 @@ fn waiting_ends_when_the_object_is_deleted() {
     let mut status = Command::new(binary("covenant"));
     status.args(arguments).env("KUBECONFIG", &lab.proxy.kubeconfig);
     let waiting = std::thread::spawn(move || run(&mut status, ""));
+
     wait_until("the command has seen the Tenant", || lab.proxy.hits(rule) == 2);
     lab.delete(TENANT, "shop");
     let output = waiting.join().unwrap();
@@ -140,6 +148,7 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let (lab, first) = (&world.lab, world.tenant("shop", &new_database()));
     let database = world.database_of("shop");
     lab.until_quiet();
+
     // Make a rotation happen while the controller is syncing the Tenant's Secret with the old password. To keep that sync
     // running, hold its read of the Secret.
     let is_compared = |read: &Request| read.target.contains("/secrets/main-shop-postgresql");
@@ -147,9 +156,11 @@ fn rotation_during_a_delivery_is_delivered_too() {
     let rule = lab.proxy.on_reads(1, gate.fault(), is_compared);
     world.kubectl_in_namespace(&["label", "secret", "main-shop-postgresql", "team=shop"]);
     wait_until("a delivery is under way", || lab.proxy.hits(rule) == 1);
+
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_answered(DATABASE, &database, "rotation", "1");
     gate.open();
+
     let next = eventually("a new password", || Some(world.secret("shop")).filter(|next| *next != first));
     assert!(world.logs_in(&next));
 }

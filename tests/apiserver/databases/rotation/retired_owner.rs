@@ -159,9 +159,11 @@ fn pgbouncer_refuses_a_retired_password() {
     let pooler = Pooler::start(&world);
     let admits = |secret: &Value| (pooler.current_user(secret).stdout.trim() == "shop").then_some(());
     eventually_or("PgBouncer answers", || admits(&before), || pooler.processes.last_lines("pgbouncer"));
+
     for request in ["1", "2", "3"] {
         let secret = rotate(&world, request);
         eventually("the new login works", || admits(&secret));
+
         let refused = pooler.current_user(&before);
         // PgBouncer reports "no such user" for the role `_shop` after it was disabled, so accept either error.
         let is_refused =
@@ -169,6 +171,7 @@ fn pgbouncer_refuses_a_retired_password() {
         assert!(is_refused, "{request}: {}", refused.stderr);
         before = secret;
     }
+
     assert_eq!(owner_login_and_password(&world), "t|f");
     // PgBouncer represents a missing password as "md5". Check that neither this string nor an empty password logs in.
     for password in ["", "md5"] {

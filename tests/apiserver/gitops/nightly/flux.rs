@@ -118,14 +118,17 @@ fn every_kind_is_in_progress_and_not_ready_until_the_controller_reports() {
         "spec": {"instanceRef": {"name": "main"}, "source": "Provision", "database": "unseen", "loginRole": "unseen"}});
     let folder =
         [namespace("unseen"), instance, database, tenant("unseen", "new", "main"), contract("unseen", "db")];
+
     let objects = [
         "PostgreSQLInstance/unseen",
         "PostgreSQLDatabase/unseen",
         "PostgreSQLTenant/unseen/new",
         "SecretContract/unseen/web",
     ];
+
     gitops.stop_controller();
     assert_in_progress(&gitops, "unseen", &folder, &objects);
+
     for object in ["pgi/unseen", "pgdb/unseen", "pgt/new", "sctr/web"] {
         let mut status = Command::new(harness::binary("covenant"));
         status.args(["status", object, "-n", "unseen", "-o", "json"]);
@@ -147,11 +150,13 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
         contract("removal", secret),
         deployment("removal", secret, 0),
     ];
+
     let mut marked = plain.clone();
     for object in &mut marked {
         object["metadata"]["labels"] = json!({"team": "shop"});
         object["metadata"]["annotations"] = json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
     }
+
     sync_until_healthy(&gitops, "removal", &marked);
     sync_until_healthy(&gitops, "removal", &plain);
     let objects = [("pgt", "removed"), ("sctr", "web")];
@@ -160,6 +165,7 @@ fn metadata_and_objects_that_leave_git_leave_the_cluster() {
         assert!(metadata["labels"]["team"].is_null(), "{metadata:#}");
         assert!(metadata["annotations"].is_null(), "{metadata:#}");
     }
+
     sync(&gitops, "removal", &plain[..1]);
     for (kind, name) in objects {
         wait_until("it is pruned", || gitops.cluster.find(kind, "removal", name).is_none());

@@ -209,6 +209,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
     let (cluster, _runtime, history) = prepared();
     let mut leader = Replica::start(cluster, ACCOUNTS[0], "cut");
     wait_until("the first leads", || leader.leads());
+
     let (mut tenants, mut released) = (0, 0);
     let mut to_go: Vec<String> = Vec::new();
     for round in 0..rounds(3) {
@@ -217,6 +218,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         next.until_waiting();
         let (kept, dropped) = to_go.split_at(to_go.len().min(4));
         mark_for_deletion(cluster, dropped);
+
         // Partition the leader while it is binding Tenants to Databases, then create and delete more Tenants.
         create_tenants(cluster, &named(&format!("before{round}"), 12));
         leader.cut(way);
@@ -225,6 +227,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         if !to_go.is_empty() {
             delete_tenants(cluster, &to_go);
         }
+
         wait_until("the other leads", || next.leads());
         let taken = taken_by(&next);
         // The old leader must exit by itself, without learning that another replica holds the Lease. So end the partition
@@ -234,6 +237,7 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         tenants += 12 + 8 - to_go.len();
         released += kept.len();
         until_settled(cluster, tenants, released);
+
         let sent = leader.proxy.writes_after(taken);
         assert!(sent.is_empty(), "round {round}, {way:?}: sent after {taken}: {sent:#?}");
         let late = leader.audited_after(taken);
@@ -242,11 +246,13 @@ fn a_leader_that_was_cut_off_writes_nothing_once_another_one_leads() {
         history.check(&[], None);
         let meanwhile = leader.audited_after(cut).len();
         println!("round {round}, {way:?}: {meanwhile} writes after the cut, none after {taken}");
+
         // The next round deletes this round's Tenants, which keeps the load similar in every round.
         to_go = named(&format!("before{round}"), 12);
         to_go.extend(named(&format!("during{round}"), 8));
         leader = next;
     }
+
     assert_eq!(leader.controller.stop(), Some(0));
     history.check(&[], None);
     history.stop();
@@ -265,6 +271,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let (cluster, _runtime, history) = prepared();
     let leader = Replica::start(cluster, ACCOUNTS[0], "kept");
     wait_until("the first leads", || leader.leads());
+
     // Start the partition at the sixth Database creation. From then on, the proxy holds requests back to deliver them later.
     let creations = AtomicUsize::new(0);
     leader.proxy.on_writes(1, leader.proxy.cut_at(Cut::Kept), move |write| {
@@ -274,6 +281,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     create_tenants(cluster, &names);
     wait_until("the way is cut", || leader.proxy.is_cut());
     wait_until("what was let through is done", || leader.proxy.is_answered());
+
     // Delete the Tenants that are still waiting for their Database to be created. For at least one of them, the old leader
     // has sent the create request, and the proxy is holding it back.
     let made = items(cluster, &["postgresqldatabases"]);
@@ -287,6 +295,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
         .collect();
     assert!(!begun.is_empty(), "a creation is under way");
     delete_tenants(cluster, &begun);
+
     // Start the new leader only now, so that these Tenants are already being deleted when it first sees them.
     let next = Replica::start(cluster, ACCOUNTS[1], "kept-next");
     wait_until("the other leads", || next.leads());
@@ -294,12 +303,14 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     leader.until_exited();
     let tenants = names.len() - begun.len();
     until_settled(cluster, tenants, 0);
+
     leader.heal();
     let kept = eventually("all that was kept arrives", || leader.proxy.kept());
     let created = |kept: &&String| kept.starts_with("201 POST") && kept.contains("/postgresqldatabases");
     let orphans = kept.iter().filter(created).count();
     assert!(orphans > 0, "a creation was kept: {kept:#?}");
     until_settled(cluster, tenants, orphans);
+
     assert!(
         leader.proxy.writes_after(taken).is_empty(),
         "sent after {taken}: {:#?}",
@@ -308,6 +319,7 @@ fn delayed_requests_of_a_partitioned_leader_are_harmless() {
     let late = leader.audited_after(taken);
     assert!(late.len() <= kept.len(), "more than was kept: {late:#?}\n{kept:#?}");
     leader.assert_renewal_timed_out();
+
     assert_eq!(next.controller.stop(), Some(0));
     history.check(&[], None);
     history.stop();

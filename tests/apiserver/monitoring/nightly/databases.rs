@@ -40,10 +40,12 @@ fn the_repeated_test_request_leaves_no_trace() {
         let before = sent();
         wait_until("a test request", || sent() > before);
     };
+
     set_log_level_to_info(covenant.health_port);
     set_log_level_to_info(controller.port);
     wait_until("the first test request", || controller.log().contains("SendCanary done"));
     until_another_canary();
+
     let traces = || {
         let writes = audit(&covenant.cluster).into_iter().filter(AuditEvent::is_write_attempt);
         let writes = writes.filter(|write| write.user.username.contains(":covenant-system:"));
@@ -53,6 +55,7 @@ fn the_repeated_test_request_leaves_no_trace() {
     until_another_canary();
     // The lines would follow the answer.
     std::thread::sleep(std::time::Duration::from_secs(2));
+
     assert_eq!(traces(), before);
     assert!(controller.metric("covenant_test_request{result=\"reached\"}") > 0.5);
 }
@@ -68,6 +71,7 @@ fn normal_work_fires_nothing() {
     wait_until("a leader", || leader.metric("covenant_leader") > 0.5);
     let standby = start("standby");
     let prometheus = Prometheus::start(&covenant, &[&leader, &standby]);
+
     let server = Server::register(&covenant);
     cluster.create_namespace("team");
     let database = server.tenant("team", "shop");
@@ -75,6 +79,7 @@ fn normal_work_fires_nothing() {
         server.ask(TENANT, "team", "shop", request);
         cluster.wait_for(TENANT, "team", "shop", |tenant| tenant["status"]["login"][field] == "1");
     }
+
     // An upgrade replaces both processes, and so changes the leader.
     covenant.kill_webhook();
     covenant.start_webhook();
@@ -82,6 +87,7 @@ fn normal_work_fires_nothing() {
     assert_eq!(leader.stop(), Some(0));
     server.drop_tenant("shop", &database);
     wait_until("the drop", || cluster.find("postgresqldatabase", "", &database).is_none());
+
     prometheus.until_data("sum_over_time(covenant_leader[1m]) > 15 and covenant_leader == 1");
     assert_eq!(prometheus.lines("max_over_time(ALERTS{alertstate='firing'}[1h])", &["alertname"]), [""; 0]);
 }

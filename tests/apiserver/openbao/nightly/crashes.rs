@@ -51,10 +51,12 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
     platform.world.lab.proxy.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
     let kill = controller_killer(&Arc::downgrade(&platform.world));
+
     let neighbour = "secret/data/covenant/neighbour";
     platform.vault.post(neighbour, &json!({"data": {"password": "theirs"}}));
     let before = platform.vault.get(neighbour);
     let count = || proxy.count("POST /v1/secret/") + proxy.count("DELETE /v1/secret/");
+
     // Each case has a name, the credential stores to use in turn, and the expected number of writes to Vault.
     //
     // In "stays", the credential is always in Vault. The five writes store the password, record the server's identity, store
@@ -68,6 +70,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
         let earlier = count();
         run_lifecycle(&platform, &proxy, life, places);
         assert_eq!(count() - earlier, writes, "{life}");
+
         for write in 0..writes {
             for (word, fault) in [
                 ("before", Fault::KillBefore(kill.clone())),
@@ -80,6 +83,7 @@ fn lifecycle_survives_a_crash_at_any_vault_write() {
             }
         }
     }
+
     assert_eq!(platform.vault.get(neighbour), before);
 }
 
@@ -90,6 +94,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
     platform.world.lab.proxy.exempt_from_lag();
     let (_operator, proxy) = (platform.operator(), VaultProxy::start(&platform.vault));
     let (kill, api_proxy) = (controller_killer(&Arc::downgrade(&platform.world)), &platform.world.lab.proxy);
+
     for (word, fault) in [
         ("before", fault::Fault::KillBefore(kill.clone())),
         ("after", fault::Fault::KillAfter(kill)),
@@ -104,6 +109,7 @@ fn lifecycle_survives_a_crash_at_any_api_write() {
             };
             api_proxy.on_writes(1, fault.clone(), is_it)
         });
+
         run_lifecycle(&platform, &proxy, word, &["openbao", "openbao", "cluster", "openbao"]);
         assert_eq!(rules.map(|rule| api_proxy.hits(rule)), [1; 5], "{word}");
     }

@@ -165,6 +165,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
     let theirs = external_secret(DELIVERED, &json!({"secretStoreRef": {"name": "theirs"}}));
     lab.cluster().kubectl_with_input(&["create", "-n", &lab.namespace, "-f", "-"], &theirs).success();
     world.kubectl_in_namespace(&["create", "secret", "generic", "login"]);
+
     lab.create(
         TENANT,
         "shop",
@@ -182,6 +183,7 @@ fn foreign_objects_are_kept_and_deleted_ones_are_recreated() {
         lab.follow(&message(&lab.get(TENANT, "shop")), name);
     }
     lab.until_reason(TENANT, "shop", "Ready");
+
     let uid_of = |kind, name| platform.object(kind, name)["metadata"]["uid"].as_str().map(str::to_owned);
     for (kind, name) in objects {
         let before = uid_of(kind, name);
@@ -261,12 +263,14 @@ fn a_restored_external_secret_is_taken_back() {
     let before = world.tenant("shop", &new_database());
     let owner = |object: &Value| object["metadata"]["ownerReferences"][0]["uid"].as_str().map(str::to_owned);
     let tenant = owner(&platform.object("externalsecret", DELIVERED));
+
     // After a restore from an older backup, the object has no owner, and its label names a Tenant that is long gone.
     world.kill();
     let restored = json!({"metadata": {"ownerReferences": null, "labels": {covenant::api::names::TENANT_UID_LABEL: "gone"}}});
     let patch = ["patch", "externalsecret", DELIVERED, "--type=merge", "-p", &restored.to_string()];
     world.kubectl_in_namespace(&patch);
     world.start();
+
     wait_until("the Tenant owns it again", || owner(&platform.object("externalsecret", DELIVERED)) == tenant);
     lab.until_reason(TENANT, "shop", "Ready");
     assert!(world.secret("shop") == before, "the Secret has changed");

@@ -72,11 +72,13 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
             && kinds.next() == Some(Kind::StatefulSet)
             && world.limits.delay_seconds > 2
     });
+
     let changes_beside_forgotten = runs.iter().any(|(world, steps)| {
         let audit = &world.contracts[AUDIT];
         audit.has(Setting::RequireLegacy)
             && steps[..2] == [Step::Write(audit.secret, PASSWORD, Content::Good), Step::Settle]
     });
+
     assert!(
         changes_while_stuck,
         "choose a seed whose Secret changes while a Deployment holds back a StatefulSet"
@@ -105,6 +107,7 @@ fn default_seeds_begin_with_full_nodes_and_with_a_recreate_release_that_crashes(
             if unread == released)
     });
     assert!(hides_wrong_release, "choose a seed whose release with a wrong password cannot be read");
+
     for (_, steps) in &mut runs {
         steps.retain(|step| !matches!(step, Throttle(_)));
     }
@@ -113,10 +116,12 @@ fn default_seeds_begin_with_full_nodes_and_with_a_recreate_release_that_crashes(
             [Begin(WORKER, Trouble::FullNodes), Write(Password::Good, None), Settle, CloseOldLogins];
         world.workloads[0].name == WORKER && steps.starts_with(&rotation)
     });
+
     let releases_wrong_password = runs.iter().any(|(world, steps)| {
         let first = &world.workloads[0];
         first.recreates && first.crashes && steps[1] == Write(Password::Wrong, Some(WEB))
     });
+
     assert!(
         rotates_on_full_nodes,
         "choose a seed whose first workload has a Pod without a node during a rotation"

@@ -189,6 +189,7 @@ fn restarts_keep_their_promises_in_random_sequences() {
     // Starting a cluster is quicker than cleaning one afterwards, and this one need not write an audit log.
     let guard = ClusterGuard::with_flags(&[]);
     let stage = &Stage::new(guard.as_static());
+
     let failed: Vec<u64> = std::thread::scope(|scope| {
         let mut runs: Vec<(u64, ScopedJoinHandle<'_, bool>)> = Vec::new();
         for seed in seeds {
@@ -204,9 +205,11 @@ fn restarts_keep_their_promises_in_random_sequences() {
             }
             runs.push((seed, scope.spawn(move || passes(stage, seed))));
         }
+
         runs.into_iter()
             .filter_map(|(seed, run)| if run.join().unwrap() { None } else { Some(seed) })
             .collect()
     });
+
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
 }

@@ -63,6 +63,7 @@ fn the_policy_agrees_with_the_controller() {
     let team = Team::new();
     cluster().apply_folder("sync-guard");
     let _controller = Controller::alone(&team.namespace);
+
     let mut runner = TestRunner::deterministic();
     let mut refused = 0;
     for round in 0..CONTRACTS {
@@ -79,11 +80,13 @@ fn the_policy_agrees_with_the_controller() {
             old[&key] = before;
             new[&key] = after;
         }
+
         let name = format!("old-{round}");
         let bad_before = rejected(&team, &name, &rules, &old);
         let bad_after = rejected(&team, &format!("new-{round}"), &rules, &new);
         team.until_guarded(&name);
         let refusal = team.sync(&name, &json!({"data": new})).unwrap_or_default();
+
         for rule in &rules {
             let key = rule["name"].as_str().unwrap();
             let is_spoiled = !old[key].is_null()
@@ -101,7 +104,9 @@ fn the_policy_agrees_with_the_controller() {
                 new[key] = old[key].clone();
             }
         }
+
         assert_eq!(team.sync(&name, &json!({"data": new})), None, "the other changes pass");
     }
+
     assert!(refused > CONTRACTS * KEYS / 10, "only {refused} keys were spoiled");
 }

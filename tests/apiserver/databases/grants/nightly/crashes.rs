@@ -33,6 +33,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
         let kill = || controller_killer(&Arc::downgrade(&world));
         create_owner(&world);
         create_guest(&world, "reports");
+
         for statements in LIVES {
             for fault in [Fault::KillBefore(kill()), Fault::KillAfter(kill()), Fault::LoseReply] {
                 let interrupted = |stage: usize, work: &dyn Fn()| {
@@ -42,6 +43,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
                     work();
                     assert!(wire.has_matched(), "statement {stage} of {statements:?} was never sent");
                 };
+
                 interrupted(0, &|| {
                     set_grants(&world, &[READER]);
                     let reader = until_admitted(&world, "reports");
@@ -49,12 +51,14 @@ fn a_grant_survives_a_crash_at_any_statement() {
                     world.sql_as(&reader, "SELECT FROM items, items_id_seq, later");
                     assert!(!may_run(&world, &reader, WRITE));
                 });
+
                 interrupted(1, &|| {
                     let reader = world.secret("reports");
                     let _session = world.open_session(&reader, "orders", READ);
                     set_grants(&world, &[]);
                     until_ended(&world, "reports", &reader);
                 });
+
                 interrupted(2, &|| {
                     let database = world.drop_tenant("orders");
                     world.until_despite_crashes("the Database is gone", || {
@@ -62,6 +66,7 @@ fn a_grant_survives_a_crash_at_any_statement() {
                     });
                     assert_eq!(groups(&world), "");
                 });
+
                 create_owner(&world);
             }
         }

@@ -87,10 +87,12 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
     let gate = Arc::new(Mutex::new(()));
     let passed = gate.clone();
     lab.proxy.on_writes(usize::MAX, Fault::First(Arc::new(move || drop(passed.lock()))), is_delivery);
+
     for (kind, name, request) in [(TENANT, "shop", "revoke"), (DATABASE, &database, "rotate")] {
         let before = world.secret("shop");
         let closed = gate.lock().unwrap();
         world.annotate(kind, name, request, "1");
+
         // A slow look at the Secret gives the same reason while the revocation is only requested.
         let reported = lab.until(TENANT, "shop", "the password is replaced", |tenant| {
             has_reason(tenant, "DeliveryPending")
@@ -99,6 +101,7 @@ fn a_held_write_ends_readiness_if_the_secret_has_a_dead_password() {
         assert_eq!(world.secret("shop"), before, "{request}");
         assert!(!world.logs_in(&before), "{request}");
         world.assert_never_ready(&reported);
+
         drop(closed);
         world.until_usable("shop");
     }

@@ -35,13 +35,16 @@ fn end_overlap(world: &World) -> String {
 fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_login() {
     let world = World::builder("lost-switch").inspected_often().start();
     world.tenant("shop", &rotating_database());
+
     // The first failover loses the twin itself, and the second one only its password and LOGIN.
     for request in ["1", "2"] {
         let old = lose_switch(&world, request);
         let _session = world.open_session(&old, "shop", "SELECT 1");
+
         let advice = end_overlap(&world);
         assert!(!world.logs_in(&old));
         assert_eq!(world.session_count(), "0");
+
         world.lab.follow(&advice, "revoke");
         world.until_usable("shop");
         assert_eq!(world.open_logins(), "shop");
@@ -56,17 +59,20 @@ fn after_a_lost_switch_the_old_password_ends_on_time_and_one_request_brings_a_lo
 fn after_a_lost_switch_an_administrators_lock_out_stays() {
     let world = World::builder("lost-locked").inspected_often().start();
     world.tenant("shop", &rotating_database());
+
     for when in ["before", "after"] {
         lose_switch(&world, when);
         if when == "after" {
             end_overlap(&world);
         }
+
         world.sql("postgres", "ALTER ROLE shop NOLOGIN");
         end_overlap(&world);
         let advice = world.until_message(TENANT, "shop", "No role has LOGIN");
         world.annotate(TENANT, "shop", "revoke", when);
         world.until_message(TENANT, "shop", "ALTER ROLE … LOGIN");
         assert_eq!(world.open_logins(), "", "{when} the end of the overlap");
+
         world.follow_sql("postgres", &advice, "ALTER ROLE");
         world.until_usable("shop");
     }
@@ -80,6 +86,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
     world.tenant("shop", &rotating_database());
     world.switch_login("shop", "1");
     let database = world.database_of("shop");
+
     for (change, reason, part) in [
         ("_shop VALID UNTIL '2020-01-01'", "CredentialRefused", "VALID UNTIL"),
         ("shop VALID UNTIL '2020-01-01'", "Ready", "VALID UNTIL"),
@@ -92,6 +99,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
         world.lab.until_reason(TENANT, "shop", reason);
         world.until_message(DATABASE, &database, part);
         assert!(!advice.contains("covenant "), "{advice}");
+
         world.follow_sql("postgres", &advice, part);
         check_now(&world);
         // Only the Database keeps a note until the new process has checked the server.
@@ -99,6 +107,7 @@ fn attributes_that_defeat_a_new_password_are_reported_with_their_statement() {
             world.lab.until(kind, name, "the advice is gone", |object| !message(object).contains(part));
         }
     }
+
     world.annotate(TENANT, "shop", "revoke", "1");
     world.until_revoked("shop", "1");
     world.until_usable("shop");
