@@ -95,7 +95,7 @@ fn assert_queries_exist<'a>(queries: impl IntoIterator<Item = &'a str>) {
                     || value == "$namespace"
                     || source.contains(&format!("\"{value}\""));
                 assert!(is_known, "{query}: nothing sets {label}=\"{value}\"");
-                assert!(is_label(label), "{query}: nothing sets {label}=\"{value}\"");
+                assert!(is_label(label), "{query}: nothing sets the label {label}");
             }
         }
     }

@@ -48,8 +48,8 @@ fn the_chart_knows_the_flags_and_their_limits() {
             };
             assert!(samples(rule).iter().all(|value| accepts(value)), "{flag}");
             if let (Some(least), Some(most)) = (rule["number"][0].as_i64(), rule["number"][1].as_i64()) {
-                assert!(!accepts(&(least - 1).to_string()), "{flag}");
-                assert!(!accepts(&(most + 1).to_string()), "{flag}");
+                assert!(!accepts(&(least - 1).to_string()), "{flag}: below the minimum");
+                assert!(!accepts(&(most + 1).to_string()), "{flag}: above the maximum");
             }
             if let Some(most) = rule["duration"][1].as_str() {
                 assert!(!accepts(&format!("{most}1s")), "{flag}");

@@ -50,7 +50,7 @@ fn certificates_stay_out_of_the_build() {
     let ignored = fs::read_to_string(repository().join(".dockerignore")).unwrap();
     let line_number = |line: &str| ignored.lines().position(|found| found == line);
     let (included, excluded) = (line_number("!manifests"), line_number("manifests/overlays/*/certificates"));
-    assert!(included.is_some(), "the last line that matches decides");
+    assert!(included.is_some(), "the manifests are not included");
     assert!(included < excluded, "the last line that matches decides");
 }
 

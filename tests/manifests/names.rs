@@ -71,7 +71,7 @@ fn the_installation_holds_these_objects_and_no_others() {
     let missing: Vec<_> = expected.difference(&found).collect();
     let unexpected: Vec<_> = found.difference(&expected).collect();
     assert!(missing.is_empty(), "missing: {missing:?}, unexpected: {unexpected:?}");
-    assert!(unexpected.is_empty(), "missing: {missing:?}, unexpected: {unexpected:?}");
+    assert!(unexpected.is_empty(), "unexpected: {unexpected:?}");
 }
 
 #[test]

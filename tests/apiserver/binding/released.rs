@@ -42,7 +42,7 @@ fn a_reopened_database_is_verified_before_it_is_available() {
     let (lab, first) = lab_with_released_orders("reopen-verified");
     let printed = message(&lab.get(DATABASE, "orders"));
     assert!(printed.ends_with("covenant reopen pgdb/orders"), "the exact command: {printed}");
-    assert!(printed.contains(&first), "the exact command: {printed}");
+    assert!(printed.contains(&first), "the former Tenant's UID: {printed}");
     *lab.observer.verified_mut() = Vec::new();
     lab.reopen("orders", &first).unwrap();
     let database = lab.until_reason(DATABASE, "orders", "ServerNotObserved");

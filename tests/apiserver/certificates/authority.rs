@@ -44,7 +44,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     assert_eq!(wrote("validatingwebhookconfigurations/covenant"), 2, "the bundle, then failurePolicy");
     let log = setup.log("controller");
     assert!(!log.contains("PRIVATE KEY"), "the log has a private key");
-    assert!(!log.contains("UFJJVkFURSBLRV"), "the log has a private key");
+    assert!(!log.contains("UFJJVkFURSBLRV"), "the log has a private key in base64");
 
     // A restarted controller must reuse the existing CA, certificate and configuration without writing to them.
     setup.kill("controller");

@@ -67,7 +67,7 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
         let encoded = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, key);
         for text in [&log, &readiness] {
             assert!(!text.contains(line), "a private key has leaked");
-            assert!(!text.contains(&encoded), "a private key has leaked");
+            assert!(!text.contains(&encoded), "a private key has leaked in base64");
         }
     }
 }

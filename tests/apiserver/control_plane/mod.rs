@@ -135,7 +135,7 @@ fn audit_log_records_writes_without_secret_values() {
     let raw = std::fs::read_to_string(cluster.folder().join("audit.log")).unwrap();
     let encoded = "bmV2ZXItaW4tdGhlLWF1ZGl0LWxvZw";
     assert!(!raw.contains("never-in-the-audit-log"), "the audit log holds a Secret");
-    assert!(!raw.contains(encoded), "the audit log holds a Secret");
+    assert!(!raw.contains(encoded), "the audit log holds a Secret in base64");
 }
 
 #[test]

@@ -184,8 +184,8 @@ fn an_unreadable_catalog_stops_nothing_and_is_reported() {
         let database = world.database_of("shop");
 
         assert_says(&lab.run_command(&format!("covenant revoke pgt/shop -n {}", lab.namespace)), UNKNOWN);
-        assert!(!world.logs_in(&leaked));
-        assert!(world.logs_in(&world.secret("shop")));
+        assert!(!world.logs_in(&leaked), "the revoked password");
+        assert!(world.logs_in(&world.secret("shop")), "the new password");
         world.release("shop");
         assert_says(&check(world, &database), UNKNOWN);
         assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), UNKNOWN);

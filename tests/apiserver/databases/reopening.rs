@@ -46,7 +46,7 @@ fn the_former_password_ends_whichever_write_of_a_reopening_fails() {
             world.until_despite_crashes(&format!("{next} is Ready"), || is_ready(&lab.get(TENANT, &next)));
             lab.proxy.clear();
             assert!(!world.logs_in(&old), "{next}: the former team can log in");
-            assert!(world.logs_in(&world.secret(&next)), "{next}");
+            assert!(world.logs_in(&world.secret(&next)), "{next}: the new team cannot log in");
             former = next;
             if lab.proxy.hits(rule) == 0 {
                 assert!(position >= 5, "only {position} writes");

@@ -40,8 +40,8 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         world.start();
 
         assert_eq!(world.status_of_shop_within("2m").code, 0);
-        assert!(world.logs_in(&world.secret("shop")));
-        assert!(!logins.iter().any(|login| world.logs_in(login)));
+        assert!(world.logs_in(&world.secret("shop")), "the new password");
+        assert!(!logins.iter().any(|login| world.logs_in(login)), "the two revoked passwords");
         world.lab.until(DATABASE, &database, "cleared", |found| found["status"]["loginWasOpen"].is_null());
     }
 }
@@ -64,8 +64,8 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     world.sql("postgres", "ALTER ROLE shop LOGIN");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
     let current = world.secret("shop");
-    assert!(world.logs_in(&current));
-    assert!(!world.logs_in(&leaked));
+    assert!(world.logs_in(&current), "the new password");
+    assert!(!world.logs_in(&leaked), "the revoked password");
 
     // The controller must not revoke the password again because of the old `revoke` annotation. Only the Database's status
     // and Vault record that the revocation is done. Hide both records: clear the status fields and seal Vault.

@@ -26,8 +26,8 @@ fn the_old_login_waits_for_the_operator_and_a_revocation_does_not() {
     let operator = platform.operator();
     let second = world.until_rotated("shop", "1");
     assert_eq!(second["username"], "_shop");
-    assert!(world.logs_in(&second));
-    assert!(!world.logs_in(&first));
+    assert!(world.logs_in(&second), "the new login");
+    assert!(!world.logs_in(&first), "the retired login");
 
     // Only a running operator reports that the store is broken.
     operator::break_store(&world.lab);

@@ -215,8 +215,8 @@ fn warnings_are_cut_and_dropped_beyond_their_limits() {
     assert!(long.iter().all(|line| line.len() <= 256), "{long:?}");
 
     let flood = warnings("flood");
-    assert!(!flood.is_empty(), "{}", flood.len());
-    assert!(flood.len() < 20, "{}", flood.len());
+    assert!(!flood.is_empty(), "every warning was dropped");
+    assert!(flood.len() < 20, "no warning was dropped: {flood:?}");
     assert_eq!(
         warnings("control"),
         ["kept"],

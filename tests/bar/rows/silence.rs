@@ -163,8 +163,8 @@ fn at_rest(world: &World, controller: &Controller) -> (bool, String) {
     std::thread::sleep(Duration::from_secs(15));
     let logins_before = logins();
     let lines_before = lines();
-    assert!(logins_before > 0, "logins or lines are not counted");
-    assert!(!lines_before.is_empty(), "logins or lines are not counted");
+    assert!(logins_before > 0, "logins are not counted");
+    assert!(!lines_before.is_empty(), "lines are not counted");
     let begun = clock::now();
     std::thread::sleep(REST);
     let logins = logins() - logins_before;

@@ -252,7 +252,7 @@ fn a_changed_certificate_does_not_promise_a_ca_that_its_issuer_never_returned() 
     };
 
     team.secret(&["tls.crt", "tls.key"]);
-    assert!(!is_promised("ca.crt"));
+    assert!(!is_promised("ca.crt"), "a CA that the issuer never returned");
     assert!(is_promised("tls.crt"));
 
     team.secret(&["tls.crt", "tls.key", "ca.crt"]);

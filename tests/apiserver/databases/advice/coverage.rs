@@ -96,10 +96,7 @@ fn every_command_in_a_message_is_listed() {
         untested.is_empty(),
         "follow these in a test, and add it to commands.yaml: {untested:#?}\nno message has these: {unused:?}"
     );
-    assert!(
-        unused.is_empty(),
-        "follow these in a test, and add it to commands.yaml: {untested:#?}\nno message has these: {unused:?}"
-    );
+    assert!(unused.is_empty(), "no message has these: {unused:?}");
 }
 
 #[test]

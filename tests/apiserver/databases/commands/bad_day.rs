@@ -88,8 +88,8 @@ fn revocation_during_an_overlap_waits_for_the_secret(world: &World, admin: &User
     lab.until(TENANT, "shop", "revoked", |tenant| {
         rotation(tenant)["message"].to_string().contains("are revoked, and")
     });
-    assert!(!world.logs_in(&old));
-    assert!(!world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&old), "the password from before the rotation");
+    assert!(!world.logs_in(&world.secret("shop")), "the revoked password that the Secret still has");
     let output = admin.output(status).out;
     let report = output.split("  Events").next().unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(

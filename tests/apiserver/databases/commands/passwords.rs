@@ -47,8 +47,8 @@ fn a_team_revokes_and_rotates_its_password() {
     team.run(&format!("rotate {tenant}"), 0, "The old role \"shop\" can log in");
     let new = world.secret("shop");
     assert_eq!(new["username"], "_shop");
-    assert!(world.logs_in(&new));
-    assert!(world.logs_in(&old));
+    assert!(world.logs_in(&new), "the new login");
+    assert!(world.logs_in(&old), "the old login during the overlap");
 
     User::new(&world, "covenant-resource-admin").run(
         &format!("rotate {database} --yes"),

@@ -79,8 +79,8 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
         lab.delete(TENANT, "shop");
         lab.until(DATABASE, &database, "deleted", |database| database["status"]["phase"] == "Deleting");
         world.annotate(DATABASE, &database, "revoke", "1");
-        assert!(world.logs_in(&leaked));
-        assert!(world.logs_in(&guest));
+        assert!(world.logs_in(&leaked), "the owner before the revocation");
+        assert!(world.logs_in(&guest), "the guest before its grant ends");
     });
 
     let waiting = world.until_message(DATABASE, &database, "waits until Covenant revokes the password");
@@ -89,8 +89,8 @@ fn a_spared_database_gets_its_revocation_and_ends_its_grants() {
 
     lab.until_gone(DATABASE, &database);
     until_event(world, &database, "The import needs the new password");
-    assert!(!world.logs_in(&leaked));
-    assert!(!world.logs_in(&guest));
+    assert!(!world.logs_in(&leaked), "the revoked password");
+    assert!(!world.logs_in(&guest), "the former guest");
     world.sql("postgres", "ALTER ROLE shop PASSWORD 'chosen'");
     let login = json!({"database": "shop", "username": "shop", "password": "chosen"});
     super::store_credential(world, "moved", &login);

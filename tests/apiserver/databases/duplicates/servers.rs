@@ -50,8 +50,8 @@ fn a_clone_and_its_original_drop_independently() {
     assert_has_row(world, &second);
     clone.restart().unwrap();
     lab.until_gone(DATABASE, &database);
-    assert!(has_database(&clone, "two"));
-    assert!(!has_database(&world.server, "two"));
+    assert!(has_database(&clone, "two"), "on the clone");
+    assert!(!has_database(&world.server, "two"), "on the original server");
 
     // A snapshot takes the place of a server that is gone.
     world.server.stop().unwrap();

@@ -241,8 +241,8 @@ fn a_rotation_delivers_a_verified_password() {
 
         world.rotate_through_database("shop", "monday");
         let after = world.secret("shop");
-        assert!(world.logs_in(&after));
-        assert!(!world.logs_in(&before));
+        assert!(world.logs_in(&after), "the new password");
+        assert!(!world.logs_in(&before), "the old password");
 
         let is_answered = |found: &Value| found["status"]["rotation"] == "monday";
         world.lab.until(DATABASE, &world.database_of("shop"), "rotated", is_answered);

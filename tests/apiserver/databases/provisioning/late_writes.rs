@@ -94,8 +94,8 @@ fn each_kind_of_write_is_harmless_after_a_new_leader_has_worked() {
         lab.cluster().find("secret", &lab.namespace, SECRET).is_none()
     });
     lab.until_reason(TENANT, "successor", "Ready");
-    assert!(world.logs_in(&successor));
-    assert!(!world.logs_in(&first));
+    assert!(world.logs_in(&successor), "the successor's password");
+    assert!(!world.logs_in(&first), "the dropped Tenant's first password");
 
     // The late Database is left to an administrator. Despite its policy, deleting it must leave the successor's data alone.
     lab.until(DATABASE, &database, "released", |late| late["status"]["phase"] == "Released");

@@ -75,8 +75,8 @@ fn no_output_contains_a_password() {
         let output =
             objects.chain(events).collect::<Value>().to_string() + &controller.output() + &world.server.log();
 
-        assert!(output.contains("CREATE ROLE"), "both logs are there");
-        assert!(output.contains("CreateDatabase done"), "both logs are there");
+        assert!(output.contains("CREATE ROLE"), "the server's log is there");
+        assert!(output.contains("CreateDatabase done"), "the controller's log is there");
         for secret in [&first["password"], &second["password"], &json!(world.server.administrator_password)] {
             let secret = secret.as_str().unwrap();
             assert!(!output.contains(secret));

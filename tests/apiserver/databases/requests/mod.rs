@@ -61,8 +61,8 @@ fn a_request_counts_if_it_is_taken_back_before_the_controller_can_record_it() {
     world.remove_annotation(DATABASE, &database, "revoke");
     world.lab.proxy.clear();
     world.until_answered(TENANT, "shop", "revocation", "leak");
-    assert!(!world.logs_in(&leaked));
-    assert!(world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked), "the revoked password");
+    assert!(world.logs_in(&world.secret("shop")), "the new password");
 }
 
 #[test]

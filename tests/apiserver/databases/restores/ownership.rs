@@ -86,8 +86,8 @@ fn a_hand_back_warns_of_a_reopening_that_the_server_has_no_record_of() {
         assert!(warning.contains("covenant revoke"), "{warning}");
         assert!(!warning.contains('…'), "{warning}");
     }
-    assert!(world.logs_in(&others));
-    assert!(!world.logs_in(&former));
+    assert!(world.logs_in(&others), "the other team's password");
+    assert!(!world.logs_in(&former), "the password from before the reopening");
 }
 
 fn restored_database_is_revoked(statuses: Statuses) {

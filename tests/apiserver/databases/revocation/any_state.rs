@@ -130,8 +130,8 @@ fn an_instance_that_is_being_deleted_still_serves_its_databases() {
 
     world.annotate(TENANT, "shop", "revoke", "leak");
     world.until_revoked("shop", "leak");
-    assert!(!world.password_works(&leaked));
-    assert!(world.logs_in(&world.secret("shop")));
+    assert!(!world.password_works(&leaked), "the revoked password");
+    assert!(world.logs_in(&world.secret("shop")), "the new password");
 
     let database = world.drop_tenant("other");
     world.lab.until_gone(DATABASE, &database);

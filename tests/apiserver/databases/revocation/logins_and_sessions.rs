@@ -71,8 +71,8 @@ fn a_revocation_closes_both_logins_and_ends_all_sessions() {
                 (sessions, "shop"),
                 "{answer}"
             );
-            assert!(world.logs_in(&world.secret("shop")));
-            assert!(!logins.iter().any(|login| world.logs_in(login)));
+            assert!(world.logs_in(&world.secret("shop")), "the new password");
+            assert!(!logins.iter().any(|login| world.logs_in(login)), "the two former passwords");
             assert!(is_marked_as_revoked(world));
             world.until_rotation("shop", "Complete", "");
         }

@@ -70,8 +70,8 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
     let second = world.secret("shop");
     assert_eq!(ready(&rotated).unwrap().0, "True");
-    assert!(world.logs_in(&second));
-    assert!(!world.logs_in(&first));
+    assert!(world.logs_in(&second), "the new password");
+    assert!(!world.logs_in(&first), "the old password");
 
     set_key(json!("${hostaddr}"));
     world.annotate(TENANT, "shop", "revoke", "1");
@@ -93,8 +93,8 @@ fn a_revocation_that_the_server_forbids_names_the_statement_that_helps() {
     assert!(world.logs_in(&leaked), "{note}");
     world.follow_sql("postgres", &note, "NOREPLICATION");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
-    assert!(!world.logs_in(&leaked));
-    assert!(world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked), "the revoked password");
+    assert!(world.logs_in(&world.secret("shop")), "the new password");
 }
 
 #[test]

@@ -50,8 +50,8 @@ fn assert_rotates_once(world: &World, case: &str) {
     wait_until(case, is_done);
     let after = world.secret("shop");
     assert!(after["username"] != before["username"], "{case}: not exactly one rotation");
-    assert!(world.logs_in(&after), "{case}");
-    assert!(!world.logs_in(&before), "{case}");
+    assert!(world.logs_in(&after), "{case}: the new login");
+    assert!(!world.logs_in(&before), "{case}: the old login");
     assert_eq!(Value::from(world.open_logins()), after["username"], "{case}");
     assert!(world.role_has_login("shop"), "{case}");
 }
@@ -171,8 +171,8 @@ fn a_revocation_is_finished_after_a_crash() {
             });
 
             assert!(wire.has_matched(), "{case}");
-            assert!(world.logs_in(&world.secret("shop")), "{case}");
-            assert!(!world.logs_in(&before), "{case}");
+            assert!(world.logs_in(&world.secret("shop")), "{case}: the new password");
+            assert!(!world.logs_in(&before), "{case}: the revoked password");
         }
     }
 }

@@ -146,8 +146,8 @@ fn revocations_wait_for_a_slow_credential_store_side_by_side() {
         drop(webhook);
         for (name, secret) in &leaked {
             wait_until("a new password", || world.secret(name) != *secret);
-            assert!(!world.logs_in(secret));
-            assert!(world.logs_in(&world.secret(name)));
+            assert!(!world.logs_in(secret), "{name}: the revoked password");
+            assert!(world.logs_in(&world.secret(name)), "{name}: the new password");
         }
     });
 }

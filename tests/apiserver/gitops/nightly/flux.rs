@@ -194,6 +194,6 @@ fn a_revocation_requested_as_in_the_manual_survives_a_sync() {
 
     gitops.start_controller(&[]);
     gitops.kubectl("wait pgt/leaked -n leak --for=jsonpath={.status.login.revoked}=1 --timeout=2m").success();
-    assert!(!gitops.logs_in(&leaked));
-    assert!(gitops.logs_in(&secret()));
+    assert!(!gitops.logs_in(&leaked), "the revoked password");
+    assert!(gitops.logs_in(&secret()), "the new password");
 }

@@ -25,8 +25,8 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
         });
         let new = release.delivered(tenant);
         assert_eq!(new[0], username);
-        assert!(reads(main, &new, tenant), "{tenant}");
-        assert!(!reads(main, old, tenant), "{tenant}");
+        assert!(reads(main, &new, tenant), "{tenant}: the new login");
+        assert!(!reads(main, old, tenant), "{tenant}: the old login");
     }
 
     let leaked = release.delivered("revoked");
@@ -35,8 +35,8 @@ fn assert_rotation_still_works(release: &StoredRelease, main: &PostgreSql) {
         &json!({"metadata": {"annotations": {REVOKE_ANNOTATION: "2"}}}),
     );
     release.cluster().wait_for("pgt", "shop", "revoked", |found| found["status"]["login"]["revoked"] == "2");
-    assert!(reads(main, &release.delivered("revoked"), "revoked"));
-    assert!(!reads(main, &leaked, "revoked"));
+    assert!(reads(main, &release.delivered("revoked"), "revoked"), "the new password");
+    assert!(!reads(main, &leaked, "revoked"), "the revoked password");
 }
 
 fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) {
@@ -51,8 +51,8 @@ fn assert_reopening_ends_the_access(release: &StoredRelease, main: &PostgreSql) 
         "metadata": {"name": "next", "namespace": "shop"}, "spec": {"databaseRef": {"name": name}}});
     release.cluster().kubectl_with_input(&["create", "-f", "-"], &tenant.to_string()).success();
     release.cluster().wait_for("pgt", "shop", "next", |found| found["status"]["phase"] == "Ready");
-    assert!(reads(main, &release.delivered("next"), "released"));
-    assert!(!reads(main, &former, "released"));
+    assert!(reads(main, &release.delivered("next"), "released"), "the new team's password");
+    assert!(!reads(main, &former, "released"), "the former team's password");
 }
 
 #[test]

@@ -231,8 +231,8 @@ impl Conditions {
                 types.map(|type_| (type_.to_owned(), said(&format!("{} {reason}", status(type_))))).into()
             }
             Self::Each(given) => {
-                assert!(given.contains_key("KeysValid"), "{case}: KeysValid, Ready");
-                assert!(given.contains_key("Ready"), "{case}: KeysValid, Ready");
+                assert!(given.contains_key("KeysValid"), "{case}: KeysValid is missing");
+                assert!(given.contains_key("Ready"), "{case}: Ready is missing");
                 let mut all: BTreeMap<_, _> =
                     types.map(|type_| (type_.to_owned(), said("True NotConfigured"))).into();
                 all.insert("SecretExists".to_owned(), said("True SecretFound"));

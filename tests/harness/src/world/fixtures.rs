@@ -104,8 +104,8 @@ impl World {
         self.annotate(TENANT, tenant, "revoke", value);
         self.until_revoked(tenant, value);
         let after = self.secret(tenant);
-        assert!(!self.logs_in(&before));
-        assert!(self.logs_in(&after));
+        assert!(!self.logs_in(&before), "the revoked password works");
+        assert!(self.logs_in(&after), "the Secret does not work");
         after
     }
 }

@@ -83,8 +83,8 @@ fn revoke_a_superuser(world: &World) {
     let (_, cause) = advice.split_once("the revocation is not done").unwrap();
     world.follow_sql("postgres", cause, "ALTER ROLE");
     assert_eq!(world.status_of_shop_within("2m").code, 0);
-    assert!(!world.logs_in(&leaked));
-    assert!(world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&leaked), "the revoked password");
+    assert!(world.logs_in(&world.secret("shop")), "the new password");
 }
 
 #[test]

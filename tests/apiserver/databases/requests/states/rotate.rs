@@ -18,12 +18,12 @@ fn assert_rotate_waits_until(world: &World, request: &str, working: &Value, unbl
         let message = message(database);
         message.contains("rotat") && message.contains(SECRET)
     });
-    assert!(world.logs_in(working), "{request}");
+    assert!(world.logs_in(working), "{request}: the old password while the rotation waits");
 
     unblock();
     world.until_answered(TENANT, "shop", "rotation", request);
-    assert!(!world.logs_in(working), "{request}");
-    assert!(world.logs_in(&world.secret("shop")), "{request}");
+    assert!(!world.logs_in(working), "{request}: the old password");
+    assert!(world.logs_in(&world.secret("shop")), "{request}: the new password");
 }
 
 #[test]
@@ -79,8 +79,8 @@ fn a_password_is_not_delivered_before_the_server_has_it() {
 
     drop(lock);
     world.until_answered(TENANT, "shop", "rotation", "1");
-    assert!(!world.logs_in(&working));
-    assert!(world.logs_in(&world.secret("shop")));
+    assert!(!world.logs_in(&working), "the old password");
+    assert!(world.logs_in(&world.secret("shop")), "the new password");
 }
 
 #[test]

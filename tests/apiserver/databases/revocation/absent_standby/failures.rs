@@ -18,8 +18,8 @@ fn a_revocation_waits_for_a_healthy_standby_and_not_for_a_stopped_one() {
 
     let output = revoke(&world);
     let leaked = world.secret("shop");
-    assert!(logs_in(&standby, &leaked));
-    assert!(!logs_in(&standby, &first));
+    assert!(logs_in(&standby, &leaked), "the new password");
+    assert!(!logs_in(&standby, &first), "the revoked password");
     assert!(!output.contains("warning"), "{output}");
     assert!(!world.server.log().contains("canceling"), "a wait was cancelled");
 
@@ -56,8 +56,8 @@ fn a_failover_that_undoes_a_revocation_leads_to_a_new_one() {
 
     let tenant = world.lab.until_reason(TENANT, "shop", "CredentialRefused");
     world.lab.follow(&message(&tenant), "covenant revoke");
-    assert!(logs_in(&standby, &world.secret("shop")));
-    assert!(!logs_in(&standby, &leaked));
+    assert!(logs_in(&standby, &world.secret("shop")), "the new password");
+    assert!(!logs_in(&standby, &leaked), "the revoked password");
     world.lab.until_reason(TENANT, "shop", "Ready");
 }
 

@@ -75,6 +75,6 @@ fn a_change_on_a_primary_that_was_replaced_is_repeated_on_the_new_one() {
 
     world.until_answered(TENANT, "shop", "rotation", "1");
     world.lab.until_reason(TENANT, "shop", "Ready");
-    assert!(logs_in(&standby, &world.secret("shop")));
-    assert!(!logs_in(&standby, &old));
+    assert!(logs_in(&standby, &world.secret("shop")), "the new password");
+    assert!(!logs_in(&standby, &old), "the old password");
 }

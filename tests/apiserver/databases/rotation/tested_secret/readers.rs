@@ -51,8 +51,8 @@ fn a_reader_keeps_the_only_login_that_its_database_admits() {
     admit(&world, &advised);
     check_now(&world);
     let twin = world.until_rotated("shop", "1");
-    assert!(world.logs_in(&twin));
-    assert!(!world.logs_in(&first));
+    assert!(world.logs_in(&twin), "the new login");
+    assert!(!world.logs_in(&first), "the retired login");
 
     // A grant to the Secret's user name does not cover the owner.
     world.sql(
