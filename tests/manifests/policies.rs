@@ -118,13 +118,13 @@ fn author_permission_is_checked_for_every_object_that_a_contract_can_name() {
             "the same complete text in each"
         );
 
-        let subject = match index {
+        let (resource, name) = match index {
             0 => ("resource('secrets')", "variables.secretsAsked[0]".to_owned()),
             1 => ("resource('externalsecrets')", "variables.externalSecretsAsked[0]".to_owned()),
             _ => ("].resource)", format!("variables.workloadsAsked[{}].name", index - 2)),
         };
-        assert!(expression.contains(subject.0), "{index}: {expression}");
-        assert!(expression.contains(&subject.1), "{index}: {expression}");
+        assert!(expression.contains(resource), "{index}: {expression}");
+        assert!(expression.contains(&name), "{index}: {expression}");
         assert!(expression.contains(".namespace(request.namespace)"), "{index}: {expression}");
 
         if let Some(workload) = index.checked_sub(2) {

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use covenant::api::names;
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, GROUP, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
+use harness::lab::{
+    DATABASE, GROUP, INSTANCE, Lab, TENANT, lab_with_available_orders, message, ready, ready_reason, uid,
+};
 use harness::{eventually, wait_until};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use serde_json::json;
@@ -375,6 +377,6 @@ mod nightly {
         lab.block_on(lab.leases().delete(&lease, &DeleteParams::default())).unwrap();
         wait_until("it is back", || lab.claims().len() == 2);
         lab.assert_invariants();
-        assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
+        assert_eq!(ready_reason(&lab.get(TENANT, "shop")), "BindingComplete");
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use harness::lab::{
     DATABASE, INSTANCE, Lab, TENANT, lab_with_available_orders, lab_with_orders_bound_to_shop, message,
-    ready, uid,
+    ready_reason, uid,
 };
 use harness::wait_until;
 use serde_json::json;
@@ -41,7 +41,7 @@ fn a_lost_database_is_not_replaced() {
     lab.available_database("orders");
     lab.assert_invariants();
     let still = lab.get(TENANT, "shop");
-    assert_eq!(ready(&still).unwrap().1, "DatabaseLost", "a new Database of that name must not count");
+    assert_eq!(ready_reason(&still), "DatabaseLost", "a new Database of that name must not count");
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
 
     lab.delete_and_wait(TENANT, "shop");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use harness::lab::{
     DATABASE, INSTANCE, Lab, TENANT, lab_with_forgeable_shop, lab_with_orders_bound_to_shop, message, ready,
-    uid,
+    ready_reason, uid,
 };
 use harness::wait_until;
 use serde_json::{Value, json};
@@ -289,10 +289,7 @@ fn lost_tenant_with_emptied_record_does_not_rebind_by_name() {
         message(shop).contains("status.databaseRef of this tenant names no PostgreSQLDatabase")
     };
     let shop = lab.until(TENANT, "shop", "reporting the empty databaseRef", has_message);
-    assert_eq!(
-        (&shop["status"]["phase"], ready(&shop).unwrap().1.as_str()),
-        (&json!("Lost"), "DatabaseLost")
-    );
+    assert_eq!((&shop["status"]["phase"], ready_reason(&shop).as_str()), (&json!("Lost"), "DatabaseLost"));
     lab.until_quiet();
     assert!(lab.get(DATABASE, "orders")["spec"]["tenantRef"].is_null());
 

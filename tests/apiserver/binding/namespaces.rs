@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use covenant::api::names;
 use harness::fault::Fault;
-use harness::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready};
+use harness::lab::{DATABASE, GROUP, Lab, Narrowing, TENANT, ready_reason};
 use harness::{Finished as _, wait_until};
 use serde_json::json;
 
@@ -126,7 +126,7 @@ fn a_new_tenant_in_a_terminating_namespace_is_not_bound() {
     assert!(new["metadata"]["deletionTimestamp"].is_null(), "the new Tenant must not be terminating yet");
     assert!(new["status"]["phase"].is_null(), "binding must not begin: {new:#}");
     assert!(new["metadata"]["finalizers"].is_null(), "binding must not begin: {new:#}");
-    assert_eq!(ready(&lab.get(TENANT, "doomed-first/bound")).unwrap().1, "BindingComplete");
+    assert_eq!(ready_reason(&lab.get(TENANT, "doomed-first/bound")), "BindingComplete");
 
     lab.cluster().kubectl(&["delete", "validatingadmissionpolicybinding", "keep-tenants"]).success();
     lab.until_namespace_gone("doomed-first");

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use harness::fault::{Fault, point};
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, uid};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, ready, ready_reason, ready_status, uid};
 use harness::wait_until;
 use serde_json::json;
 
@@ -88,10 +88,10 @@ fn a_forged_record_of_a_tenant_grants_nothing() {
     lab.allow_forged_status();
     lab.patch_status(TENANT, "thief", &json!({"phase": "Bound", "databaseRef": record}));
     let thief = lab.until_reason(TENANT, "thief", "Conflict");
-    assert_eq!(ready(&thief).unwrap().0, "False");
+    assert_eq!(ready_status(&thief), "False");
     lab.assert_invariants();
     assert_eq!(lab.get(DATABASE, record["name"].as_str().unwrap())["spec"]["tenantRef"]["uid"], uid(&bound));
-    assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "BindingComplete");
+    assert_eq!(ready_reason(&lab.get(TENANT, "shop")), "BindingComplete");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use covenant::controller::database::provision::ServerInfo;
 use harness::assert_contains;
 use harness::fault::{Fault, point};
 use harness::lab::fake::FakeServers;
-use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready, uid};
+use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, controllers, message, ready_reason, uid};
 use harness::running::Running;
 use serde_json::{Value, json};
 
@@ -255,7 +255,7 @@ fn new_system_identifier_needs_confirmation() {
     confirm("7003");
     lab.assert_invariants();
     assert_eq!(
-        ready(&lab.get(INSTANCE, "main")).unwrap().1,
+        ready_reason(&lab.get(INSTANCE, "main")),
         "InstanceIdentityChanged",
         "confirming a wrong identifier must change nothing"
     );

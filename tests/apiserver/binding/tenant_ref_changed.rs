@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use harness::fault::Fault;
-use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, uid};
+use harness::lab::{DATABASE, Lab, TENANT, lab_with_available_orders, message, ready, ready_reason, uid};
 use harness::{assert_contains, wait_until};
 use serde_json::{Value, json};
 
@@ -47,7 +47,7 @@ fn assert_deleting_shop_does_not_free_its_database(lab: &Lab) {
     lab.until(TENANT, "thief", "reconciled", |tenant| ready(tenant).is_some());
     lab.assert_invariants();
     assert!(tenant_ref(lab).is_null(), "nobody else gets it");
-    assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict");
+    assert_eq!(ready_reason(&lab.get(DATABASE, "orders")), "Conflict");
 }
 
 /// Follows the advice in the Database's status message, and asserts that the waiting Tenant `thief` then gets the Database.
@@ -227,7 +227,7 @@ fn assert_thief_waits_for_a_reopen_after_shop_is_deleted(lab: &Lab) {
     assert_eq!(database["status"]["tenantRef"], identity(lab, &shop));
     assert!(message(&database).contains("even if it is gone"), "{}", message(&database));
     let reported = lab.get(TENANT, "thief");
-    assert_eq!(ready(&reported).unwrap().1, "Conflict");
+    assert_eq!(ready_reason(&reported), "Conflict");
     assert!(reported["status"]["databaseRef"].is_null(), "thief must stay unbound after shop is gone");
     lab.reopen("orders", &uid(&thief)).unwrap();
     assert_thief_is_bound_after_restore_and_reopen(lab);
@@ -273,7 +273,7 @@ fn moved_to_a_tenant_that_is_then_deleted() {
     let thief = uid(&lab.get(TENANT, "thief"));
     lab.delete_and_wait(TENANT, "thief");
     lab.assert_invariants();
-    assert_eq!(ready(&lab.get(DATABASE, "orders")).unwrap().1, "Conflict", "it must not become Released");
+    assert_eq!(ready_reason(&lab.get(DATABASE, "orders")), "Conflict", "it must not become Released");
     let shop = lab.get(TENANT, "shop");
     lab.reopen("orders", &thief).unwrap();
     set_tenant_ref(&lab, &identity(&lab, &shop));

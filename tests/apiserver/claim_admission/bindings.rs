@@ -185,9 +185,9 @@ fn targets_are_frozen_from_phase_binding_on() {
     let uid = covenant.created(&asks);
     covenant.patch(&legacy, &bind(&asks, &uid), &[]).success();
 
-    let frozen = &edits[1];
-    let printed = refused("the edit", || covenant.patch(&asks, &frozen.0, &["--dry-run=server"]));
-    assert_eq!(printed, invalid(&asks, &[frozen.1]));
+    let (rename_secret, refusal) = &edits[1];
+    let printed = refused("the edit", || covenant.patch(&asks, rename_secret, &["--dry-run=server"]));
+    assert_eq!(printed, invalid(&asks, &[*refusal]));
     covenant.cluster.kubectl(&["-n", &shop, "label", "postgresqltenant", "asks", "a=b"]).success();
 }
 

@@ -9,10 +9,12 @@ use covenant::controller::database::backend::Unusable;
 use covenant::controller::database::binding::{Database, Instance, Observation};
 use covenant::controller::database::provision::ServerInfo;
 use harness::lab::fake::FakeServers;
+use harness::lab::message;
+use harness::world::evidence::has_reason;
 use harness::{Finished as _, wait_until};
 use serde_json::Value;
 
-use super::protocol::{Verified, Verifying, ready};
+use super::protocol::{Verified, Verifying};
 use super::{WebhookCluster, database, dynamic, instance, start, tenant_ref};
 
 const FORMER_UID: &str = "00000000-0000-4000-8000-000000000000";
@@ -70,7 +72,7 @@ fn hand_back(covenant: &WebhookCluster, namespace: &str) {
     for (kind, name) in [("pgt", "shop"), ("pgdb", KEPT)] {
         covenant
             .cluster
-            .wait_for(kind, namespace, name, |found| ready(found).1.contains("covenant hand-back"));
+            .wait_for(kind, namespace, name, |found| message(found).contains("covenant hand-back"));
     }
     let refusal = annotate_as(covenant, "covenant-database-repair", namespace).failure();
     assert!(refusal.contains("must be allowed to reopen"), "{refusal}");
@@ -78,7 +80,7 @@ fn hand_back(covenant: &WebhookCluster, namespace: &str) {
     let tenant = covenant
         .cluster
         .wait_for("pgt", namespace, "shop", |tenant| tenant["status"]["databaseRef"]["name"] == KEPT);
-    let kept = covenant.cluster.wait_for("pgdb", "", KEPT, |kept| ready(kept).0 == "Bound");
+    let kept = covenant.cluster.wait_for("pgdb", "", KEPT, |kept| has_reason(kept, "Bound"));
     assert_eq!(kept["spec"]["tenantRef"]["uid"], tenant["metadata"]["uid"]);
     assert!(kept["metadata"]["annotations"][HAND_BACK_ANNOTATION].is_null());
     assert_eq!(covenant.list("postgresqldatabases").len(), 1);
@@ -91,7 +93,7 @@ fn a_tenant_that_is_restored_last_is_admitted_with_a_warning() {
     let namespace = covenant.namespace("restored-last");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&kept).success();
-    covenant.cluster.wait_for("pgdb", "", KEPT, |kept| ready(kept).0 == "Released");
+    covenant.cluster.wait_for("pgdb", "", KEPT, |kept| has_reason(kept, "Released"));
     wait_until("the webhook warns", || {
         let output = covenant.dry_run(&tenant);
         assert!(output.is_success(), "{output:?}");
@@ -108,7 +110,7 @@ fn a_database_that_is_restored_last_is_admitted_and_handed_back() {
     let namespace = covenant.namespace("restored-first");
     let (_controller, tenant, kept) = backup(&covenant, &namespace);
     covenant.create(&tenant).success();
-    covenant.cluster.wait_for("pgt", &namespace, "shop", |tenant| ready(tenant).0 == "ProvisioningFailed");
+    covenant.cluster.wait_for("pgt", &namespace, "shop", |tenant| has_reason(tenant, "ProvisioningFailed"));
     covenant.create(&kept).success();
     hand_back(&covenant, &namespace);
 }

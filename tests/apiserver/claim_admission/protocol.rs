@@ -8,6 +8,8 @@ use covenant::controller::database::provision::ServerInfo;
 use harness::fault::Proxy;
 use harness::health::metric;
 use harness::lab::fake::{FakeBackend, FakeServers};
+use harness::lab::ready;
+use harness::world::evidence::has_reason;
 use harness::{Finished as _, wait_until};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -64,13 +66,6 @@ impl Drop for Verifying {
             runtime.shutdown_background();
         }
     }
-}
-
-pub(super) fn ready(object: &Value) -> (&str, &str) {
-    let conditions = object["status"]["conditions"].as_array();
-    let ready = conditions.into_iter().flatten().find(|condition| condition["type"] == "Ready");
-    let text = |field: &str| ready.and_then(|ready| ready[field].as_str()).unwrap_or_default();
-    (text("reason"), text("message"))
 }
 
 const REOPEN: &str = r#"{"spec": {"tenantRef": null}}"#;
@@ -166,7 +161,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     let uid = covenant.created(&instance("main"));
     let _controllers = Verifying::start(&covenant, &uid);
     covenant.create(&database("lagging-legacy", "main", "old", "owner")).success();
-    covenant.cluster.wait_for("pgdb", "", "lagging-legacy", |found| ready(found).0 == "Available");
+    covenant.cluster.wait_for("pgdb", "", "lagging-legacy", |found| has_reason(found, "Available"));
 
     let proxy = Proxy::start(covenant.cluster.as_static(), "covenant-webhook", "lagging");
     covenant.restart_webhook_with(&proxy.kubeconfig);
@@ -180,7 +175,7 @@ fn a_webhook_that_lags_behind_is_waited_for() {
     let reasons = std::cell::RefCell::new(Vec::new());
 
     let reported = covenant.cluster.wait_for("pgt", &shop, "asks", |tenant| {
-        let reason = ready(tenant).0.to_owned();
+        let reason = ready(tenant).map(|(_, reason)| reason).unwrap_or_default();
         if !reason.is_empty() && reason != "Binding" {
             assert!(refusals() >= 3.0, "{reason} after {} times", refusals());
         }

@@ -118,11 +118,11 @@ impl Site {
     }
 }
 
-/// Builds an ExternalSecret status. `ready` is the Ready condition's status and reason, `binding` is the target Secret's
+/// Builds an ExternalSecret status. `ready` and `reason` make up the Ready condition, `binding` is the target Secret's
 /// name, and `synced` is the generation and time of the last sync.
-fn status(ready: (&str, &str), binding: &str, synced: Option<(i64, Timestamp)>) -> Value {
+fn status((ready, reason): (&str, &str), binding: &str, synced: Option<(i64, Timestamp)>) -> Value {
     let condition = json!({
-        "type": "Ready", "status": ready.0, "reason": ready.1, "message": "free text of the operator",
+        "type": "Ready", "status": ready, "reason": reason, "message": "free text of the operator",
         "lastTransitionTime": "2026-11-30T15:29:37Z",
     });
     let mut status = json!({"binding": {"name": binding}, "conditions": [condition], "refreshTime": null});

@@ -160,8 +160,9 @@ fn workload_status_change_triggers_no_reconcile() {
         settle(&shadowed(), "False", "ReferenceMissing");
         reads(namespace, "web") == earlier
     });
-    let before = (reads(namespace, "web"), get(&of("web"))["metadata"]["resourceVersion"].clone());
-    assert!(before.0 > 0);
+    let version = || get(&of("web"))["metadata"]["resourceVersion"].clone();
+    let (reads_before, version_before) = (reads(namespace, "web"), version());
+    assert!(reads_before > 0);
     for round in 0..5 {
         let status = json!({"status": {"replicas": round, "unavailableReplicas": round}}).to_string();
         let kind = ["--subresource=status", "--type=merge", "-p", &status];
@@ -169,12 +170,12 @@ fn workload_status_change_triggers_no_reconcile() {
     }
     cluster().kubectl(&["label", "deployment", "web", "-n", namespace, "team=a"]).success();
     settle(&good(), "True", "WorkloadsReferenceSecret");
-    let after = (reads(namespace, "web"), get(&of("web"))["metadata"]["resourceVersion"].clone());
-    assert_eq!(after, before, "neither read nor written again");
+    assert_eq!(reads(namespace, "web"), reads_before, "not read again");
+    assert_eq!(version(), version_before, "not written again");
 
     apply(&workload(namespace, "Deployment", "web", &good()).to_string());
     until(&of("web"), "Ready", "True", "ContractSatisfied");
-    assert!(reads(namespace, "web") > before.0);
+    assert!(reads(namespace, "web") > reads_before);
     assert_eq!(controller.stop(), Some(0));
 }
 

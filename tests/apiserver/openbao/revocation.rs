@@ -1,6 +1,6 @@
 //! Tests password revocation while Vault is sealed, and before a restore.
 
-use harness::lab::{DATABASE, TENANT, ready};
+use harness::lab::{DATABASE, TENANT, ready_status};
 use harness::world::new_database;
 use harness::world::restores::assert_successor_is_left_alone;
 use harness::world::team::rotating_database;
@@ -77,7 +77,7 @@ fn a_sealed_store_neither_lifts_a_lock_nor_replays_an_old_annotation() {
     assert!(world.logs_in(&current));
     platform.vault.unseal();
     let bound = world.until_answered(DATABASE, &database, "revocation", "leak");
-    assert_eq!(ready(&bound).unwrap().0, "True");
+    assert_eq!(ready_status(&bound), "True");
     assert!(world.logs_in(&current));
 }
 

@@ -13,7 +13,7 @@ use covenant::controlplane::postgresql::PostgreSql;
 use harness::audit::audit;
 use harness::controller::Controller;
 use harness::installation::shipped;
-use harness::lab::{DATABASE, TENANT, ready};
+use harness::lab::{DATABASE, TENANT, ready, ready_reason};
 use harness::world::team::rotation;
 use harness::world::{majors, server};
 use harness::{Finished as _, eventually, wait_until};
@@ -107,6 +107,6 @@ pub(super) fn upgraded(rows: &str, dump: &str) -> (StoredRelease, PostgreSql) {
 pub(super) fn assert_no_ready_has_changed(release: &StoredRelease) {
     let written = audit(release.cluster()).into_iter().filter_map(|event| event.response_object);
     for tenant in written.filter(|object| object["kind"] == TENANT) {
-        assert_eq!(ready(&tenant).unwrap().1, "Ready", "{tenant:#}");
+        assert_eq!(ready_reason(&tenant), "Ready", "{tenant:#}");
     }
 }

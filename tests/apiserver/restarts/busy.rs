@@ -79,12 +79,14 @@ fn an_unread_workload_is_named_and_holds_the_next_until_each_restarts_once() {
     let reads = proxy.on_reads(usize::MAX, Fault::First(Arc::new(|| ())), |read| {
         read.resource() == ["secretcontracts", "web"]
     });
-    let mut last = (0, Instant::now());
+    let mut reads_seen = 0;
+    let mut quiet_since = Instant::now();
     wait_until("the contract sends no request for longer than the delay of a retry", || {
-        if proxy.hits(reads) != last.0 {
-            last = (proxy.hits(reads), Instant::now());
+        if proxy.hits(reads) != reads_seen {
+            reads_seen = proxy.hits(reads);
+            quiet_since = Instant::now();
         }
-        last.1.elapsed() > Duration::from_secs(12)
+        quiet_since.elapsed() > Duration::from_secs(12)
     });
     assert_eq!([app.generation(), app.ledger_generation()], [3, 2]);
 }

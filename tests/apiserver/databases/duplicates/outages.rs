@@ -1,7 +1,7 @@
 //! A duplicate import while the Instance of the original is not Ready.
 
 use harness::fault::Fault;
-use harness::lab::{DATABASE, INSTANCE, ready};
+use harness::lab::{DATABASE, INSTANCE, ready_reason};
 use harness::wait_until;
 use serde_json::json;
 
@@ -22,7 +22,7 @@ fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
         let checked = lab.until(DATABASE, "second", "checked", |database| {
             database["status"]["observedGeneration"] == edited["metadata"]["generation"]
         });
-        assert_eq!(ready(&checked).unwrap().1, "Conflict");
+        assert_eq!(ready_reason(&checked), "Conflict");
     });
 }
 
@@ -46,7 +46,7 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     world.server.restart().unwrap();
 
     lab.until_reason(DATABASE, "second", "Conflict");
-    assert_eq!(ready(&lab.get(INSTANCE, "main")).unwrap().1, "ServerUnreachable");
+    assert_eq!(ready_reason(&lab.get(INSTANCE, "main")), "ServerUnreachable");
 
     // The credential that the controller has read before would still work, and reveal this duplicate.
     // `duplicate` withdraws it, and waits until the import is Available, which shows that it was not used.

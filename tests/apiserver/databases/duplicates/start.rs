@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use harness::fault::Fault;
-use harness::lab::{DATABASE, INSTANCE, message, ready};
+use harness::lab::{DATABASE, INSTANCE, message, ready, ready_reason};
 use harness::world::{World, instance_spec};
 use serde_json::json;
 
@@ -30,7 +30,7 @@ fn a_duplicate_import_is_refused_although_the_other_instance_is_inspected_later(
     lab.until_reason(DATABASE, "old", "Available");
     std::thread::sleep(Duration::from_secs(1));
     let waiting = lab.until(DATABASE, "second", "reported", |found| ready(found).is_some());
-    assert_eq!(ready(&waiting).unwrap().1, "ServerNotObserved");
+    assert_eq!(ready_reason(&waiting), "ServerNotObserved");
     assert!(message(&waiting).contains("PostgreSQLInstance \"main\""), "{waiting}");
 
     lab.proxy.clear();

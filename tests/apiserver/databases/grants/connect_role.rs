@@ -2,7 +2,7 @@
 
 use covenant::controlplane::Processes;
 use harness::environment::Command;
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready_reason};
 use harness::world::{World, majors, new_database, on_each};
 use harness::{eventually, health, wait_until};
 use serde_json::json;
@@ -102,7 +102,7 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     world.sql("postgres", r#"CREATE ROLE "a""; b" ROLE reports"#);
     let [note, ..] = ["open", "busy", "orders"].map(|tenant| {
         let note = world.until_message(TENANT, tenant, "has no CONNECT yet");
-        assert_eq!(ready(&world.lab.get(TENANT, tenant)).unwrap().1, "Ready");
+        assert_eq!(ready_reason(&world.lab.get(TENANT, tenant)), "Ready");
         assert!(!may_connect(world, ODD, tenant));
         note
     });

@@ -105,13 +105,15 @@ impl Run<'_> {
     /// Gives the controller time to do something wrong. On a busy machine this may end too early, so no check may rely on it.
     pub fn until_idle(&mut self, time: Duration) {
         let begun = Instant::now();
-        let mut last = (self.faults.plan().writes, begun);
+        let mut writes_seen = self.faults.plan().writes;
+        let mut idle_since = begun;
         self.until(|run, _| {
             let writes = run.faults.plan().writes;
-            if writes != last.0 || !run.world.lab.proxy.is_answered() || !run.world.is_running() {
-                last = (writes, Instant::now());
+            if writes != writes_seen || !run.world.lab.proxy.is_answered() || !run.world.is_running() {
+                writes_seen = writes;
+                idle_since = Instant::now();
             }
-            require(last.1.elapsed() >= time || begun.elapsed() > GRACE, "the controller is idle")
+            require(idle_since.elapsed() >= time || begun.elapsed() > GRACE, "the controller is idle")
         });
     }
 

@@ -1,6 +1,6 @@
 //! Tests the invariants under "Rules of the data plane" in `docs/architecture.md`.
 
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready_reason, uid};
 use harness::postgresql::Frozen;
 use harness::world::fixtures::import;
 use harness::world::{World, new_database, on_each, server};
@@ -220,7 +220,7 @@ fn a_restored_cluster_takes_its_databases_over() {
         // `shop`.
         let hint = format!("former-uid={former}");
         let foreign = world.lab.until(DATABASE, "shop", &hint, |found| message(found).contains(&hint));
-        assert_eq!(ready(&foreign).unwrap().1, "Conflict");
+        assert_eq!(ready_reason(&foreign), "Conflict");
 
         world.annotate(DATABASE, "shop", "former-uid", &former);
         world.lab.until_reason(DATABASE, "shop", "Available");
@@ -333,7 +333,7 @@ fn a_dead_server_holds_up_only_its_own_databases() {
             }
         };
         let before = world.lab.until(TENANT, "before", "its server is away", says("False"));
-        assert_eq!(ready(&before).unwrap().1, "Ready");
+        assert_eq!(ready_reason(&before), "Ready");
 
         drop(frozen);
         world.lab.until(TENANT, "before", "its server is back", says("True"));

@@ -2,7 +2,7 @@
 //! drop.
 
 use harness::environment::Command;
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready_reason};
 use harness::wait_until;
 use harness::world::fixtures::import;
 use harness::world::{World, new_database, on_each};
@@ -25,7 +25,7 @@ fn open_transactions_hold_up_only_their_own_rotation_and_no_drop() {
 
         for (team, secret, _) in &teams {
             world.until_message(DATABASE, &world.database_of(team), "an open or prepared transaction");
-            assert_eq!(ready(&world.lab.get(TENANT, team)).unwrap().1, "Ready");
+            assert_eq!(ready_reason(&world.lab.get(TENANT, team)), "Ready");
             assert!(world.logs_in(secret));
         }
         assert!(world.logs_in(&world.tenant("shop", &new_database())));

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
 use harness::fault::{Fault, Request};
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready_reason, ready_status};
 use harness::statements::statements;
 use harness::world::fixtures::import;
 use harness::world::team::rotating_database;
@@ -99,7 +99,7 @@ fn a_lost_password_ends_readiness_once_the_secret_is_gone_too() {
     world.until_usable("shop");
     world.kubectl_in_namespace(&["delete", "secret", "main-shop-postgresql"]);
     let tenant = world.lab.until_reason(TENANT, "shop", "DeliveryFailed");
-    assert_eq!(ready(&tenant).unwrap().0, "False");
+    assert_eq!(ready_status(&tenant), "False");
     world.lab.follow(&message(&tenant), "covenant revoke");
     world.until_usable("shop");
 }
@@ -112,7 +112,7 @@ fn a_role_and_database_that_were_created_again_are_ready_only_with_a_password() 
     world.lab.until_reason(TENANT, "shop", "DatabaseLost");
     world.sql("postgres", "CREATE ROLE shop LOGIN; GRANT shop TO administrator WITH ADMIN OPTION; CREATE DATABASE shop OWNER shop");
     let message = world.until_message(TENANT, "shop", "COMMENT ON ROLE");
-    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "CredentialRefused");
+    assert_eq!(ready_reason(&world.lab.get(TENANT, "shop")), "CredentialRefused");
     world.follow_sql("postgres", &message, "COMMENT ON ROLE");
     world.lab.follow(&world.until_message(TENANT, "shop", "To set a new one"), "covenant revoke");
     world.until_usable("shop");
@@ -205,7 +205,7 @@ fn an_owner_that_acts_as_another_role_stays_ready() {
     world.restart_controllers();
     world.lab.until_reason(DATABASE, &world.database_of("shop"), "CredentialLost");
     world.lab.until_quiet();
-    assert_eq!(ready(&world.lab.get(TENANT, "shop")).unwrap().1, "Ready");
+    assert_eq!(ready_reason(&world.lab.get(TENANT, "shop")), "Ready");
 }
 
 mod nightly {

@@ -3,7 +3,7 @@
 //! A hand-back binds a restored Database to its restored Tenant, whose UID is new.
 
 use covenant::api::names::CONFIRMED_INSTANCE_ANNOTATION;
-use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready, uid};
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready_reason, uid};
 use harness::world::backup::back_up;
 use harness::world::fixtures::{tenant_with_row, until_event};
 use harness::world::restores::{Statuses, catalog, delete_with_secret, hand_back, replace_cluster};
@@ -40,7 +40,7 @@ fn assert_database_with_reused_names_is_untouched(statuses: Statuses) {
     replace_cluster(&world, &backup, statuses);
     hand_back(&world, &["shop"]);
     world.until_message(DATABASE, &database, "the OIDs differ from the recorded ones");
-    assert_eq!(ready(&lab.get(DATABASE, &database)).unwrap().1, "Conflict");
+    assert_eq!(ready_reason(&lab.get(DATABASE, &database)), "Conflict");
     // Neither a rotation nor a drop may reach the other team's database.
     world.annotate(DATABASE, &database, "rotate", "1");
     world.until_message(DATABASE, &database, "the new password is not ready yet");

@@ -1,6 +1,6 @@
 //! Something is in the way of a revocation. It finishes all the same, or the status names the cause.
 
-use harness::lab::{DATABASE, INSTANCE, TENANT, ready};
+use harness::lab::{DATABASE, INSTANCE, TENANT, ready_status};
 use harness::wait_until;
 use harness::world::evidence::messages;
 use harness::world::team::rotating_database;
@@ -69,7 +69,7 @@ fn keys_that_cannot_be_rendered_hold_up_a_rotation_and_no_revocation() {
     set_key(Value::Null);
     let rotated = world.until_answered(TENANT, "shop", "rotation", "1");
     let second = world.secret("shop");
-    assert_eq!(ready(&rotated).unwrap().0, "True");
+    assert_eq!(ready_status(&rotated), "True");
     assert!(world.logs_in(&second), "the new password");
     assert!(!world.logs_in(&first), "the old password");
 

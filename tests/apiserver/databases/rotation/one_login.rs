@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use harness::environment::Command;
 use harness::fault::{Fault, Gate, Request};
-use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready_reason};
 use harness::program::run;
 use harness::world::fixtures::import;
 use harness::world::{World, new_database};
@@ -51,7 +51,7 @@ fn a_rotation_that_is_not_done_says_why() {
         lab.patch(DATABASE, name, &edit).unwrap();
     };
     let until_says = |name: &str, part: &str| {
-        ready(&lab.until(DATABASE, name, part, |database| message(database).contains(part))).unwrap().1
+        ready_reason(&lab.until(DATABASE, name, part, |database| message(database).contains(part)))
     };
     import(&world);
     ask("old", json!("1"));

@@ -1,7 +1,7 @@
 //! Delivery through Vault and the operator: added keys, imports, restores and failures.
 
 use harness::installation::shipped;
-use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready_reason};
 use harness::world::new_database;
 use harness::{Finished as _, eventually, operator, wait_until};
 use serde_json::{Value, json};
@@ -50,7 +50,7 @@ fn a_rotation_waits_while_the_operator_could_not_deliver_it() {
     );
     assert!(lab.follow(&message(&lab.get(DATABASE, &database)), "describe").contains("ClusterSecretStore"));
     assert!(world.logs_in(&first));
-    assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
+    assert_eq!(ready_reason(&lab.get(TENANT, "shop")), "Ready");
 
     operator::install(lab, &platform.vault);
     wait_until("the rotation is done", || world.secret("shop") != first);
@@ -139,7 +139,7 @@ fn sealed_vault_keeps_logins_working_and_a_lost_entry_is_reported() {
     lab.create(TENANT, "late", &new_database());
     platform.until_reason_with(TENANT, "late", "ProvisioningFailed", "sealed");
     world.lab.delete_and_wait(TENANT, "leaving");
-    assert_eq!(ready(&lab.get(TENANT, "shop")).unwrap().1, "Ready");
+    assert_eq!(ready_reason(&lab.get(TENANT, "shop")), "Ready");
     assert!(world.logs_in(&first));
     platform.delete("secret", DELIVERED);
     platform.until_reason_with(TENANT, "shop", "DeliveryFailed", "sealed");

@@ -27,7 +27,7 @@ use controllers::Observer;
 use history::History;
 
 pub use definitions::{Narrowing, WebhookOutage};
-pub use waiting::{message, ready, uid};
+pub use waiting::{message, ready, ready_reason, ready_status, uid};
 
 pub const GROUP: &str = "database.ayatori.ddupan.top";
 pub const TENANT: &str = "PostgreSQLTenant";

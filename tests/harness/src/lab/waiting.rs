@@ -101,6 +101,20 @@ pub fn ready(object: &Value) -> Option<(String, String)> {
     condition(object, "Ready")
 }
 
+/// The status of the object's Ready condition, which must exist.
+#[track_caller]
+pub fn ready_status(object: &Value) -> String {
+    let (status, _) = ready(object).expect("a Ready condition");
+    status
+}
+
+/// The reason of the object's Ready condition, which must exist.
+#[track_caller]
+pub fn ready_reason(object: &Value) -> String {
+    let (_, reason) = ready(object).expect("a Ready condition");
+    reason
+}
+
 pub fn message(object: &Value) -> String {
     let conditions = object["status"]["conditions"].as_array();
     let ready = conditions.into_iter().flatten().find(|condition| condition["type"] == "Ready");

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{World, new_database};
 use crate::environment::Command;
-use crate::lab::{DATABASE, TENANT, message, ready};
+use crate::lab::{DATABASE, TENANT, message, ready_reason};
 use crate::{Finished as _, wait_until};
 
 /// A Tenant spec for a new database with rotation enabled. `minOverlap` is zero, so an old login is disabled as soon as it
@@ -61,7 +61,7 @@ impl World {
             condition["reason"] == reason
                 && condition["message"].as_str().is_some_and(|text| text.contains(part))
         });
-        assert_eq!(ready(&found).unwrap().1, "Ready");
+        assert_eq!(ready_reason(&found), "Ready");
         found
     }
 

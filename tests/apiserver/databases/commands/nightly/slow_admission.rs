@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready_reason};
 use harness::probe::{Probe, Reply};
 use harness::world::{World, new_database};
 use harness::{eventually, wait_until};
@@ -113,7 +113,7 @@ fn writes_that_time_out_are_reported_and_hold_up_no_other_namespace() {
     }
     provision("other/during");
     let until_reported = |reason: &str| {
-        let reports = |tenant: &Value| has_timed_out(tenant) && ready(tenant).unwrap().1 == reason;
+        let reports = |tenant: &Value| has_timed_out(tenant) && ready_reason(tenant) == reason;
         println!("{}", message(&eventually(reason, || lab.all(TENANT).into_iter().find(reports))));
     };
     until_reported("DeliveryFailed");

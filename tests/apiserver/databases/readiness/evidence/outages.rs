@@ -2,7 +2,7 @@
 
 use covenant::pki::{Authority, LeafRequest};
 use covenant::process::clock;
-use harness::lab::{INSTANCE, TENANT, ready};
+use harness::lab::{INSTANCE, TENANT, ready_status};
 use harness::world::World;
 use harness::world::evidence::{Store as _, is_ready_for_its_generation};
 use harness::world::team::rotating_database;
@@ -25,7 +25,7 @@ fn owner_and_guest(world: &World) -> [Value; 2] {
 }
 
 fn until_instance(world: &World, status: &str) {
-    world.lab.until(INSTANCE, "main", status, |instance| ready(instance).unwrap().0 == status);
+    world.lab.until(INSTANCE, "main", status, |instance| ready_status(instance) == status);
 }
 
 #[test]

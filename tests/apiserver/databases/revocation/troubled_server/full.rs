@@ -2,7 +2,7 @@
 
 use covenant::controller::database::postgres::Session;
 use covenant::controlplane::postgresql::MAJORS;
-use harness::lab::{DATABASE, TENANT, message, ready};
+use harness::lab::{DATABASE, TENANT, message, ready_status};
 use harness::postgresql::Paused;
 use harness::postgresql::fatal_errors;
 use harness::wait_until;
@@ -33,7 +33,7 @@ fn the_last_session_of_a_full_server_is_kept_for_a_revocation() {
 
         let instance = inspect(&world);
 
-        assert_eq!(ready(&instance).unwrap().0, "False");
+        assert_eq!(ready_status(&instance), "False");
         assert!(message(&instance).contains("can still revoke access"), "{}", message(&instance));
         world.check_again("neighbour");
         assert_eq!(processes(&world, ADMINISTRATOR), kept);
@@ -42,7 +42,7 @@ fn the_last_session_of_a_full_server_is_kept_for_a_revocation() {
 
         assert!(processes(&world, "usename = 'shop'").iter().all(|pid| !intruders.contains(pid)));
         lab.until_reason(TENANT, "shop", "Ready");
-        assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+        assert_eq!(ready_status(&inspect(&world)), "True");
         world.assert_ready_unchanged(&neighbour);
     }
 }
@@ -60,7 +60,7 @@ fn a_drop_that_is_queued_already_does_not_get_the_last_session() {
     let gate = hold_before_connecting(&world, &database);
     lab.delete(TENANT, "shop");
     gate.until_holding();
-    assert_eq!(ready(&inspect(&world)).unwrap().0, "False");
+    assert_eq!(ready_status(&inspect(&world)), "False");
 
     gate.open();
 
@@ -139,16 +139,16 @@ fn an_administrator_with_two_connections_completes_everything_and_reports_no_ref
     world.until_revoked("shop", "1");
     assert!(world.logs_in(&world.secret("shop")));
     world.until_usable("a");
-    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    assert_eq!(ready_status(&inspect(&world)), "True");
     drop(second);
     world.until_usable("b");
     lab.until_quiet();
-    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    assert_eq!(ready_status(&inspect(&world)), "True");
     lab.until_quiet();
 
     // Covenant now has only one session, but the server is not full.
     let _other = world.open_session(&world.administrator(), "postgres", "SELECT 1");
-    assert_eq!(ready(&inspect(&world)).unwrap().0, "True");
+    assert_eq!(ready_status(&inspect(&world)), "True");
     for version in objects.iter().flat_map(|object| lab.versions_since(object)) {
         assert!(!messages(&version).contains("too many"), "{:#}", version["status"]);
     }
@@ -187,7 +187,7 @@ fn an_unreachable_server_keeps_the_last_session_only_if_it_was_full() {
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let inspect_at = |port| {
         wire.redirect(port);
-        ready(&inspect(&world)).unwrap().0
+        ready_status(&inspect(&world))
     };
     let sessions = fill(&world, &world.server, &secret);
     assert_eq!(inspect_at(world.server.port), "False");
@@ -212,7 +212,7 @@ fn rotate_on_a_full_server_says_that_it_waits_for_the_instance() {
     inspect(&world);
     world.lab.until_quiet();
     let sessions = fill(&world, &world.server, &secret);
-    assert_eq!(ready(&inspect(&world)).unwrap().0, "False");
+    assert_eq!(ready_status(&inspect(&world)), "False");
 
     world.annotate(DATABASE, &database, "rotate", "1");
 
