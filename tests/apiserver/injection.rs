@@ -341,6 +341,6 @@ fn the_webhook_gets_ready_in_a_cluster_without_contracts() {
     covenant.kill_webhook();
     covenant.start_webhook();
     eventually("the webhook is ready", || {
-        covenant.webhook_health("/readyz").filter(|(code, _)| *code == 200)
+        covenant.webhook_health("/readyz").filter(|response| response.code == 200)
     });
 }

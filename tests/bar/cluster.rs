@@ -72,7 +72,7 @@ impl Cluster {
     pub(crate) fn restore_defaults(&self) {
         let covenant = &self.covenant;
         covenant.configure_own("Fail");
-        let answers = |path| covenant.webhook_health(path).is_some_and(|(code, _)| code == 200);
+        let answers = |path| covenant.webhook_health(path).is_some_and(|response| response.code == 200);
         if !answers("/livez") {
             if covenant.cluster.processes().exited("webhook").is_none() {
                 covenant.cluster.processes().signal("webhook", Signal::KILL);

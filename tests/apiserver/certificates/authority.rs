@@ -15,7 +15,7 @@ fn fresh_install_gets_a_certificate_and_fails_closed() {
     setup.apply_configuration();
     setup.start_webhook(&[]);
     eventually("the webhook has read the empty Secret", || {
-        setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
+        setup.health("/readyz/certificate")?.body.contains("holds no PEM certificate").then_some(())
     });
     let port = setup.start_controller(&["--certificates=self-managed", "--leader-elect=false"]);
     setup.until_ready();

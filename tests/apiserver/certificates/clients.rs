@@ -39,7 +39,7 @@ fn client_ca_is_enforced_except_on_the_health_port() {
         wait_until("it is counted", || refused() > count - 0.5);
         assert!((refused() - count).abs() < 0.1);
     }
-    assert_eq!(setup.health("/readyz").unwrap().0, 200);
+    assert_eq!(setup.health("/readyz").unwrap().code, 200);
 
     // An invalid CA file is ignored. The next valid one is loaded without a restart.
     std::fs::write(&file, "no certificate").unwrap();

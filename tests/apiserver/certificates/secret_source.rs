@@ -13,11 +13,11 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     setup.cluster.kubectl(&["-n", SYSTEM, "delete", "secret", LEAF]).success();
     setup.start_webhook(&[]);
 
-    let (code, text) = setup.health("/readyz").unwrap();
-    assert_eq!(code, 503);
-    assert!(text.contains("[-]certificate failed: "), "{text}");
+    let readiness = setup.health("/readyz").unwrap();
+    assert_eq!(readiness.code, 503);
+    assert!(readiness.body.contains("[-]certificate failed: "), "{}", readiness.body);
     eventually("readiness reports the missing Secret", || {
-        let (_, text) = setup.health("/readyz/certificate")?;
+        let text = setup.health("/readyz/certificate")?.body;
         text.contains("cannot read Secret \"covenant-system/covenant-webhook-tls\": it does not exist")
             .then_some(())
     });
@@ -28,7 +28,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
     // Create the Secret from the manifests, in which it is empty.
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     eventually("readiness reports the empty Secret", || {
-        setup.health("/readyz/certificate")?.1.contains("holds no PEM certificate").then_some(())
+        setup.health("/readyz/certificate")?.body.contains("holds no PEM certificate").then_some(())
     });
 
     let pair = good(&ours);
@@ -38,7 +38,7 @@ fn a_webhook_waits_for_its_secret_and_is_ready_when_it_is_filled() {
 
     let end = setup.metric("covenant_certificate_expiry_timestamp_seconds");
     assert!(end > 1_600_000_000.0, "{end}");
-    assert!(setup.health("/livez").unwrap().0 == 200);
+    assert_eq!(setup.health("/livez").unwrap().code, 200);
     let log = setup.log("webhook");
     assert!(!log.contains("cannot watch the certificate's Secret"), "the role allows the watch: {log}");
 }
@@ -60,7 +60,7 @@ fn new_key_pair_is_served_without_restart_or_key_leak() {
     }
     assert!((setup.metric("covenant_certificate_reloads_total{result=\"ok\"}") - 3.0).abs() < 0.1);
 
-    let (log, readiness) = (setup.log("webhook"), setup.health("/readyz?verbose").unwrap().1);
+    let (log, readiness) = (setup.log("webhook"), setup.health("/readyz?verbose").unwrap().body);
     for pair in &pairs {
         let key = pair.key_pem.pem();
         let line = key.lines().nth(1).unwrap();
@@ -86,7 +86,7 @@ fn deleting_the_secret_keeps_the_current_key_pair() {
     let failed = "covenant_certificate_reloads_total{result=\"failed\"}";
     wait_until("its loss is noticed", || setup.metric(failed) > 0.5);
     assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&pair.cert_pem));
-    assert_eq!(setup.health("/readyz").unwrap().0, 200);
+    assert_eq!(setup.health("/readyz").unwrap().code, 200);
 
     setup.cluster.kubectl(&["apply", "-k", &shipped("rbac/certificates")]).success();
     let next = good(&ours);

@@ -34,7 +34,7 @@ fn until_trust_is(setup: &CertificateSetup, state: &str) {
         let metric = format!("covenant_certificate_trust{{state=\"{state}\"}}");
         setup.metric(&metric) > 0.5
     });
-    assert_eq!(setup.health("/readyz").unwrap().0, 200);
+    assert_eq!(setup.health("/readyz").unwrap().code, 200);
 }
 
 #[track_caller]

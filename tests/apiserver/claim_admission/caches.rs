@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use covenant::controlplane::{KUBE_APISERVER, Signal};
+use harness::health::Response;
 use harness::{Finished as _, assert_contains, eventually, wait_until};
 use serde_json::json;
 
@@ -29,15 +30,15 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     let half = covenant.cluster.kubeconfig_of("covenant-system", "half");
 
     covenant.restart_webhook_with(&half);
-    let (code, text) = eventually("only Tenants are missing", || {
-        let ok = |check: &str| Some(covenant.webhook_health(&format!("/readyz/{check}"))?.0 == 200);
+    let Response { code, body } = eventually("only Tenants are missing", || {
+        let ok = |check: &str| Some(covenant.webhook_health(&format!("/readyz/{check}"))?.code == 200);
         let others = ok("serving")? && ok("postgresqldatabases")? && ok("postgresqlinstances")?;
         let tenants = covenant.webhook_health("/readyz/postgresqltenants")?;
-        (others && tenants.1.contains("cannot list")).then(|| covenant.webhook_health("/readyz"))?
+        (others && tenants.body.contains("cannot list")).then(|| covenant.webhook_health("/readyz"))?
     });
-    assert_eq!(code, 503, "{text}");
-    assert_contains(&text, &["[-]postgresqltenants failed", "cannot list postgresqltenants"]);
-    assert_contains(&text, &["[+]postgresqldatabases ok", "[+]postgresqlinstances ok"]);
+    assert_eq!(code, 503, "{body}");
+    assert_contains(&body, &["[-]postgresqltenants failed", "cannot list postgresqltenants"]);
+    assert_contains(&body, &["[+]postgresqldatabases ok", "[+]postgresqlinstances ok"]);
 
     // If the unready webhook is called anyway, it must not warn about missing objects, because its cache is incomplete. It
     // still rejects conflicts with the objects that it has cached.
@@ -50,7 +51,9 @@ fn the_webhook_is_not_ready_before_all_caches_have_synced() {
     assert!(printed.contains("spec.database: Duplicate value"), "{printed}");
 
     covenant.apply(&role(&["postgresqldatabases", "postgresqlinstances", "postgresqltenants"]));
-    eventually("ready once all is listed", || (covenant.webhook_health("/readyz")?.0 == 200).then_some(()));
+    eventually("ready once all is listed", || {
+        (covenant.webhook_health("/readyz")?.code == 200).then_some(())
+    });
     let output = covenant.dry_run(&dynamic(&shop, "orders", "missing"));
     assert_eq!(output.stderr, "Warning: spec.provision.instanceRef.name: Not found: \"missing\"\n");
 }
@@ -67,7 +70,7 @@ fn the_stores_survive_a_restart_of_the_api_server() {
 
     // Give the API server only one second to stop, because its graceful shutdown would wait a minute for open watches.
     covenant.cluster.processes().stop(KUBE_APISERVER, Signal::TERM, Duration::from_secs(1)).unwrap();
-    assert_eq!(covenant.webhook_health("/readyz").unwrap().0, 200, "the webhook must stay ready");
+    assert_eq!(covenant.webhook_health("/readyz").unwrap().code, 200, "the webhook must stay ready");
     covenant.cluster.processes().start_again(KUBE_APISERVER).unwrap();
     covenant.cluster.wait_until_ready().unwrap();
     covenant.wait_until_asked();

@@ -48,7 +48,7 @@ impl WebhookCluster {
         if self.cluster.processes().exited("webhook").is_some() {
             self.start_webhook();
         }
-        eventually("the webhook is ready", || (self.webhook_health("/readyz")?.0 == 200).then_some(()));
+        eventually("the webhook is ready", || (self.webhook_health("/readyz")?.code == 200).then_some(()));
         self.wait_until_asked();
     }
 

@@ -32,8 +32,8 @@ fn remove(object: &mut Value, pointer: &str, name: &str) {
 #[track_caller]
 fn until_check_fails(controller: &Controller, check: &str, words: &str) -> String {
     eventually(&format!("{check}: {words}"), || {
-        let (code, text) = controller.http(&format!("/readyz/{check}"));
-        (code != 200 && text.contains(words)).then_some(text)
+        let response = controller.http(&format!("/readyz/{check}"));
+        (response.code != 200 && response.body.contains(words)).then_some(response.body)
     })
 }
 
@@ -48,7 +48,7 @@ fn crds_of_another_version_stop_reconciliation() {
     let controller = Controller::start_as(cluster, "covenant-controller", "definitions", &[]);
     let text = until_check_fails(&controller, "postgresqldatabases", "does not serve postgresqldatabases");
     assert!(text.contains("install the CustomResourceDefinitions of version"), "{text}");
-    assert_eq!(controller.http("/readyz").0, 503);
+    assert_eq!(controller.http("/readyz").code, 503);
 
     for plural in ["secretcontracts", "postgresqlinstances", "postgresqltenants"] {
         define(cluster, &shipped(plural));
@@ -85,7 +85,9 @@ fn crds_of_another_version_stop_reconciliation() {
             until_check_fails(&controller, check, lacks);
         }
     }
-    wait_until("the check of contracts still passes", || controller.http("/readyz/secretcontracts").0 == 200);
+    wait_until("the check of contracts still passes", || {
+        controller.http("/readyz/secretcontracts").code == 200
+    });
     // Another thread writes the log, so it can lag behind the checks.
     wait_until("the mismatch is logged", || controller.log().contains("it lacks status.release"));
     let instance = json!({"apiVersion": "database.ayatori.ddupan.top/v1alpha1", "kind": "PostgreSQLInstance", "metadata": {"name": "main"},
@@ -107,7 +109,9 @@ fn crds_of_another_version_stop_reconciliation() {
     assert!(written.is_empty(), "{written:?}");
 
     define(cluster, &databases);
-    wait_until("the right definitions are found without a restart", || controller.http("/readyz").0 == 200);
+    wait_until("the right definitions are found without a restart", || {
+        controller.http("/readyz").code == 200
+    });
     cluster.wait_for("pgt", "default", "shop", |tenant| tenant["status"]["phase"] == "Bound");
     assert_eq!(controller.stop(), Some(0));
 }
@@ -140,9 +144,9 @@ fn a_standby_is_ready_only_with_current_crds() {
     for plural in ["secretcontracts", "postgresqldatabases"] {
         define_without_status(cluster(), plural);
         let standby = Controller::start("standby", &[]);
-        wait_until("it has read the Lease", || standby.http("/readyz/election").0 == 200);
+        wait_until("it has read the Lease", || standby.http("/readyz/election").code == 200);
         until_check_fails(&standby, "definitions", &format!("{plural} is from another version"));
-        assert_eq!(standby.http("/readyz").0, 503);
+        assert_eq!(standby.http("/readyz").code, 503);
 
         define(cluster(), &shipped(plural));
         standby.ready();

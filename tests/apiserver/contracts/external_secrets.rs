@@ -164,7 +164,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
         let found = site.until_sync_is(name, "Unknown", "APINotServed");
         assert_eq!(condition(&found, "Ready"), Some(("False".into(), "SecretNotFound".into())));
     }
-    assert_eq!(controller.http("/readyz/externalsecrets").0, 200);
+    assert_eq!(controller.http("/readyz/externalsecrets").code, 200);
 
     // Serve only `v1beta1`. The contract that asks for `v1` must fall back to it.
     site.serve([false, true]);
@@ -212,7 +212,7 @@ fn external_secret_crd_can_be_installed_changed_and_removed() {
     // The watch must log each change of its state only once.
     let logged = states(&controller.log());
     assert!(logged.windows(2).all(|pair| pair[0] != pair[1]), "the same twice: {logged:#?}");
-    assert_eq!(controller.http("/readyz").0, 200);
+    assert_eq!(controller.http("/readyz").code, 200);
     assert_eq!(controller.stop(), Some(0));
 }
 

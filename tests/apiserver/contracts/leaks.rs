@@ -83,8 +83,8 @@ fn secret_values_appear_in_no_output() {
         ("log", log),
         ("status", found["status"].to_string()),
         ("events", cluster().kubectl(&["get", "events", "-n", namespace, "-o", "json"]).success()),
-        ("metrics", controller.http("/metrics").1),
-        ("readiness", controller.http("/readyz?verbose").1),
+        ("metrics", controller.http("/metrics").body),
+        ("readiness", controller.http("/readyz?verbose").body),
     ];
     for (name, text) in &outputs {
         for trace in traces(CANARY) {

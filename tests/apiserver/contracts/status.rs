@@ -248,12 +248,12 @@ fn forbidden_secret_makes_the_status_unknown() {
 
     // The status comes from a direct read, which can be refused before the watch of Secrets has tried to list them.
     let refused = format!("[-]secrets-{namespace} failed: cannot list secrets: ");
-    let (code, text) = eventually(&refused, || {
-        let (code, text) = controller.http("/readyz");
-        text.contains(&refused).then_some((code, text))
+    let readiness = eventually(&refused, || {
+        let response = controller.http("/readyz");
+        response.body.contains(&refused).then_some(response)
     });
-    assert_eq!(code, 503);
-    assert!(text.contains(&format!("[+]secretcontracts-{namespace} ok")), "{text}");
+    assert_eq!(readiness.code, 503);
+    assert!(readiness.body.contains(&format!("[+]secretcontracts-{namespace} ok")), "{}", readiness.body);
     assert_eq!(controller.stop(), Some(0));
 }
 
@@ -266,7 +266,7 @@ fn controller_waits_for_a_missing_crd() {
     let controller = Controller::start_with(cluster, &kubeconfig, "early", &["--leader-elect=false"]);
     let reason = "secretcontracts failed: the API server does not serve secretcontracts; install the \
                   CustomResourceDefinitions of version ";
-    wait_until("it says what is missing", || controller.http("/readyz").1.contains(reason));
+    wait_until("it says what is missing", || controller.http("/readyz").body.contains(reason));
     cluster.apply_folder("crds");
     cluster.wait_for_definitions();
     cluster.apply_text(&contract("default", "web", &simple("web")));

@@ -3,6 +3,7 @@
 use harness::contracts::get;
 use harness::controller::Controller;
 use harness::fault::{Cut, Fault, Proxy};
+use harness::health::Response;
 use harness::{PATIENCE, cluster, wait_until};
 use serde_json::{Value, json};
 
@@ -26,7 +27,11 @@ fn standby_replica_takes_over() {
     wait_until("the first leads", || leads(&first));
     let second = Controller::start("second", &arguments);
     wait_until("the second has seen the Lease", || second.log().contains("waiting for the Lease"));
-    assert_eq!(second.ready().http("/readyz"), (200, "ok".to_owned()), "a standby must be ready");
+    assert_eq!(
+        second.ready().http("/readyz"),
+        Response { code: 200, body: "ok".to_owned() },
+        "a standby must be ready"
+    );
     assert!(!leads(&second));
 
     // Graceful shutdown: the Lease is released, so the second replica need not wait for it to expire.

@@ -83,7 +83,7 @@ fn fill(cluster: &Cluster, rows: &[Row]) {
         "--listen-peer-urls=http://127.0.0.1:0".to_owned(),
     ]);
     cluster.processes().start(FILLED, etcd).expect("etcd starts");
-    eventually("etcd is ready", || ask(port, "/health").filter(|(code, _)| *code == 200));
+    eventually("etcd is ready", || ask(port, "/health").filter(|response| response.code == 200));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
         let client = kube::Client::try_from(kube::Config::new(url.parse().unwrap())).expect("a client");

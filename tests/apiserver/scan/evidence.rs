@@ -7,7 +7,7 @@ use harness::program::{Run, covenant, unwrapped};
 use harness::{assert_contains, cluster, namespace};
 use serde_json::{Value, json};
 
-use super::kinds::{findings, object};
+use super::kinds::{Findings, findings, object};
 
 const TENANTS: &str = "database.ayatori.ddupan.top/v1alpha1";
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
@@ -99,7 +99,7 @@ fn a_good_stored_value_does_not_excuse_ciphertext_in_the_manifest() {
 
     let run = scan(namespace, &[secret("mail", "ENC[AES256_GCM,data:CANARY,iv:CANARY,tag:CANARY,type:str]")]);
 
-    let (found, messages) = findings(&run.json());
+    let Findings { found, messages } = findings(&run.json());
     assert_eq!(found, ["warning ImplausibleValue mail"], "{messages}");
     assert_eq!(run.json()["secrets"][0]["result"], "Warning");
     assert_eq!(run.code, 1);
@@ -146,7 +146,7 @@ fn the_secret_of_a_tenant_that_is_not_ready_is_a_warning_if_it_is_in_use() {
     }
 
     let run = scan(namespace, &[]);
-    let (found, messages) = findings(&run.json());
+    let Findings { found, messages } = findings(&run.json());
     let expected =
         ["error MakerConflict foreign", "warning MakerFailing refused", "warning MakerFailing static"];
     assert_eq!(found, expected, "{messages}");
@@ -165,7 +165,7 @@ fn the_secret_of_a_tenant_that_is_not_ready_is_a_warning_if_it_is_in_use() {
     for (input, expected) in
         [(vec![user.clone()], 1), (vec![user.clone(), tenant("refused")], 1), (vec![user, changed], 0)]
     {
-        let (_, messages) = findings(&scan(namespace, &input).json());
+        let messages = findings(&scan(namespace, &input).json()).messages;
         assert_eq!(messages.matches("is not Ready").count(), expected, "{messages}");
     }
 }

@@ -44,14 +44,21 @@ pub(super) fn create(cluster: &Cluster, namespace: &str, objects: &[Value]) {
     cluster.kubectl_with_input(&["create", "-n", namespace, "-f", "-"], &list.to_string()).success();
 }
 
-/// Returns the report's findings as sorted `severity reason name` lines, and their messages joined into one string.
-pub(super) fn findings(report: &Value) -> (Vec<String>, String) {
+pub(super) struct Findings {
+    /// One line `severity reason name` for each finding, sorted.
+    pub(super) found: Vec<String>,
+    /// All messages, joined into one string.
+    pub(super) messages: String,
+}
+
+pub(super) fn findings(report: &Value) -> Findings {
     let all = || report["findings"].as_array().unwrap().iter().filter(|it| it["reason"] != "NoPodTemplate");
     let mut found: Vec<_> = all()
         .map(|it| format!("{} {} {}", it["severity"], it["reason"], it["name"]).replace('"', ""))
         .collect();
     found.sort();
-    (found, all().map(|it| it["message"].as_str().unwrap()).collect::<Vec<_>>().join("\n"))
+    let messages = all().map(|it| it["message"].as_str().unwrap()).collect::<Vec<_>>().join("\n");
+    Findings { found, messages }
 }
 
 #[test]
@@ -122,7 +129,7 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
 
     let run = covenant(cluster.kubeconfig(), &["scan", "--server", "-A", "-o", "json"], "");
     run.assert_stdout_lacks("CANARY").assert_stdout_lacks("hunter2");
-    let (found, messages) = findings(&run.json());
+    let Findings { found, messages } = findings(&run.json());
     let mut expected = vec![
         "error KeyNotMade deep",
         "error KeyNotMade key",
@@ -139,7 +146,7 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
 
     let run = covenant(cluster.kubeconfig(), &["scan", "--server", "-n", "shop", "-o", "json"], "");
     expected.retain(|it| !it.ends_with("vault"));
-    assert_eq!(findings(&run.json()).0, expected);
+    assert_eq!(findings(&run.json()).found, expected);
 
     // A Secret passed on stdin is checked against the custom resources in the cluster that use it. If stdin also has a new
     // version of such a resource, that version is checked instead.
@@ -154,9 +161,15 @@ fn references_are_compared_with_stored_secrets(cluster: &Cluster) {
                 .json(),
         )
     };
-    assert_eq!(scan(&input).0, ["error KeyNotMade key", "error SecretNotMade new", "note ValueChanges mail"]);
-    assert_eq!(scan(&[input[0].clone(), app("key", json!({}))]).0, ["note ValueChanges mail"]);
-    assert!(!scan(&input[1..]).1.contains("did you mean that"), "other objects of the cluster use \"mail\"");
+    assert_eq!(
+        scan(&input).found,
+        ["error KeyNotMade key", "error SecretNotMade new", "note ValueChanges mail"]
+    );
+    assert_eq!(scan(&[input[0].clone(), app("key", json!({}))]).found, ["note ValueChanges mail"]);
+    assert!(
+        !scan(&input[1..]).messages.contains("did you mean that"),
+        "other objects of the cluster use \"mail\""
+    );
 
     let requests: Vec<_> =
         audit(cluster).into_iter().filter(|it| it.user_agent.starts_with("covenant")).collect();
@@ -181,7 +194,7 @@ fn failed_sealed_secret_is_an_error_until_the_input_changes_it(cluster: &Cluster
             &["scan", "--server", "-n", "operator", "-o", "json", "-"],
             &input,
         );
-        assert_eq!(findings(&run.json()).0, expected, "{}", run.out);
+        assert_eq!(findings(&run.json()).found, expected, "{}", run.out);
     }
 }
 
@@ -213,7 +226,7 @@ fn unreadable_kinds_are_counted_in_one_note(cluster: &Cluster) {
     let scan = || covenant(&reader, &["scan", "--server", "-n", "shop", "-o", "json"], "");
     let note = "2 kinds are not checked: you may not list sealedsecrets.bitnami.com; the cluster cannot serve down.example.com";
     let run = eventually_or("the note", || Some(scan()).filter(|run| run.out.contains(note)), || scan().out);
-    let (found, messages) = findings(&run.json());
+    let Findings { found, messages } = findings(&run.json());
     assert!(found.contains(&"error KeyNotMade key".to_owned()), "{messages}");
     assert!(!messages.contains("which nothing uses"), "a kind that was not read may use it: {messages}");
     assert!(!run.out.contains("with -n"), "the scan has a namespace already: {}", run.out);

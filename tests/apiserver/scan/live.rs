@@ -5,7 +5,7 @@ use harness::program::covenant;
 use harness::{Cluster, Finished as _, assert_contains, cluster};
 use serde_json::{Value, json};
 
-use super::kinds::{create, definition, findings, free_form, object};
+use super::kinds::{Findings, create, definition, findings, free_form, object};
 
 #[test]
 #[ignore = "slow"]
@@ -44,7 +44,7 @@ fn run(cluster: &Cluster, namespace: &str, arguments: &[&str], input: &str) -> V
     run.json()
 }
 
-fn scan(cluster: &Cluster, namespace: &str) -> (Vec<String>, String) {
+fn scan(cluster: &Cluster, namespace: &str) -> Findings {
     findings(&run(cluster, namespace, &["scan", "--server"], ""))
 }
 
@@ -101,7 +101,7 @@ fn failing_makers_are_named_with_their_reasons(cluster: &Cluster) {
     objects.extend(["old", "fine", "tls", "never", "sealed"].map(|name| pod(name, name)));
     start(cluster, "makers", &objects);
 
-    let (found, messages) = scan(cluster, "makers");
+    let Findings { found, messages } = scan(cluster, "makers");
     let expected = [
         "error SecretNotMade never",
         "error SecretNotMade sealed",
@@ -148,7 +148,7 @@ fn certificates_fail_only_if_stuck_or_unhandled(cluster: &Cluster) {
     objects.extend(unhandled.clone());
     start(cluster, "issuing", &objects);
 
-    let (found, messages) = scan(cluster, "issuing");
+    let Findings { found, messages } = scan(cluster, "issuing");
     assert_eq!(found, ["error SecretNotMade unhandled", "warning MakerFailing stuck"], "{messages}");
     assert!(messages.contains("is cert-manager running?"), "{messages}");
     assert_eq!(scan_with_cluster(cluster, "issuing", &unhandled), ["error SecretNotMade unhandled"]);
@@ -168,7 +168,7 @@ fn a_new_tenant_conflicts_with_a_secret_of_someone_else(cluster: &Cluster) {
 
 fn scan_with_cluster(cluster: &Cluster, namespace: &str, input: &[Value]) -> Vec<String> {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": input});
-    findings(&run(cluster, namespace, &["scan", "-", "--server"], &list.to_string())).0
+    findings(&run(cluster, namespace, &["scan", "-", "--server"], &list.to_string())).found
 }
 
 fn ciphertext_and_certificates_for_other_hosts_are_warnings(cluster: &Cluster) {
@@ -188,7 +188,7 @@ fn ciphertext_and_certificates_for_other_hosts_are_warnings(cluster: &Cluster) {
         ingress("other", "shop.example.org"),
     ];
     start(cluster, "ingress", &objects);
-    let (found, messages) = scan(cluster, "ingress");
+    let Findings { found, messages } = scan(cluster, "ingress");
     assert_eq!(found, ["warning HostNotCovered other", "warning ImplausibleValue protected"], "{messages}");
     assert!(messages.contains("still encrypted by SOPS"), "{messages}");
 }
@@ -204,14 +204,14 @@ fn failed_pull_without_a_login_is_a_warning(cluster: &Cluster) {
         object("v1", "Pod", name, json!({"spec": spec}))
     });
     start(cluster, "pulls", &[login, other_port, same_host]);
-    assert_eq!(scan(cluster, "pulls").0, [""; 0], "the node may have a login");
+    assert_eq!(scan(cluster, "pulls").found, [""; 0], "the node may have a login");
 
     for (name, image) in images {
         let container = json!({"name": "app", "image": image, "imageID": "", "ready": false, "restartCount": 0,
             "state": {"waiting": {"reason": "ImagePullBackOff"}}});
         set_status(cluster, "pulls", &format!("pod/{name}"), json!({"containerStatuses": [container]}));
     }
-    let (found, messages) = scan(cluster, "pulls");
+    let Findings { found, messages } = scan(cluster, "pulls");
     assert_eq!(found, ["warning PullLoginMissing port"], "{messages}");
     assert!(messages.contains("exactly \"images.example.com:5000\""), "{messages}");
 }
@@ -229,18 +229,18 @@ fn changed_database_password_gets_its_own_advice(cluster: &Cluster) {
 
     let before =
         |secret: Value| findings(&run(cluster, "drawn", &["scan", "--server", "-"], &secret.to_string()));
-    assert_eq!(before(values("CANARY-1", "CANARY-1")).0, [""; 0]);
-    let (found, messages) = before(values("CANARY-2", "CANARY-1"));
+    assert_eq!(before(values("CANARY-1", "CANARY-1")).found, [""; 0]);
+    let Findings { found, messages } = before(values("CANARY-2", "CANARY-1"));
     assert_eq!(found, ["note ValueChanges db"], "{messages}");
     assert!(messages.contains(ADVICE), "{messages}");
-    let (found, messages) = before(values("CANARY-1", "CANARY-2"));
+    let Findings { found, messages } = before(values("CANARY-1", "CANARY-2"));
     assert_eq!(found, ["note ValueChanges db"], "{messages}");
     assert!(!messages.contains(ADVICE), "{messages}");
 
     let container = json!({"name": "app", "image": "example.com/app", "imageID": "", "ready": true, "restartCount": 0,
         "state": {"running": {"startedAt": "2020-01-01T00:00:00Z"}}});
     set_status(cluster, "drawn", "pod/client", json!({"phase": "Running", "containerStatuses": [container]}));
-    let (found, messages) = scan(cluster, "drawn");
+    let Findings { found, messages } = scan(cluster, "drawn");
     assert_eq!(found, ["note StalePods client"], "{messages}");
     assert!(messages.contains(ADVICE), "{messages}");
 

@@ -7,7 +7,7 @@ use harness::contracts::{contract, simple};
 use harness::controller::Controller;
 use harness::environment::Command;
 use harness::fault::{Fault, Gate, Proxy, Request};
-use harness::health::has_metric_line;
+use harness::health::{Response, has_metric_line};
 use harness::installation::Installation;
 use harness::lab::{GROUP, INSTANCE};
 use harness::{Cluster, ClusterGuard, wait_until};
@@ -34,7 +34,9 @@ impl Site {
         let controller =
             Controller::start_with(cluster, &proxies[1].kubeconfig, "outage", &["--leader-elect=false"]);
         controller.ready();
-        wait_until("the webhook is ready", || matches!(covenant.webhook_health("/readyz"), Some((200, _))));
+        wait_until("the webhook is ready", || {
+            covenant.webhook_health("/readyz").is_some_and(|response| response.code == 200)
+        });
         covenant.configure_own("Fail");
         Self { proxies, controller, covenant }
     }
@@ -55,7 +57,7 @@ impl Site {
 
     /// Whether the controller's caches have this many contracts and Instances.
     fn counts(&self, count: usize) -> bool {
-        let metrics = self.controller.http("/metrics").1;
+        let metrics = self.controller.http("/metrics").body;
         let is_instances = |line: &str| {
             line.starts_with("covenant_not_ready{kind=\"PostgreSQLInstance\"")
                 && line.ends_with(&format!(" {count}"))
@@ -80,7 +82,10 @@ impl Site {
 
     #[track_caller]
     fn assert_webhook_is_ready(&self) {
-        assert_eq!(self.covenant.webhook_health("/readyz"), Some((200, "ok".to_owned())));
+        assert_eq!(
+            self.covenant.webhook_health("/readyz"),
+            Some(Response { code: 200, body: "ok".to_owned() })
+        );
     }
 
     /// Waits until the outage has lasted so long that the watches of Instances and contracts list again.
@@ -199,9 +204,11 @@ fn each_loss_of_a_quiet_watch_is_logged_once_and_shows_in_the_gauge() {
                 && logged("cannot watch postgresqltenants") >= losses
         });
         assert_eq!(logged("cannot watch postgresqltenants"), losses);
-        assert_eq!(covenant.webhook_health("/readyz"), Some((200, "ok".to_owned())));
+        assert_eq!(covenant.webhook_health("/readyz"), Some(Response { code: 200, body: "ok".to_owned() }));
     };
-    wait_until("the webhook is ready", || matches!(covenant.webhook_health("/readyz"), Some((200, _))));
+    wait_until("the webhook is ready", || {
+        covenant.webhook_health("/readyz").is_some_and(|response| response.code == 200)
+    });
     until_stalled(0, 0);
 
     allow(&["list"]);

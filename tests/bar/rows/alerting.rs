@@ -53,8 +53,8 @@ fn steady(cluster: &Cluster) -> (Vec<(String, String)>, usize) {
     let (found, _) = with_controller(cluster, |port| {
         until_leading(port);
         let scrape = || {
-            let webhook = cluster.covenant.webhook_health("/metrics").unwrap_or_default().1;
-            let controller = ask(port, "/metrics").unwrap_or_default().1;
+            let webhook = cluster.covenant.webhook_health("/metrics").unwrap_or_default().body;
+            let controller = ask(port, "/metrics").unwrap_or_default().body;
             parse_metrics("webhook", &webhook)
                 .into_iter()
                 .chain(parse_metrics("controller", &controller))

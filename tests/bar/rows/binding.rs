@@ -42,7 +42,7 @@ struct Counts(u16);
 impl Counts {
     /// Sums the values of all series for which `matches` returns true.
     fn sum(&self, matches: impl Fn(&str) -> bool) -> usize {
-        let text = ask(self.0, "/metrics").unwrap_or_default().1;
+        let text = ask(self.0, "/metrics").unwrap_or_default().body;
         let values =
             text.lines().filter_map(|line| line.rsplit_once(' ')).filter(|(series, _)| matches(series));
         values.filter_map(|(_, value)| value.parse::<usize>().ok()).sum()
@@ -122,7 +122,9 @@ fn many(_: &Rig) -> Outcome {
             .success("an Instance");
         let (outcome, _) = with_controller_at(cluster, "warn", |port| {
             until_leading(port);
-            eventually("it has seen everything", || ask(port, "/readyz").filter(|(code, _)| *code == 200));
+            eventually("it has seen everything", || {
+                ask(port, "/readyz").filter(|response| response.code == 200)
+            });
             let counts = Counts(port);
             let (writes, reconciles, requests_before) =
                 (counts.writes(), counts.reconciles(), requests(cluster));

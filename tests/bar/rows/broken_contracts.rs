@@ -76,7 +76,7 @@ fn check(_: &Rig) -> Outcome {
                 .block_on(cluster.rest.patch(&format!("{}/web", secrets("fresh")), &repair))
                 .success("a repair");
             let after = time_until_event(cluster, "ContractSatisfied");
-            let series = ask(port, "/metrics").expect("metrics").1.matches("covenant_problem{").count();
+            let series = ask(port, "/metrics").expect("metrics").body.matches("covenant_problem{").count();
             (during, after, series, mib(memory(cluster.pid("covenant-controller"), "VmHWM")))
         });
         let lines = log.matches(r#""reason":"KeysInvalid""#).count() - 1;

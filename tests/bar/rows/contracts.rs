@@ -141,7 +141,7 @@ async fn latencies(cluster: &Cluster) -> (Vec<Duration>, Vec<Duration>) {
 /// Counts the SecretContract reconciles that waited at most `bound` seconds in the controller's queue. `bound` must be a
 /// bucket boundary of the histogram `covenant_queue_seconds`.
 fn dequeued(port: u16, bound: &str) -> usize {
-    let (_, metrics) = ask(port, "/metrics").expect("metrics");
+    let metrics = ask(port, "/metrics").expect("metrics").body;
     let labels = ["kind=\"SecretContract\"".to_owned(), format!("le=\"{bound}\"")];
     let mut buckets = metrics.lines().filter(|line| line.starts_with("covenant_queue_seconds_bucket{"));
     let bucket = buckets.find(|line| labels.iter().all(|label| line.contains(label)));

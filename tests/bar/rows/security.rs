@@ -184,7 +184,7 @@ fn controller_output(cluster: &Cluster) -> Vec<(&'static str, String)> {
             let found = cluster.block_on(cluster.rest.get(&format!("{contracts}/web"))).body;
             found.to_string().contains("SecretNotFound")
         });
-        let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().1;
+        let metrics = harness::health::ask(port, "/metrics").unwrap_or_default().body;
         (judged["status"].to_string(), metrics)
     });
     let events = cluster.covenant.cluster.kubectl(&["get", "events", "-n", &namespace, "-o", "json"]).stdout;

@@ -115,7 +115,7 @@ fn a_starting_controller_is_not_ready_at_its_first_answer() {
         }
         controller.kill().unwrap();
         controller.wait().unwrap();
-        assert_eq!(answer.map(|(code, _)| code), Some(503), "--leader-elect={elects}");
+        assert_eq!(answer.map(|response| response.code), Some(503), "--leader-elect={elects}");
     }
 }
 

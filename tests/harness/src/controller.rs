@@ -7,7 +7,7 @@ use std::time::Duration;
 use covenant::controlplane::Signal;
 
 use crate::environment::Command;
-use crate::health::{ask, free_port, metric};
+use crate::health::{Response, ask, free_port, metric};
 use crate::{Cluster, binary, cluster, eventually, wait_until};
 
 /// A running `covenant-controller` process, managed by the test control plane's process supervisor.
@@ -68,17 +68,17 @@ impl Controller {
     /// Waits until `/readyz` succeeds.
     #[track_caller]
     pub fn ready(&self) -> &Self {
-        wait_until("the controller is ready", || self.http("/readyz").0 == 200);
+        wait_until("the controller is ready", || self.http("/readyz").code == 200);
         self
     }
 
-    pub fn try_http(&self, path: &str) -> Option<(u16, String)> {
+    pub fn try_http(&self, path: &str) -> Option<Response> {
         ask(self.port, path)
     }
 
     /// Sends a GET request to the controller's health and metrics port. Returns the status code and body.
     #[track_caller]
-    pub fn http(&self, path: &str) -> (u16, String) {
+    pub fn http(&self, path: &str) -> Response {
         self.try_http(path).expect("the health listener answers")
     }
 

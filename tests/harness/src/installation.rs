@@ -7,7 +7,7 @@ use covenant::pki::{Authority, LeafRequest};
 use serde_json::{Value, json};
 
 use crate::environment::Command;
-use crate::health::{ask, free_port};
+use crate::health::{Response, ask, free_port};
 use crate::{Cluster, ClusterGuard, binary, repository, wait_until_or};
 
 /// The DNS name that the API server expects in the webhook's certificate.
@@ -167,7 +167,7 @@ impl Installation {
     }
 
     /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
-    pub fn webhook_health(&self, path: &str) -> Option<(u16, String)> {
+    pub fn webhook_health(&self, path: &str) -> Option<Response> {
         ask(self.health_port, path)
     }
 

@@ -52,7 +52,7 @@ fn invalid_key_pair_never_replaces_the_current_one() {
         setup.put(certificate.as_deref(), key.as_deref());
         wait_until(&format!("{what}: counted"), || failed() > before + 0.5);
         assert_eq!(setup.shown(&ours.cert_pem()).unwrap(), der(&current.cert_pem), "{what}");
-        assert_eq!(setup.health("/readyz").unwrap().0, 200, "{what}");
+        assert_eq!(setup.health("/readyz").unwrap().code, 200, "{what}");
 
         current = good(&ours);
         setup.put_pair(&current);

@@ -91,11 +91,11 @@ fn late_renewal_fails_readiness_and_recovers() {
     let blocked =
         proxy.on_writes(usize::MAX, Fault::Answer(500), |write| write.resource() == ["secrets", LEAF]);
     eventually("the webhook says that it has expired", || {
-        let (code, text) = setup.health("/readyz")?;
-        (code == 503 && text.contains("which is not now")).then_some(())
+        let readiness = setup.health("/readyz")?;
+        (readiness.code == 503 && readiness.body.contains("which is not now")).then_some(())
     });
     assert!(proxy.hits(blocked) > 0);
-    assert_eq!(setup.health("/livez").unwrap().0, 200);
+    assert_eq!(setup.health("/livez").unwrap().code, 200);
     setup.shown(&bundle).unwrap_err();
 
     proxy.clear();

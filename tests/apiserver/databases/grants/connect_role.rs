@@ -49,7 +49,7 @@ fn postgres_exporter_discovers_old_and_new_databases() {
         ]);
         exporter.arg(format!("--web.listen-address=127.0.0.1:{port}")).env("DATA_SOURCE_NAME", source);
         processes.start("exporter", exporter).unwrap();
-        let (_, metrics) = eventually("the exporter answers", || health::ask(port, "/metrics"));
+        let metrics = eventually("the exporter answers", || health::ask(port, "/metrics")).body;
         let log = std::fs::read_to_string(processes.log_file("exporter")).unwrap();
         for line in [
             r#"seen_tables{datname="orders""#,

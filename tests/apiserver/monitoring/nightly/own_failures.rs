@@ -49,7 +49,7 @@ fn a_leader_that_cannot_read_tenants_pages_but_a_limited_one_does_not() {
     let flags = ["--leader-elect=false", "--certificates=external", "--watch-namespace=default"];
     let controller = Controller::start_as(cluster, "covenant-controller", "limited", &flags);
     let prometheus = Prometheus::start(&covenant, &[&controller]);
-    wait_until("Secrets are refused", || controller.http("/readyz").1.contains("cannot list secrets"));
+    wait_until("Secrets are refused", || controller.http("/readyz").body.contains("cannot list secrets"));
     prometheus.until_data("count_over_time(covenant_stalled[1m]) > 10 and covenant_stalled == 0");
     prometheus.until_firing(CRITICAL, &["alertname"], &[]);
 

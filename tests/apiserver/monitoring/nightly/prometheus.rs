@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use harness::controller::Controller;
 use harness::environment::Command;
-use harness::health::{ask, free_port};
+use harness::health::{Response, ask, free_port};
 use harness::installation::Installation;
 use harness::{eventually, wait_until_or};
 use regex::Regex;
@@ -50,7 +50,7 @@ impl Prometheus {
     fn query(&self, query: &str) -> Option<Vec<Value>> {
         let mut path = "/api/v1/query?query=".to_owned();
         query.bytes().for_each(|byte| write!(path, "%{byte:02X}").unwrap());
-        let (code, body) = ask(self.0, &path)?;
+        let Response { code, body } = ask(self.0, &path)?;
         assert!(matches!(code, 200 | 503), "{query}: {body}");
         serde_json::from_str::<Value>(&body).ok()?["data"]["result"].as_array().cloned()
     }

@@ -97,7 +97,7 @@ async fn dry_run_all(rest: &Rest, kind: Kind, stored: &Value, new: &Value, codes
 
 /// Reads two counts from the webhook's metrics: the reviews that were not dry runs, and all reviews.
 fn review_counts(cluster: &Cluster) -> (u64, u64) {
-    let (_, text) = cluster.covenant.webhook_health("/metrics").expect("the webhook runs");
+    let text = cluster.covenant.webhook_health("/metrics").expect("the webhook runs").body;
     let series: Vec<&str> =
         text.lines().filter(|line| line.starts_with("covenant_webhook_reviews_total{")).collect();
     let sum = |wanted: &str| -> u64 {

@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 use crate::audit::audit;
 use crate::environment::Command;
 use crate::fault::Proxy;
-use crate::health::{ask, free_port, metric};
+use crate::health::{Response, ask, free_port, metric};
 use crate::installation::{serve_locally, shipped};
 use crate::running::Running;
 use crate::{Cluster, ClusterGuard, Finished as _, admin_client, binary, eventually, wait_until};
@@ -155,7 +155,7 @@ impl CertificateSetup {
             }
             let lives = eventually(&format!("{name} lives or has ended"), || {
                 let ended = self.cluster.processes().exited(name).is_some();
-                let lives = ask(health_port, "/livez").is_some_and(|(code, _)| code == 200);
+                let lives = ask(health_port, "/livez").is_some_and(|response| response.code == 200);
                 (lives || ended).then_some(lives && !ended)
             });
             if lives {
@@ -204,13 +204,13 @@ impl CertificateSetup {
     }
 
     /// Sends a GET to the webhook's health port. Returns the status and body, or `None` if nothing is listening.
-    pub fn health(&self, path: &str) -> Option<(u16, String)> {
+    pub fn health(&self, path: &str) -> Option<Response> {
         ask(self.health_port, path)
     }
 
     #[track_caller]
     pub fn until_ready(&self) {
-        eventually("the webhook is ready", || (self.health("/readyz")?.0 == 200).then_some(()));
+        eventually("the webhook is ready", || (self.health("/readyz")?.code == 200).then_some(()));
     }
 
     /// Returns the value of the webhook's metric series `line`, or 0 if the series does not exist.

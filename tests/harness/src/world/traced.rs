@@ -38,7 +38,7 @@ impl TracedController {
 
     /// Returns the controller's log so far, followed by its current metrics.
     pub fn output(&self) -> String {
-        std::fs::read_to_string(&self.log).unwrap() + &ask(self.port, "/metrics").expect("the metrics").1
+        std::fs::read_to_string(&self.log).unwrap() + &ask(self.port, "/metrics").expect("the metrics").body
     }
 }
 
