@@ -74,6 +74,7 @@ fn conflicting_input_objects_are_both_invalid() {
         &[tenant("shop", "orders"), database("legacy", "orders", "owner"), tenant("shop", "billing")],
         None,
     );
+
     assert_eq!(code, 1);
     let taken = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
                  see docs/databases/move.md";
@@ -166,6 +167,7 @@ fn releasing_database_cannot_change_its_policy_or_role() {
     let known = database("legacy", "orders", "owner");
     let old = with(&known, "/status", json!({"instanceUID": "i", "release": {"policy": "Retain"}}));
     let new = with(&with(&known, "/spec/reclaimPolicy", json!("Delete")), "/spec/loginRole", json!("other"));
+
     let (code, results) = check(std::slice::from_ref(&new), Some(&[old]));
     assert_eq!((code, results[0].1.as_str()), (1, "Invalid"));
     assert_eq!(
@@ -178,6 +180,7 @@ fn releasing_database_cannot_change_its_policy_or_role() {
              condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion",
         ]
     );
+
     let (code, results) = check(&[new], Some(&[known]));
     assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
 }
@@ -188,6 +191,7 @@ fn without_an_old_status_a_change_that_is_refused_in_use_gets_a_warning() {
     let exported = with(&tenant, "/status", json!({"observedGeneration": 0}));
     let pending = with(&tenant, "/status", json!({"phase": "Pending"}));
     let database = database("legacy", "orders", "owner");
+
     for (old, pointer, value, expected) in [
         (&tenant, "/spec/provision/database", json!("other"), &["warning spec.provision"][..]),
         (&exported, "/spec/secretName", json!("other"), &["warning spec.secretName"]),

@@ -62,12 +62,14 @@ fn every_link_leads_somewhere() {
     let link = Regex::new(r"\]\(([^)\s]+)\)").unwrap();
     let mut broken = Vec::new();
     let mut count = 0;
+
     for page in pages() {
         for found in link.captures_iter(&prose(&page)) {
             let target = found.get(1).unwrap().as_str();
             if target.contains("://") {
                 continue;
             }
+
             count += 1;
             let (file, anchor) = target.split_once('#').unwrap_or((target, ""));
             let linked = if file.is_empty() { page.clone() } else { page.parent().unwrap().join(file) };
@@ -76,6 +78,7 @@ fn every_link_leads_somewhere() {
             }
         }
     }
+
     assert!(count > 20, "only {count} links found");
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
@@ -87,17 +90,20 @@ fn every_page_that_a_program_or_manifest_names_exists() {
     let mut paths =
         Vec::from(["src", "manifests", ".ci/publish", "CONTRIBUTING.md"].map(|name| root.join(name)));
     let mut count = 0;
+
     while let Some(path) = paths.pop() {
         if path.is_dir() {
             paths.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
             continue;
         }
+
         for found in page.captures_iter(&std::fs::read_to_string(&path).unwrap()) {
             count += 1;
             let anchor = found.get(2).map_or("", |anchor| anchor.as_str());
             assert!(leads_somewhere(&root.join(&found[1]), anchor), "{}: {}", path.display(), &found[0]);
         }
     }
+
     assert!(count > 10, "only {count} found");
 }
 
@@ -143,10 +149,12 @@ fn every_command_and_flag_exists() {
     }
     // Also accept these flags. They are not Covenant's, but the documentation mentions them for kubectl and Cargo.
     known.extend(["--force-conflicts", "--locked", "--profile"].map(str::to_owned));
+
     let call = Regex::new(r"(?:^|[ (|])covenant ([a-z][a-z-]*)((?: [^ |#;)]+)*)").unwrap();
     let flag = Regex::new("^--?[A-Za-z][A-Za-z-]*").unwrap();
     let mut wrong = Vec::new();
     let mut count = 0;
+
     for page in pages() {
         for code in code(&page) {
             let mut exists = flag.find(&code).is_none_or(|flag| known.contains(flag.as_str()));
@@ -163,6 +171,7 @@ fn every_command_and_flag_exists() {
             }
         }
     }
+
     assert!(count > 20, "only {count} commands found");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

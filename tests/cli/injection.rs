@@ -75,6 +75,7 @@ fn refused_or_uninjected_pods_are_reported() {
     ] {
         assert_both_report(&[&PAYMENTS.replace(from, to)], expected);
     }
+
     let [secret, contract, deployment] = parts();
     let second = contract.replace("metadata: {name: payments}", "metadata: {name: second}");
     let both = deployment.replace("contracts: payments", "contracts: 'payments,second'");

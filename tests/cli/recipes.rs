@@ -72,6 +72,7 @@ fn the_commands_for_github_actions_annotate_and_upload() {
     let bad = Repository::new("github-bad", SHORT);
     let root = bad.0.display().to_string();
     let variables = [("GITHUB_ACTIONS", "true"), ("GITHUB_WORKSPACE", root.as_str())];
+
     let output = bad.shell(run("Check contracts"), &variables);
     let text = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(1));
@@ -81,10 +82,12 @@ fn the_commands_for_github_actions_annotate_and_upload() {
         ),
         "{text}"
     );
+
     assert!(bad.shell(run("Results for code scanning"), &variables).status.success());
     let upload = steps.last().unwrap()["with"]["sarif_file"].as_str().unwrap();
     let log: Value = serde_json::from_slice(&std::fs::read(bad.0.join(upload)).unwrap()).unwrap();
     assert_eq!(log["runs"][0]["results"][0]["ruleId"], "KeysInvalid");
+
     let good = Repository::new("github-good", LONG);
     assert!(good.shell(run("Check contracts"), &variables).status.success());
 }
@@ -126,10 +129,12 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     let built = Command::new(kubectl).arg("kustomize").arg(recipes().join("kustomize")).output().unwrap();
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     let text = String::from_utf8(built.stdout).unwrap();
+
     let repository = Repository::new("kustomize", LONG);
     std::fs::write(repository.0.join("built.yaml"), &text).unwrap();
     let checked = repository.shell("covenant check -o json built.yaml", &[]);
     let report: Value = serde_json::from_slice(&checked.stdout).unwrap();
+
     assert_eq!(report["results"][0]["name"], "shop-web", "{text}");
     assert_eq!(
         report["results"][0]["ready"], "True",
@@ -234,6 +239,7 @@ fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
     std::fs::copy(recipes().join("covenant.yaml"), repository.0.join(".covenant.yaml")).unwrap();
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
     assert!(repository.shell("git init -q && mkdir examples", &[]).status.success());
+
     // The recipe lists `kafka/*` as made elsewhere, and excludes `examples/`.
     for (folder, namespace, code) in
         [("deploy", "shop", 1), ("deploy", "kafka", 0), ("examples", "demo", 0), ("deploy", "till", 1)]
@@ -243,6 +249,7 @@ fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
              spec: {{containers: [{{name: app, envFrom: [{{secretRef: {{name: login}}}}]}}]}}\n"
         );
         std::fs::write(repository.0.join(format!("{folder}/{namespace}.yaml")), pod).unwrap();
+
         assert_eq!(
             repository.shell(hook["entry"].as_str().unwrap(), &[]).status.code(),
             Some(code),

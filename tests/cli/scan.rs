@@ -104,6 +104,7 @@ fn volumes_and_values_that_keep_a_container_from_starting_are_found() {
             "volumes": [{"name": "v", "secret": {"secretName": "mail", "items": items}}]});
         assert_eq!(found(&[], &[secret("mail", json!({"token": "CANARY"})), web(pod)]), expected, "{mounts}");
     }
+
     let binary = [secret("mail", json!({"token": "CANARY\0"})), web(taking("mail", &["token"]))];
     assert_eq!(found(&[], &binary), "error ContainerCannotStart");
 }
@@ -200,12 +201,14 @@ fn workloads_that_are_not_checked_are_reported() {
 fn a_secret_without_a_maker_is_unknown_until_more_is_known() {
     let user = || web(taking("notes-api-token", &["a"]));
     let alone = |flags: &[&str]| found(flags, &[user()]);
+
     assert_eq!(alone(&[]), "note MakerUnknown");
     assert_eq!(alone(&["--complete"]), "error SecretNotMade");
     assert_eq!(alone(&["--complete", "--made-elsewhere", "default/notes-*"]), "");
     assert_eq!(alone(&["--complete", "--made-elsewhere", "other/notes-*"]), "error SecretNotMade");
     assert_eq!(alone(&["--made-elsewhere", "*-token:b,c"]), "error KeyNotMade");
     assert_eq!(scan(&["--made-elsewhere", "a,b"], &[user()]).code, 2);
+
     for (maker, expected) in [
         (external("notes-api-tokens", "a", json!({})), "warning SimilarSecret"),
         (external("notes-token", "a", json!({})), "warning SimilarSecret"),
@@ -261,6 +264,7 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
         workload("Deployment", "mesh", taking("own-ca", &["a?"])),
     ];
     objects.extend((10..27).map(|at| workload("Deployment", &format!("w{at}"), taking("jwt", &["public"]))));
+
     let written = scan(&["--contracts"], &objects).out;
     let contracts: Vec<_> = yaml::documents(&written).map(|it| it.root.ok().unwrap().value).collect();
     let names: Vec<_> = contracts.iter().map(|it| it["metadata"]["name"].as_str().unwrap()).collect();
@@ -269,6 +273,7 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
         contracts[0]["spec"],
         json!({"secretRef": {"name": "draft"}, "requiredKeys": [{"name": "a"}]})
     );
+
     let login = &contracts[1]["spec"];
     assert_eq!(
         login["requiredKeys"],
@@ -277,6 +282,7 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
     );
     assert_eq!(login["workloadRefs"][0]["kind"], "CronJob");
     assert_eq!(login["policy"], json!({"requireWorkloadReference": true, "requirePlausibleValues": true}));
+
     let checked = check_input(&["-q", "-"], &(text(&objects) + &written));
     checked.assert_code(0).assert_prints("4 Ready");
 }

@@ -36,6 +36,7 @@ fn an_invalid_name_or_key_is_located_and_never_printed() {
             json!({"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": name, "key": key}}}]}),
         )
     };
+
     for (objects, reason) in [
         ([mail(), variable(PASSWORD, "TOKEN")], "InvalidReference"),
         ([mail(), variable("mail", PASSWORD)], "InvalidReference"),
@@ -49,12 +50,14 @@ fn an_invalid_name_or_key_is_located_and_never_printed() {
         let report = scan(&["-o", "json"], &objects).json();
         let finding = &report["findings"][0];
         assert_eq!((&finding["reason"], &finding["line"]), (&json!(reason), &json!(line)), "{report}");
+
         // `scan` fails if the output has the password.
         for format in ["text", "markdown", "sarif", "junit", "github"] {
             assert_eq!(scan(&["--all", "--complete", "-o", format], &objects).code, 1);
         }
         scan(&["--contracts"], &objects);
     }
+
     assert_eq!(found(&[], &[variable("db-ENV", "${KEY}")]), "note MakerUnknown");
 }
 
@@ -106,10 +109,12 @@ fn a_password_is_not_printed_for_a_maker_or_for_resembling_a_placeholder() {
             objects.remove(0);
         }
     }
+
     for key in ["Zq9xv<Tr0>b", "Zq9xv%Tr0%"] {
         assert_not_printed("q9xv", &[mail(), web(taking("mail", &[key]))]);
         assert_not_printed("q9xv", &[external("mail", key, json!({})), web(taking("mail", &["a"]))]);
     }
+
     assert_eq!(found(&[], &[web(taking("zq9xv-KWPT-7h2m", &["a"]))]), "note MakerUnknown");
     for name in ["${APP}-db", "db-$ENV", "{{.name}}", "<secret-name>", "__name__", "db-%ENV%", "-db"] {
         assert_eq!(scan(&["-o", "json"], &[web(taking(name, &["a"]))]).json()["secrets"][0]["name"], name);
@@ -143,6 +148,7 @@ fn a_misplaced_or_empty_reference_is_not_fine() {
         pod["containers"][0]["env"][0]["value"] = json!(value);
         web(pod)
     };
+
     for (workload, expected) in [
         (web(json!({"containers": [], "envFrom": [source]})), warning),
         (with_container(json!({"volumes": [{"name": "v", "secret": {"secretName": "mail"}}]})), warning),
@@ -163,6 +169,7 @@ fn a_misplaced_or_empty_reference_is_not_fine() {
     ] {
         assert_eq!(found(&[], &[mail(), workload.clone()]), expected, "{workload}");
     }
+
     assert_eq!(found(&[], &[with_container(json!({"imagePullSecrets": [{"name": "pull"}]}))]), warning);
     assert_eq!(found(&[], &[web(json!({"containers": [], "imagePullSecrets": ["pull"]}))]), error);
 }
@@ -172,6 +179,7 @@ fn only_an_empty_value_that_comes_last_overrides_a_secret_by_mistake() {
     let (from_secret, defaults) =
         (json!({"secretRef": {"name": "mail"}}), json!({"configMapRef": {"name": "defaults"}}));
     let setting = |name: &str, value: &str| json!([{"name": name, "value": value}]);
+
     for (sources, env, is_reported) in [
         (json!([from_secret]), setting("TOKEN", ""), true),
         (json!([from_secret]), setting("TOKEN", "other"), false),
@@ -189,6 +197,7 @@ fn only_an_empty_value_that_comes_last_overrides_a_secret_by_mistake() {
         let expected = if is_reported { "warning VariableOverridden" } else { "" };
         assert_eq!(found(&[], &objects), expected, "{sources} {env}");
     }
+
     let workload = with_container(json!({"envFrom": [from_secret], "env": setting("TOKEN", "")}));
     let remarks = scan(&["--contracts"], &[mail(), workload]).err;
     assert!(remarks.contains("does not list Deployment \"web\""), "{remarks}");
@@ -203,6 +212,7 @@ fn the_last_source_of_a_key_overrides_it_only_if_it_is_known_to_be_empty() {
     let merging = external("empty", "TOKEN", json!({"creationPolicy": "Merge"}));
     let mut unlisted = external("other", "", json!({}));
     unlisted["spec"] = json!({"dataFrom": [{"extract": {"key": "other"}}]});
+
     // The sources `defaults` and `settings` are ConfigMaps.
     for (sources, mut objects, is_reported) in [
         ("mail empty", vec![empty()], true),
@@ -230,6 +240,7 @@ fn the_last_source_of_a_key_overrides_it_only_if_it_is_known_to_be_empty() {
         objects.extend([mail(), with_container(json!({"envFrom": env_from}))]);
         assert_eq!(found(&[], &objects).contains("VariableOverridden"), is_reported, "{}", text(&objects));
     }
+
     let sources = json!([{"secretRef": {"name": "mail"}}, {"secretRef": {"name": "empty"}}]);
     let report =
         scan(&["-o", "json"], &[mail(), empty(), with_container(json!({"envFrom": sources}))]).json();
@@ -272,6 +283,7 @@ fn whether_a_value_is_wrong_depends_on_how_it_is_taken() {
     // These bytes are not UTF-8, which matters only in a variable.
     binary["data"] = json!({"TOKEN": "//79"});
     let key = ["BEGIN", "END"].map(|word| format!("-----{word} OPENSSH PRIVATE KEY-----")).join("\nCANARY\n");
+
     for (secret, as_variable, as_file) in [
         (binary, WARNING, ""),
         (secret("mail", json!({"TOKEN": null, "LOGIN": "ENC[AES256_GCM,data:x]"})), "", ""),
@@ -320,6 +332,7 @@ fn a_login_with_a_field_that_is_not_text_is_reported() {
 fn template_mistakes_are_reported_even_if_data_from_hides_the_fetched_keys() {
     let template = |text: &str| json!({"template": {"data": {"TOKEN": text}}});
     let entry = json!({"secretKey": "a", "remoteRef": {"key": "a"}});
+
     for (mut spec, expected) in [
         // Go templates do not allow a hyphen in a field name.
         (json!({"target": template("{{ .api-key }}")}), "error TemplateFieldMissing"),

@@ -74,6 +74,7 @@ fn placeholders_and_double_encoding_are_warnings() {
     ] {
         assert_eq!(found(&[], &[secret("a", json!({key: value})), mounting_whole("a")]), expected, "{key}");
     }
+
     let mut filled_in = secret("a", json!({"password": "<password>"}));
     filled_in["metadata"]["annotations"] = json!({"avp.kubernetes.io/path": "secret/data/a"});
     assert_eq!(found(&[], &[filled_in, taking_whole("a")]), "");
@@ -83,6 +84,7 @@ fn placeholders_and_double_encoding_are_warnings() {
 fn broken_expired_and_mismatched_certificates_are_warnings() {
     let ((valid, key), (expired, old_key)) = (certificate(4000), certificate(2020));
     let truncated: String = valid.split_inclusive('\n').take(3).collect();
+
     for (data, expected) in [
         (json!({"tls.crt": valid, "tls.key": key}), None),
         (json!({"tls.crt": "", "tls.key": ""}), None),
@@ -108,6 +110,7 @@ fn path_into_a_mount_must_name_one_of_its_files() {
     let renamed = || json!({"secretName": "gcp", "items": [{"key": "key.json", "path": "a/renamed.json"}]});
     let variable = |path: &str| json!({"env": [{"name": "CREDENTIALS", "value": path}]});
     let inner = json!([{"name": "other", "mountPath": "/etc/app/cache/run"}]);
+
     for (volume, container, expected) in [
         (whole(), variable("/etc/app/key.json"), ""),
         (whole(), variable("/etc/app/keys.json"), missing),
@@ -201,6 +204,7 @@ fn a_generated_contract_accepts_the_next_right_value() {
     ] {
         let objects = |value: &str| [secret("app", json!({key: value})), mounting_whole("app")];
         let written = scan(&["--contracts"], &objects(scanned)).out;
+
         let checked = check_input(&["-q", "-"], &(text(&objects(next)) + &written));
         assert_eq!(checked.code, 0, "{scanned}: {}", checked.out);
         assert!(checked.out.contains("1 Ready"), "{scanned}: {}", checked.out);
@@ -240,6 +244,7 @@ fn a_value_of_a_sealed_secret_must_look_sealed() {
         (json!(null), ""),
         (json!({"CANARY": ["CANARY"]}), ""),
     ];
+
     for (number, (value, expected)) in cases.into_iter().enumerate() {
         assert_eq!(found(&[], &[sealed(&value), taking_whole("db")]), expected, "case {number}");
     }
@@ -286,6 +291,7 @@ fn volume_that_a_path_names_must_be_mounted() {
             ],
         )
     };
+
     assert_eq!(found_with("/mnt/tls/cert", json!([])), "warning FileNotMounted");
     assert_eq!(found_with("/mnt/tls/cert", json!([{"name": "tls", "mountPath": "/mnt/tls"}])), "");
     assert_eq!(found_with("/mnt/tls/cert", json!([{"name": "data", "mountPath": "/mnt"}])), "");

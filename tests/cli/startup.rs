@@ -90,6 +90,7 @@ fn a_certificate_that_cannot_be_used_is_named() {
     let rubbish =
         folder.write("rubbish.pem", "-----BEGIN CERTIFICATE-----\n????\n-----END CERTIFICATE-----\n");
     let missing = folder.0.join("missing.crt");
+
     let webhook = |certificate: &Path, key: &Path, expected: &[&str]| {
         let certificate = flag("--tls-cert-file", certificate);
         let key = flag("--tls-key-file", key);
@@ -99,6 +100,7 @@ fn a_certificate_that_cannot_be_used_is_named() {
             expected,
         );
     };
+
     webhook(&missing, &key, &["covenant-webhook: cannot read", "missing.crt", "--tls-cert-file"]);
     webhook(&certificate, &other_key, &["other.key", "does not belong to the certificate", "tls.crt"]);
     webhook(&rubbish, &key, &["rubbish.pem", "certificate"]);
@@ -145,10 +147,12 @@ fn a_port_in_use_is_named_with_its_flag() {
     let folder = Folder::new("port");
     let (certificate, key, _) = folder.certificates();
     let (certificate, key) = (flag("--tls-cert-file", &certificate), flag("--tls-key-file", &key));
+
     let taken = TcpListener::bind(("127.0.0.1", 0)).unwrap();
     let address = taken.local_addr().unwrap();
     let (listen, metrics) = (format!("--listen={address}"), format!("--metrics-listen={address}"));
     let both = [certificate.as_str(), key.as_str()];
+
     refuses(
         WEBHOOK,
         &[both[0], both[1], &listen, "--metrics-listen=127.0.0.1:0"],
@@ -159,6 +163,7 @@ fn a_port_in_use_is_named_with_its_flag() {
         &[both[0], both[1], &metrics, "--listen=127.0.0.1:0"],
         &["--metrics-listen", &address.to_string()],
     );
+
     let kubeconfig = folder.write("config", &kubeconfig("https://127.0.0.1:1"));
     let kubeconfig = flag("--kubeconfig", &kubeconfig);
     refuses(CONTROLLER, &[&kubeconfig, &metrics], &["--metrics-listen", &address.to_string()]);

@@ -50,12 +50,14 @@ fn terms_in_the_output_can_be_explained() {
     let folder = folder("explain");
     std::fs::write(folder.join("a.yaml"), input).unwrap();
     std::fs::write(folder.join("b.yaml"), input.replace(", envName: 9", "").replace("web", "other")).unwrap();
+
     let output = Command::new(env!("CARGO_BIN_EXE_covenant"))
         .args(["check", "-o", "sarif", "."])
         .current_dir(&folder)
         .output()
         .unwrap();
     let log: Value = serde_json::from_slice(&output.stdout).unwrap();
+
     let rules: Vec<&str> = log["runs"][0]["results"]
         .as_array()
         .unwrap()
@@ -63,6 +65,7 @@ fn terms_in_the_output_can_be_explained() {
         .map(|result| result["ruleId"].as_str().unwrap())
         .collect();
     assert_eq!(rules, ["contract/type", "KeysInvalid"]);
+
     for rule in rules.into_iter().chain(["TooShort", "InvalidSpec", "Released", "InputUnreadable"]) {
         assert!(text(&["explain", rule]).starts_with(&format!("{rule}  (")), "{rule}");
     }
@@ -101,6 +104,7 @@ fn a_field_is_explained_with_its_type_and_bounds() {
         "{explanation}"
     );
     assert!(text(&["explain", "PostgreSQLTenant"]).contains("\n    spec  object"));
+
     for (topic, proposal) in [
         ("KeysInvald", "do you mean KeysInvalid?"),
         ("sctr.spec.secretref", "do you mean SecretContract.spec.secretRef?"),
@@ -120,10 +124,12 @@ fn every_shell_gets_completions_for_every_command() {
             assert!(script.contains(word), "{shell}: {word}");
         }
     }
+
     // Check that a real bash can load the generated script and complete a command with it.
     let folder = folder("completions");
     std::fs::write(folder.join("covenant.bash"), text(&["completions", "bash"])).unwrap();
     let script = "set -e; source covenant.bash; COMP_WORDS=(covenant expl); COMP_CWORD=1; COMP_LINE='covenant expl'; _covenant covenant expl covenant; echo ${COMPREPLY[0]}";
+
     let output = Command::new("bash").args(["--norc", "-c", script]).current_dir(&folder).output().unwrap();
     assert_eq!(
         String::from_utf8_lossy(&output.stdout),

@@ -41,6 +41,7 @@ fn a_missing_path_is_a_broken_root_only_if_the_source_is_this_repository() {
         application("same-path", "https://example.com/other/app", "web"),
         application("jobs", "https://example.com/other/app", "jobs"),
     ];
+
     assert_eq!(
         deployed(&applications.join("\n"), &["web", "mail"], ""),
         [
@@ -84,6 +85,7 @@ resources: [e.yaml]
              {path: plain, directory: {recurse: true, exclude: '{*-test.yaml,*.json}'}}]"
         ),
     );
+
     assert_outline(
         &files,
         &[

@@ -133,11 +133,13 @@ secretGenerator:
 == plain/readme.md
 ",
     );
+
     symlink("../outside", fixture.path("folder-link")).unwrap();
     symlink(fixture.0.0.join("outside/secret.yaml"), fixture.path("plain/link.yaml")).unwrap();
     symlink("../inside/web.yaml", fixture.path("plain/inside.yaml")).unwrap();
     symlink("..", fixture.path("plain/up")).unwrap();
     symlink("loop", fixture.path("loop")).unwrap();
+
     let repository = fixture.read();
     let outside = [2, 3, 4, 5, 8, 9, 10].map(|line| format!("Outside at app/kustomization.yaml:{line}"));
     assert_eq!(
@@ -170,6 +172,7 @@ canary: misplaced
 canary+canary==
 ",
     );
+
     let repository = fixture.read();
     let problems = &repository.roots[0].problems;
     assert_eq!(problems.len(), 8, "{problems:#?}");

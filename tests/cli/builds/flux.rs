@@ -36,6 +36,7 @@ resources: [mail.yaml]
         flux("web", "path: ./charts/web, components: [../../components/mail]"),
         flux("apps", &format!("path: ./apps, {patch}")),
     );
+
     assert_outline(&files, &["apps: shop, web", "charts/web: shop/web, shop/mail", "zone stray: apps"]);
 }
 
@@ -74,6 +75,7 @@ fn flux_substitutes_only_variables_whose_value_is_known() {
         flux("literal", "path: app, postBuild: {substitute: {A: a}}"),
         flux("sources", &format!("path: app, postBuild: {{{sources}}}")),
     );
+
     assert_outline(
         &files,
         &[
@@ -125,6 +127,7 @@ fn a_later_source_of_variables_overrides_an_earlier_one() {
         ));
         fixture.outline(&fixture.read()).remove(0)
     };
+
     assert_eq!(name("one two"), "app: two-default-inline");
     // The ConfigMap `elsewhere` is not in the repository, so whatever it could override stays unresolved.
     assert_eq!(name("elsewhere one"), "app: one-${B:=default}-inline");
@@ -176,6 +179,7 @@ resources: [old.yaml]
 {}",
         flux("apps", "path: apps")
     );
+
     assert_outline(
         &files,
         &[
@@ -195,6 +199,7 @@ fn a_source_with_another_url_is_not_this_repository() {
             "---\n{{apiVersion: source.toolkit.fluxcd.io/v1, kind: GitRepository, metadata: {{name: {name}}}, spec: {{url: '{url}'}}}}"
         )
     };
+
     let outline = |url: &str| {
         let objects = [
             flux("own", "path: web, targetNamespace: shop"),
@@ -206,6 +211,7 @@ fn a_source_with_another_url_is_not_this_repository() {
             Fixture::new(&format!("== web/web.yaml\n@Pod web\n== flux/all.yaml\n{}", objects.join("\n")));
         fixture.outline(&fixture.read()).split_off(1)
     };
+
     assert_eq!(outline("https://example.com/team/app.git"), ["web: shop/web", "Remote at flux/all.yaml:4"]);
     for url in ["https://example.com/shop/config.git", "${URL}"] {
         assert_eq!(outline(url), ["web (Kustomization own): shop/web", "web (Kustomization team): team/web"]);

@@ -88,6 +88,7 @@ fn builds_that_fail_in_kustomize_also_fail_here() {
         let others = "== empty/kustomization.yaml\nresources:\n== empty-component/kustomization.yaml\nkind: Component\n\
             == top/repeated-key.yaml\n{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {}, spec: {}}\n\
             == top/web.yaml\n@Pod web\n== base/kustomization.yaml\nnamespace: a\n== component/kustomization.yaml\nkind: Component\nnamespace: a";
+
         assert!(!compare(&format!("== top/kustomization.yaml\n{fields}\n{others}")), "{fields}");
     }
 }

@@ -99,12 +99,14 @@ auth:
   existingSecretKey: password
 ",
     );
+
     let chart = fixture.read().roots[0].objects().next().unwrap();
     assert_eq!((chart.kind(), chart.namespace()), ("HelmChartInflationGenerator", Some("shop")));
     assert_eq!(
         chart.value["valuesInline"]["auth"],
         json!({"existingSecret": "inline", "existingSecretKey": "password"})
     );
+
     let place = |key| fixture.short(&chart.place_of(["valuesInline", "auth", key]).file_and_line());
     assert_eq!(
         [place("existingSecret"), place("existingSecretKey")],

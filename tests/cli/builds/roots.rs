@@ -96,6 +96,7 @@ kind: {{ .Values.kind }}
 @Secret plain
 ",
     );
+
     let repository = fixture.read();
     assert_eq!(
         fixture.outline(&repository),

@@ -63,12 +63,14 @@ fn a_render_with_unchanged_inputs_runs_once() {
         .file("apps/second.yaml", &second.replace("{name: web", "{name: second"))
         .file("web/values-second.yaml", "replicas: 2\n");
     repository.commit().file("web/values-second.yaml", "replicas: 3\n").file("web/README.md", "# Web\n");
+
     let programs = repository.path("../outside");
     let log = programs.join("calls");
     let script =
         format!("#!/bin/sh\necho \"$1\" >> '{}'\nexec '{}/helm' \"$@\"\n", log.display(), HELMS[1].display());
     repository.file("../outside/helm", &script);
     std::fs::set_permissions(programs.join("helm"), std::fs::Permissions::from_mode(0o755)).unwrap();
+
     let run =
         program::run(&mut repository.command(&programs, &["scan", ".", "--helm", "--base", "HEAD"]), "");
     assert_eq!(run.code, 0, "{}{}", run.out, run.err);

@@ -42,6 +42,7 @@ fn each_values_file_of_an_app_of_apps_is_an_environment() {
         .file("root/values.yaml", "made: token\n")
         .file("root/values-test.yaml", "made: token\n")
         .file("root/values-prod.yaml", "made: bearer\n");
+
     let report = repository.scan(&[]);
     report.assert(1, &["error KeyNotMade web/values.yaml:3"]);
     let roots = report.json["findings"][0]["roots"].to_string();
@@ -87,7 +88,9 @@ spec:
         .file("web/templates/pod.yaml", &pod("{{ .Release.Name }}", "{{ .Values.auth.key }}"))
         .file("cluster/mail.yaml", &external("shop-web", "token"))
         .file("cluster/web.yaml", release);
+
     repository.scan(&[]).assert(1, &["error KeyNotMade cluster/web.yaml:7"]);
+
     repository.file("cluster/web.yaml", &format!("{release}  valuesFrom: [{{kind: Secret, name: more}}]\n"));
     let report = repository.scan(&[]);
     report
@@ -277,7 +280,9 @@ spec:
     repository
         .file("web/templates/contract.yaml", contract)
         .file("web/templates/secret.yaml", &secret("{{ .Values.auth.name }}", "token: CANARY"));
+
     assert_eq!(repository.run(&["check", ".", "--helm"]).code, 0);
+
     repository.file("web/values-prod.yaml", "auth:\n  key: bearer\n");
     let run = repository.run(&["check", ".", "--helm"]);
     run.assert_code(1).assert_prints("values-prod.yaml:2: error: \"bearer\" is missing");

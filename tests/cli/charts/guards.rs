@@ -61,6 +61,7 @@ fn a_chart_reads_only_the_content_of_the_repository() {
         .file(".gitignore", "local/\nignored\n")
         .file("shared/text", "-shared")
         .file("web/charts/.keep", "");
+
     let links = [
         ("../../outside/text", "a"),
         ("../../outside", "b"),
@@ -73,9 +74,11 @@ fn a_chart_reads_only_the_content_of_the_repository() {
     for (target, name) in links {
         symlink(target, repository.path(&format!("web/{name}"))).unwrap();
     }
+
     // The Secret's name joins the content of every file that the chart can read.
     let name = "all{{ range $path, $_ := .Files.Glob \"**\" }}{{ $.Files.Get $path }}{{ end }}";
     repository.deploy("{}").file("web/templates/pod.yaml", &pod(name, "token"));
+
     assert_eq!(repository.scan(&[]).secrets(), ["shop/all-shared NoMaker"]);
 }
 
@@ -93,6 +96,7 @@ fn dependencies_and_values_come_only_from_the_content_of_the_repository() {
             .deploy(&format!(
                 "{{valueFiles: [../{folder}/more.yaml], fileParameters: [{{name: auth.name, path: ../{folder}/text}}]}}"
             ));
+
         let report = repository.scan(&[]);
         report
             .assert_note("\"part\" is not in the repository")
@@ -115,8 +119,10 @@ fn nothing_is_fetched_and_no_plugin_runs() {
         .deploy(&format!(
             "{{valueFiles: ['{url}/values.yaml', 'secrets://values.yaml'], fileParameters: [{{name: a, path: '{url}/a'}}]}}"
         ));
+
     let plugins = repository.path("../outside/plugins");
     let run = repository.run_with(&["scan", ".", "--helm"], &[("HELM_PLUGINS", plugins.to_str().unwrap())]);
+
     run.assert_code(0).assert_prints("1 Pod template");
     assert!(run.out.contains("these Helm values are not in the repository"), "{}", run.out);
     server.assert_no_request();
@@ -132,11 +138,13 @@ fn helm_does_not_see_the_settings_of_the_user() {
          contexts: [{{name: own, context: {{cluster: own, namespace: canary}}}}]\n",
         server.url()
     );
+
     // The Secret's name shows Helm's namespace, and how many Secrets `lookup` found.
     let name = r#"in-{{ .Release.Namespace }}-{{ len (lookup "v1" "Secret" "" "") }}"#;
     repository
         .file("../outside/.kube/config", &kubeconfig)
         .file("web/templates/pod.yaml", &pod(name, "token"));
+
     let home = repository.path("../outside");
     let kubeconfig = home.join(".kube/config");
     let variables = [
@@ -144,6 +152,7 @@ fn helm_does_not_see_the_settings_of_the_user() {
         ("KUBECONFIG", kubeconfig.to_str().unwrap()),
         ("HELM_NAMESPACE", "canary"),
     ];
+
     let run = repository.run_with(&["scan", ".", "--helm", "-n", "shop"], &variables);
     assert!(run.out.contains("in-shop-0"), "{}", run.out);
     server.assert_no_request();
@@ -154,6 +163,7 @@ fn helm_does_not_see_the_settings_of_the_user() {
 fn what_helm_says_about_an_error_is_not_passed_on() {
     let repository = Repository::with_chart("errors");
     repository.deploy("{valuesObject: {password: CANARY}, parameters: [{name: other, value: CANARY}]}");
+
     for (template, cause) in [
         (
             "{{ fail .Values.password }}",

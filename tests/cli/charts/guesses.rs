@@ -16,6 +16,7 @@ fn a_failed_render_is_only_a_note_if_it_depends_on_an_unknown_input() {
         .file("web/templates/_helpers.tpl", &helpers)
         .commit();
     let guesses = format!("{{{{ $old := {LOOKUP} }}}}{{{{ $has := include \"has\" . }}}}");
+
     for (action, guess) in [
         (r#"{{ index $old.data "ca" }}"#, Some("what Helm's lookup function finds")),
         ("{{ if not $has }}\n{{ fail \"install it\" }}{{ end }}", Some("the APIs")),
@@ -53,9 +54,11 @@ fn only_the_keys_that_lookup_can_add_are_unknown() {
         let entries = format!("user: shop\n{{{{- with {LOOKUP} }}}}\n{entries}\n{{{{- end }}}}");
         repository.file("web/templates/db.yaml", &secret("db", &entries))
     };
+
     let missing = ["error KeyNotMade web/templates/pod.yaml:12"];
     let keeps_value = "  pin: {{ .data.pin }}\n{{- else }}\n  pin: s3cr3t-one";
     assert_eq!(with_lookup(keeps_value).scan(&[]).assert(1, &missing).note(), "");
+
     for (entries, flags) in
         [("{{ toYaml .data | indent 2 }}", &[][..]), ("  token: {{ .data.token }}", &["--complete"])]
     {
@@ -65,6 +68,7 @@ fn only_the_keys_that_lookup_can_add_are_unknown() {
             ["shop/db KeysUnknown"]
         );
     }
+
     // Under Argo CD, lookup finds nothing either.
     repository.deploy("{}").scan(&[]).assert(1, &missing);
 }
@@ -94,6 +98,7 @@ fn the_cluster_is_assumed_to_have_the_kinds_that_use_secrets() {
 fn an_expression_of_an_application_set_breaks_no_render() {
     let repository = Repository::with_chart("stand-ins");
     repository.deploy("{}").file("web/templates/pod.yaml", &pod("mail", "{{ tpl .Values.auth.key . }}"));
+
     for (helm, result) in [
         (r#"parameters: [{name: auth.key, value: '{{ (printf "%s-x" .name) }}'}]"#, "KeysUnknown"),
         (r#"values: "auth:\n  key: {{ .name }}-x""#, "KeysUnknown"),
@@ -105,6 +110,7 @@ fn an_expression_of_an_application_set_breaks_no_render() {
              generators: [{{clusters: {{}}}}]\n  template:\n    metadata: {{name: web}}\n    \
              spec: {{destination: {{namespace: shop}}, source: {{path: web, helm: {{{helm}}}}}}}\n"
         );
+
         assert_eq!(
             repository.file("apps/web.yaml", &set).scan(&[]).secrets(),
             [format!("shop/mail {result}")],
@@ -158,6 +164,7 @@ fn check_takes_a_guessed_reference_as_rendered_and_says_so() {
         .file("web/templates/pod.yaml", &web)
         .file("web/templates/contract.yaml", contract)
         .file("web/templates/db.yaml", &secret("db", "token: s3cr3t-one"));
+
     assert_eq!(repository.scan(&[]).secrets(), ["shop/db KeysUnknown"]);
     let run = repository.run(&["check", ".", "--helm"]);
     run.assert_code(0).assert_prints("some keys of this template depend on");

@@ -61,6 +61,7 @@ fn each_installer_has_its_own_order() {
         let user = workload(&format!("{user}{number}"), of_user, &format!("name: {name}, key: pin"));
         repository.file(&format!("web/templates/{number}.yaml"), &(user + &secret(&name, of_secret, "pin")));
     }
+
     let reports = [repository.deploy_with_flux("").scan(&[]), repository.deploy("{}").scan(&[])];
     for (number, case) in CASES.iter().enumerate() {
         let found = reports.each_ref().map(|report| {
@@ -144,6 +145,7 @@ fn a_secret_that_is_absent_at_some_event_is_not_fine() {
             "all.yaml",
             &(workload(user, of_user, "name: db, key: pin") + &secret("db", of_secret, "pin")),
         );
+
         let report = repository.run(&["scan", "all.yaml", "-o", "json"]).json();
         assert_eq!(report["secrets"][0]["result"], result, "{of_user}; {of_secret}");
     }

@@ -21,6 +21,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
         repository.file(path, &format!("#!/bin/sh\necho '{version}'\n"));
         std::fs::set_permissions(repository.path(path), std::fs::Permissions::from_mode(0o755)).unwrap();
     };
+
     // The relative entry of the PATH must not find this one.
     fake_helm("helm", "v4.0.0");
     for command in ["scan", "check"] {
@@ -28,6 +29,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
         missing.assert_code(2).assert_stderr_has("not on the PATH; install Helm 3.16");
     }
     assert_eq!(run(&["scan", "."]).code, 0);
+
     for (version, error) in [
         ("v3.15.4+gfa9efb0", "version 3.15, which is too old"),
         ("Client: v2.17.0+ga690bad", "version 2.17, which is too old"),
@@ -37,6 +39,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
         let old = run(&["scan", ".", "--helm"]);
         old.assert_code(2).assert_stderr_has(error);
     }
+
     assert!(repository.temporary_files().is_empty());
 }
 

@@ -149,14 +149,17 @@ proptest! {
         for (number, pair) in pairs.iter().enumerate() {
             write_templates(&repository, number, *pair);
         }
+
         write_inputs(&repository, None);
         let real = files_with_errors(&scan(&repository, &[]));
         let broken: Vec<_> = (0..pairs.len()).filter(|number| pairs[*number].is_broken).collect();
         assert_eq!(real.len(), broken.len());
+
         let assert_nothing_new = |case: String| {
             let report = scan(&repository, &["--base", "HEAD"]);
             assert_eq!(report.code, 0, "{case}: {:?}", report.findings());
         };
+
         for input in INPUTS {
             write_inputs(repository.commit(), Some(input));
             let report = scan(&repository, &[]);
@@ -167,6 +170,7 @@ proptest! {
                     assert!(!report.secrets().contains(&format!("shop/db-{number} Ok")), "{input:?}: {number}");
                 }
             }
+
             assert_nothing_new(format!("{input:?} in the change"));
             write_inputs(repository.commit(), None);
             assert_nothing_new(format!("{input:?} at the base"));

@@ -22,6 +22,7 @@ fn kustomize_passes_each_overlays_namespace_and_keeps_that_of_the_chart() {
             &format!("namespace: {overlay}\nresources: [../base]\n"),
         );
     }
+
     assert_eq!(repository.scan(&["--complete"]).secrets(), ["dev/dev-db Error", "prod/prod-db Ok"]);
 }
 

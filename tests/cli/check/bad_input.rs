@@ -55,6 +55,7 @@ fn unreadable_document_is_one_finding_with_its_line() {
     for (text, line, word) in BROKEN {
         let run = check_input(&["-o", "json"], text);
         assert_eq!(run.code, 2, "{text:?}: {}", run.out);
+
         let report = run.json();
         let findings = report["results"][0]["findings"].as_array().unwrap();
         assert_eq!((findings.len(), &report["summary"]["unreadable"]), (1, &json!(1)), "{text:?}: {report}");
@@ -65,6 +66,7 @@ fn unreadable_document_is_one_finding_with_its_line() {
         if *line > 0 {
             assert_eq!(report["results"][0]["line"], json!(line), "{text:?}: {message}");
         }
+
         let people = check_input(&["-o", "text"], text);
         let lines: Vec<_> = people.out.lines().collect();
         let is_reported =
@@ -97,6 +99,7 @@ fn unusual_but_valid_input_is_read() {
         ),
         ("CRLF between documents", format!("{crlf}---\r\n{}", SECRET.replace('\n', "\r\n"))),
     ];
+
     for (what, text) in odd {
         let run = check_input(&["-o", "json"], &text);
         assert_eq!(
@@ -125,6 +128,7 @@ fn billion_laughs_is_refused() {
     let merged =
         |level: usize| format!("m{level}: &m{level} {{<<: [*m{0}, *m{0}], k{level}: *m{0}}}\n", level - 1);
     let merged = (1..40).map(merged).collect::<Vec<_>>().concat();
+
     for text in [laughs, format!("m0: &m0 {{a: b}}\n{merged}")] {
         let run = check_input(&["-o", "json"], &format!("{text}---\n{GOOD}"));
         assert_eq!(run.code, 2, "{}", run.out);
@@ -158,9 +162,11 @@ fn documents_of_a_long_stream_have_their_numbers_and_lines() {
         "{other_objects}---\nbroken: [\n{other_objects}---\n{}",
         contract("web", "{secretRef: {name: Bad_Name}}")
     );
+
     let run = check_input(&["-o", "json"], &text);
     let report = run.json();
     assert_eq!((run.code, &report["summary"]["skipped"]), (2, &json!(1000)), "{}", run.err);
+
     let places: Vec<_> = report["results"]
         .as_array()
         .unwrap()
@@ -204,6 +210,7 @@ fn binary_input_is_reported_with_its_line() {
     folder.file("program.yaml", &program);
     folder.file("latin.yaml", [GOOD.as_bytes(), b"a: caf\xe9\n"].concat());
     folder.file("utf16.yaml", GOOD.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>());
+
     let run = folder.check(&["-o", "json", "."]);
     assert_eq!(run.code, 2);
     let lines: Vec<_> = run.err.lines().collect();
@@ -223,19 +230,23 @@ fn read_errors_include_the_os_message() {
     folder.file("good.yaml", GOOD);
     // `/proc/self/mem` can be opened, but reading it from the start fails, even for root.
     symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
+
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
     let cause = run.err.strip_prefix("covenant: ./mem.yaml: cannot be read: ").expect(&run.err);
     assert!(!cause.trim().is_empty(), "{cause}");
     assert!(!cause.contains("os error"), "{cause}");
+
     let inside = folder.check(&["good.yaml/more.yaml"]);
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
+
     // Next, a file with mode 000. Root can still read it, so the expected result depends on who runs the test.
     let locked = folder.0.join("locked.yaml");
     std::fs::File::create(&locked).unwrap().write_all(GOOD.as_bytes()).unwrap();
     let mut permissions = std::fs::metadata(&locked).unwrap().permissions();
     std::os::unix::fs::PermissionsExt::set_mode(&mut permissions, 0);
     std::fs::set_permissions(&locked, permissions).unwrap();
+
     let run = folder.check(&["locked.yaml"]);
     if std::fs::File::open(&locked).is_ok() {
         assert_eq!(run.code, 0, "{}", run.err);

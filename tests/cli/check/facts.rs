@@ -77,11 +77,13 @@ fn external_secret_is_evaluated_from_the_input() {
             "apiVersion: v1\nkind: Secret\nmetadata: {{name: web, ownerReferences: [{owner}]}}\nstringData: {{a: b}}\n"
         )
     };
+
     let (identity, fresh) = (", uid: u, generation: 1", live("9999-12-30T00:00:00Z"));
     let dumped = external("v1beta1", identity, &fresh);
     let late = external("v1beta1", identity, &live("2020-01-01T00:00:00Z"));
     let owned = secret("{apiVersion: external-secrets.io/v1, kind: ExternalSecret, name: web, uid: u}");
     let manifest = external("v1", "", "spec: {target: {name: web}}");
+
     for (documents, expected, code) in [
         // A manifest has no status yet. `dumped` and `late` have one, as if exported from a cluster.
         (vec![&manifest, &owned], ("Unknown", "Pending"), 0),
@@ -98,6 +100,7 @@ fn external_secret_is_evaluated_from_the_input() {
     ] {
         let input = std::iter::once(&contract).chain(documents).map(String::as_str).collect::<Vec<_>>();
         let run = check_input(&["-o", "json"], &input.join("---\n"));
+
         let report = run.json();
         let condition = &report["results"][0]["conditions"][2];
         let actual = (condition["status"].as_str().unwrap(), condition["reason"].as_str().unwrap());
@@ -136,10 +139,12 @@ fn invalid_secret_is_unreadable() {
 fn secret_errors_are_reported_with_key_and_line() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata:\n  token: CANARY-3f1\n  good: aGk=\n  url: CANARY\n\
                   stringData:\n  port: 5432\n";
+
     let run = check_input(&["-o", "json"], &[GOOD, secret].join("---\n"));
     let findings = run.json()["results"][1]["findings"].clone();
     let keys: Vec<_> = findings.as_array().unwrap().iter().map(|finding| finding["key"].clone()).collect();
     assert_eq!((run.code, json!(keys)), (2, json!(["token", "url", "port"])));
+
     let people = check_input(&[], &[GOOD, secret].join("---\n"));
     for line in [
         "-:10: error: the value of \"token\" in data is not base64 [InputUnreadable]\n",
@@ -174,6 +179,7 @@ fn sealed_secret_reveals_only_its_keys() {
     let sealed = "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {name: web}
 spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
     let keys = |keys: &str| contract("web", &format!("{{secretRef: {{name: web}}, requiredKeys: [{keys}]}}"));
+
     let conditions = |contract: &str, facts: &[&str]| {
         let report = check_input(&["-o", "json", "-"], &[&[contract], facts].concat().join("---\n")).json();
         let entry = &report["results"][0];
@@ -182,26 +188,31 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
         };
         (reason(0).replace('"', ""), reason(1).replace('"', ""), entry["missingKeys"].clone())
     };
+
     let unknown = || "Unknown NotInInput".to_owned();
     let there = keys("{name: token, minLength: 900}, {name: made}, {name: may, required: false}");
     assert_eq!(conditions(&there, &[sealed]), (unknown(), unknown(), json!([])));
+
     let run = check_input(&["-"], &[&there, sealed].map(str::to_owned).join("---\n"));
     let message = "Secret \"web\" is part of the input only in encrypted form: its keys are known, and include every required key \
                 → values are not checked";
     let words = unwrapped(&run.out);
     run.assert_code(0);
     assert!(words.contains(message), "{}", run.out);
+
     let missing = keys("{name: token}, {name: absent}");
     assert_eq!(
         conditions(&missing, &[sealed]),
         (unknown(), "False KeysInvalid".to_owned(), json!(["absent"]))
     );
     assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "a plain Secret is preferred");
+
     // SOPS encrypts only the values, so the keys can still be checked. The ciphertext must not be decoded as base64 or
     // validated as a value.
     let sops = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata: {token: 'ENC[x]', made: 'ENC[y]'}\nsops: {mac: x}\n";
     assert_eq!(conditions(&there, &[sops]), (unknown(), unknown(), json!([])));
     assert_eq!(conditions(&missing, &[sops]).2, json!(["absent"]));
+
     // A Secret that is sealed as one blob does not reveal its keys.
     let whole = sealed.replace("encryptedData: {token: AgB, url: AgC}", "data: AgD");
     assert_eq!(conditions(&missing, &[&whole]), (unknown(), unknown(), json!([])));
@@ -265,6 +276,7 @@ fn input_workload_is_evaluated_and_its_findings_are_listed() {
         )
     };
     let reference = "{name: TOKEN, valueFrom: {secretKeyRef: {name: web, key: token}}}";
+
     let evaluate = |documents: &[&str]| {
         let run = check_input(&["-o", "json", "-"], &documents.join("---\n"));
         let entry = run.json()["results"][0].clone();
@@ -272,6 +284,7 @@ fn input_workload_is_evaluated_and_its_findings_are_listed() {
         let actual = format!("{} {}", condition["status"], condition["reason"]).replace('"', "");
         (run.code, actual, entry["workloadFindings"].clone())
     };
+
     let (code, actual, findings) = evaluate(&[&contract, SECRET, &deployment("{name: TOKEN, value: fixed}")]);
     assert_eq!((code, actual.as_str()), (1, "False ReferenceMissing"));
     let finding = &findings[0];
@@ -279,6 +292,7 @@ fn input_workload_is_evaluated_and_its_findings_are_listed() {
         json!([finding["kind"], finding["name"], finding["container"], finding["key"], finding["reason"]]),
         json!(["Deployment", "shop", "app", "token", "ReferenceMissing"])
     );
+
     let consumed = evaluate(&[&contract, SECRET, &deployment(reference)]);
     assert_eq!(consumed, (0, "True WorkloadsReferenceSecret".to_owned(), json!([])));
     assert_eq!(evaluate(&[&contract, SECRET]).1, "Unknown NotInInput");
@@ -296,6 +310,7 @@ spec:
   source: Import
   credentialRef: {mount: secret, path: shop/orders}
 ";
+
     let found = |arguments: &[&str]| {
         let run = check_input(&[arguments, &["-o", "json", "-"]].concat(), database);
         let findings = run.json()["results"][0]["findings"].clone();
@@ -304,6 +319,7 @@ spec:
             findings.as_array().unwrap().iter().map(|finding| finding["field"].clone()).collect::<Vec<_>>(),
         )
     };
+
     assert_eq!(found(&[]), (0, vec![]), "without the flag, any path is allowed");
     assert_eq!(
         found(&["--credential-path", "secret/teams", "--credential-path", "secret/shop"]),

@@ -31,10 +31,12 @@ fn sarif(text: &str) -> Value {
 fn sarif_matches_the_schema_and_points_at_fields() {
     let folder = Folder::new("sarif");
     everything(&folder);
+
     let run = folder.check(&["-o", "sarif", "."]);
     assert_eq!(run.code, 2, "{}", run.err);
     let log = sarif(&run.out);
     assert_eq!(log["runs"][0]["invocations"], json!([{"executionSuccessful": false}]));
+
     let results = log["runs"][0]["results"].as_array().unwrap();
     let rules = log["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap();
     let mut reported = Vec::new();
@@ -52,6 +54,7 @@ fn sarif_matches_the_schema_and_points_at_fields() {
             place["region"]["startLine"]
         ]));
     }
+
     for (level, rule, file, line) in [
         ("error", "contract/env-name-grammar", "deploy/seven.yaml", 12),
         ("error", "contract/pattern", "deploy/seven.yaml", 20),
@@ -65,6 +68,7 @@ fn sarif_matches_the_schema_and_points_at_fields() {
         let wanted = json!([level, rule, file, line]);
         assert!(reported.contains(&wanted), "{wanted} is not in {}", json!(reported));
     }
+
     let keys = results.iter().find(|result| result["ruleId"] == "KeysInvalid").unwrap();
     let related = &keys["relatedLocations"][0];
     assert_eq!(related["physicalLocation"]["region"]["startLine"], 10);
@@ -81,12 +85,14 @@ fn fingerprints_stay_when_lines_move_and_differ_between_findings() {
             |result: &Value| result["partialFingerprints"]["covenantFinding/v1"].as_str().unwrap().to_owned();
         results.iter().map(print).collect()
     };
+
     let first = prints(SEVEN);
     assert_eq!(first.len(), 7);
     let mut different = first.clone();
     different.sort_unstable();
     different.dedup();
     assert_eq!(different.len(), 7, "{first:?}");
+
     // Shift the findings to other lines and list indexes. Their fingerprints must not change.
     let moved = SEVEN.replace("  requiredKeys:\n", "  requiredKeys:\n  - name: new\n");
     assert_eq!(prints(&format!("# words\n\n{moved}")), first);
@@ -120,10 +126,12 @@ fn exceeding_the_github_annotation_limit_adds_a_notice() {
 fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
     let folder = Folder::new("junit");
     everything(&folder);
+
     let run = folder.check(&["-o", "junit", "deploy/seven.yaml", "deploy/broken.yaml", "deploy/state.yaml"]);
     assert_eq!(run.code, 2);
     let root = xml(&run.out);
     assert_eq!(root.name, "testsuites");
+
     let attribute = |element: &Element, name: &str| element.attributes[name].clone();
     let counts = |element: &Element| {
         ["tests", "failures", "errors"].map(|name| attribute(element, name).parse::<usize>().unwrap())
@@ -139,6 +147,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
             ("deploy/state.yaml".to_owned(), [2, 1, 0]),
         ]
     );
+
     let seven = &root.children[0].children[0];
     assert_eq!(
         (attribute(seven, "classname"), attribute(seven, "name")),
@@ -152,6 +161,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
             .text
             .starts_with("deploy/seven.yaml:12: error: FieldValueInvalid: spec.requiredKeys[0].envName: ")
     );
+
     let web = &root.children[2].children[0];
     assert_eq!(web.children[1].name, "system-out");
     assert!(web.children[1].text.contains("ReferenceMissing"));
@@ -162,6 +172,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_object() {
 fn annotations_point_at_the_line_of_the_field() {
     let folder = Folder::new("annotations");
     everything(&folder);
+
     let run = folder.check(&["-o", "github", "."]);
     let lines: Vec<_> = run.out.lines().collect();
     assert!(
@@ -178,6 +189,7 @@ fn annotations_point_at_the_line_of_the_field() {
         "{}",
         run.out
     );
+
     let (last, rest) = lines.split_last().unwrap();
     assert!(last.starts_with("3 objects: "), "{last}");
     assert!(
@@ -186,6 +198,7 @@ fn annotations_point_at_the_line_of_the_field() {
         run.out
     );
     assert_eq!(folder.check(&["-q", "-o", "github", "."]).out.lines().count(), 1);
+
     let piped = check_input(&["-o", "github"], SEVEN);
     assert!(
         piped.out.starts_with("::error title=SecretContract shop/web%3A "),
@@ -233,14 +246,17 @@ fn names_are_escaped_in_every_format() {
         "metadata": {"name": name, "namespace": name, "labels": {hostile: hostile}},
         "spec": {"secretRef": {"name": name}, hostile: 1, "requiredKeys": [{"name": name, "envName": name, "pattern": "("}]}});
     let unknown_kind = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": name});
+
     let folder = Folder::new("hostile");
     let file = "::error::f%0A,:]]>\n\"'<.yaml";
     folder.file(file, format!("{contract}\n{unknown_kind}\n"));
+
     for format in ["text", "json", "sarif", "junit", "github"] {
         let run = folder.check(&["-o", format, "."]);
         assert_eq!((run.code, run.err.as_str()), (1, ""), "{format}");
         let prints = |letter: char| letter == '\n' || covenant::go::quote::is_print(letter);
         assert!(run.out.chars().all(prints), "{format} prints an unescaped control character");
+
         match format {
             "json" => {
                 let schema: Value = serde_json::from_str(&check_input(&["--print-schema"], "").out).unwrap();

@@ -16,10 +16,12 @@ fn an_input_without_a_single_document_is_unusable() {
             );
         }
     }
+
     for other_objects in ["kind: List\nitems: []\n", "apiVersion: v1\nkind: ConfigMap\n"] {
         let run = check_input(&["-"], other_objects);
         assert_eq!((run.code, run.err.as_str()), (0, ""), "{other_objects:?}");
     }
+
     let folder = Folder::new("empty");
     folder.file("good.yaml", GOOD).file("empty.yaml", "").file("docs/notes.txt", "words\n");
     for (arguments, named) in [
@@ -44,9 +46,11 @@ fn broken_input_does_not_hide_the_rest() {
     );
     folder.file("b.yaml", [0xff, 0xfe, 0x00]).file("c.yaml", "kind: SecretContract\nkind: Other\n");
     folder.file("d.yaml", "just words\n");
+
     let run = folder.check(&["-o", "json", "."]);
     assert_eq!(run.code, 2, "{}", run.out);
     let report = run.json();
+
     let unreadable: Vec<_> = report["results"]
         .as_array()
         .unwrap()
@@ -62,6 +66,7 @@ fn broken_input_does_not_hide_the_rest() {
             ["./c.yaml", 1, 2, "InputUnreadable"],
         ])
     );
+
     assert_eq!(report["summary"]["unreadable"], 3);
     assert_eq!(report["summary"]["skipped"], 1, "d.yaml is no manifest");
     assert_eq!(report["summary"]["objects"], 2);
@@ -98,6 +103,7 @@ fn list_items_are_validated_at_their_own_lines() {
     };
     let good = item("good", "{secretRef: {name: web}}");
     let items = format!("- {good}\n- {bad}\n- 5\n- {typed}\n");
+
     let run = check_input(&["-o", "github", "-"], &list(&items, "SecretContractList"));
     for (name, line) in [("bad", 12), ("typed", 15)] {
         let start = format!("title=SecretContract default/{name}%3A FieldValueInvalid::spec.secretRef.name");
@@ -110,9 +116,11 @@ fn list_items_are_validated_at_their_own_lines() {
         let text = check_input(&["-"], &list(&items, "SecretContractList")).out;
         assert!(text.contains(&format!("-:{line}: error: spec.secretRef.name: ")), "{text}");
     }
+
     let report = check_input(&["-o", "json", "-"], &list(&items, "SecretContractList")).json();
     let lines: Vec<_> = report["results"].as_array().unwrap().iter().map(|entry| &entry["line"]).collect();
     assert_eq!((json!(lines), &report["summary"]["unreadable"]), (json!([4, 8, 13, 14]), &json!(1)));
+
     // Two more cases. First, a syntax error after `items` makes the whole list unreadable. Second, a SecretContract with an
     // `items` field is not treated as a list: `items` is reported as an unknown field.
     let broken = check_input(&["-o", "json", "-"], &list(&items, "[")).json();
@@ -226,10 +234,12 @@ fn symlink_loops_end_and_dangling_links_are_reported() {
     folder.file("a/good.yaml", GOOD);
     symlink("..", folder.0.join("a/up")).unwrap();
     symlink("a", folder.0.join("b")).unwrap();
+
     assert_eq!(
         folder.check(&["-q", "."]).out,
         "1 object: 1 admitted, 0 refused; contracts: 0 Ready, 0 not Ready, 1 Unknown\n"
     );
+
     symlink("nowhere.yaml", folder.0.join("dangling.yaml")).unwrap();
     symlink("round.yaml", folder.0.join("round.yaml")).unwrap();
     let run = folder.check(&["."]);
@@ -251,6 +261,7 @@ fn no_value_of_a_secret_is_in_any_output() {
         format!("{secret}\n\t? [CANARY-3f1]\n"),
         "CANARY-3f1\n".to_owned(),
     ];
+
     for text in broken {
         for arguments in [&["-o", "json"][..], &["-o", "text"]] {
             let run = check_input(arguments, &text);
@@ -267,6 +278,7 @@ fn nothing_that_resembles_a_covenant_object_is_skipped() {
     let run = check_input(&["-o", "json", "-"], no_version);
     assert_eq!(run.code, 1);
     assert_eq!(fields(&run.json()["results"][0]), ["apiVersion"]);
+
     let ours =
         "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nspec: {secretRef: {name: a}}\n";
     for (metadata, field) in [

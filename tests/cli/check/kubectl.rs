@@ -51,6 +51,7 @@ fn yaml_that_kubectl_reads_gives_the_same_objects() {
         "x: |",
         "x: |+\n  a\n",
     ];
+
     let text = cases.map(|case| format!("{HEAD}{case}\n")).join("---\n");
     let folder = Folder::new("read-by-kubectl");
     assert_read_as_by_kubectl(&folder, text.as_bytes());
@@ -82,6 +83,7 @@ fn yaml_that_kubectl_refuses_gets_its_line_and_remedy() {
     ] {
         folder.file("a.yaml", format!("{HEAD}{case}\n"));
         assert_eq!(read_by_kubectl(&folder), None, "{case:?}");
+
         let run = folder.check(&["-o", "json", "a.yaml"]);
         let result = &run.json()["results"][0];
         assert_eq!((run.code, result["line"].as_u64()), (2, Some(line)), "{case:?}: {result}");

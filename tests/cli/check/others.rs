@@ -21,6 +21,7 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
         "{secretRef: {name: web}, requiredKeys: [{name: token}], \
          workloadRefs: [{apiVersion: apps/v1, kind: Deployment, name: web}], policy: {requireWorkloadReference: true}}",
     );
+
     for kustomization in [
         "patches: [{path: replicas.yaml}]",
         "patches:\n- path: ./replicas.yaml\n  target: {kind: Deployment}",
@@ -32,6 +33,7 @@ fn a_patch_does_not_replace_the_object_that_it_changes() {
         folder
             .file("overlays/prod/kustomization.yaml", format!("resources: [../../base]\n{kustomization}\n"));
         folder.file("overlays/prod/replicas.yaml", REPLICAS);
+
         for arguments in [&["."][..], &["base/all.yaml", "overlays/prod/replicas.yaml"]] {
             let run = folder.check(arguments);
             assert_eq!(run.code, 0, "{kustomization}: {}", run.out);
@@ -106,15 +108,18 @@ fn duplicate_key_in_an_unvalidated_object_is_a_warning() {
     let run = check_input(&["-o", "json", "-"], claim);
     let finding = run.json()["results"][0]["findings"][0].clone();
     assert_eq!((run.code, &finding["reason"]), (0, &json!("DuplicateKey")), "{}", run.out);
+
     // In a `kind: List`, a duplicate YAML key affects only the item that contains it.
     let indented = |text: &str| format!("- {}\n", text.trim_end().replace('\n', "\n  "));
     let list = |items: &[&str]| {
         let items: String = items.iter().map(|item| indented(item)).collect();
         format!("apiVersion: v1\nkind: List\nitems:\n{items}")
     };
+
     let run = check_input(&["-o", "json", "-"], &list(&[GOOD, claim, SECRET]));
     let summary = run.json()["summary"].clone();
     assert_eq!(json!([run.code, summary["warnings"], summary["unknown"]]), json!([0, 1, 0]), "{}", run.out);
+
     let twice = SECRET.replace("stringData", "type: Opaque\ntype: Other\nstringData");
     let run = check_input(&["-o", "json", "-"], &list(&[GOOD, &twice, claim]));
     let summary = run.json()["summary"].clone();

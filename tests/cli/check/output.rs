@@ -9,6 +9,7 @@ use super::harness::{Folder, GOOD, SECRET, SEVEN, check_input, contract, fields}
 fn all_seven_errors_are_reported_at_once() {
     let run = check_input(&["-o", "json"], SEVEN);
     assert_eq!(run.code, 1, "{}", run.err);
+
     let report = run.json();
     let entry = &report["results"][0];
     assert_eq!(
@@ -23,6 +24,7 @@ fn all_seven_errors_are_reported_at_once() {
             "spec.externalSecretRef",
         ]
     );
+
     let messages: Vec<_> = entry["findings"]
         .as_array()
         .unwrap()
@@ -49,6 +51,7 @@ fn the_json_form_is_the_documented_one() {
         &format!("{GOOD}---\napiVersion: v1\nkind: ConfigMap\n---\n---\n{SEVEN}"),
     );
     let report = run.json();
+
     let keys = |value: &Value| value.as_object().unwrap().keys().cloned().collect::<Vec<_>>();
     assert_eq!(report["apiVersion"], "covenant/v1");
     assert_eq!(keys(&report), ["apiVersion", "results", "summary"]);
@@ -73,6 +76,7 @@ fn the_json_form_is_the_documented_one() {
         expected.sort_unstable();
         assert_eq!(keys(entry), expected);
     }
+
     let head = |entry: &Value| {
         ["file", "document", "line", "kind", "namespace", "name", "verdict"].map(|key| entry[key].clone())
     };
@@ -84,12 +88,14 @@ fn the_json_form_is_the_documented_one() {
         json!({"severity": "error", "reason": "FieldValueDuplicate", "field": "spec.requiredKeys[2].envName",
                "key": null, "message": "Duplicate value: \"TWICE\""})
     );
+
     let summary = &report["summary"];
     assert_eq!(
         (&summary["objects"], &summary["valid"], &summary["invalid"]),
         (&json!(2), &json!(1), &json!(1))
     );
     assert_eq!((&summary["skipped"], &summary["unreadable"]), (&json!(1), &json!(0)));
+
     // Check the order of the JSON fields. Programs ignore it, but people also read this output.
     let order = ["\"file\"", "\"document\"", "\"verdict\"", "\"conditions\"", "\"findings\"", "\"summary\""];
     let places: Vec<_> = order.iter().map(|key| run.out.find(key).unwrap()).collect();
@@ -146,6 +152,7 @@ fn each_contract_error_says_where_to_fix_it() {
         "secret.yaml",
         "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData:\n  url: CANARY\n",
     );
+
     let run = folder.check(&["."]);
     let expected = "./web.yaml:1: SecretContract default/web: would be admitted, and not Ready
   error: [KeysInvalid]
@@ -158,6 +165,7 @@ fn each_contract_error_says_where_to_fix_it() {
 ";
     run.assert_code(1);
     assert!(run.out.starts_with(expected), "{}", run.out);
+
     for part in [
         "  ./web.yaml:12: warning: Deployment \"app\", container \"main\": ",
         "the container is at ./web.yaml:22",
@@ -174,10 +182,12 @@ fn exit_codes_are_those_of_the_documentation() {
     let folder = Folder::new("codes");
     folder.file("good.yaml", GOOD).file("bad.yaml", SEVEN);
     let code = |arguments: &[&str]| folder.check(arguments).code;
+
     assert_eq!(code(&["good.yaml"]), 0);
     assert_eq!(code(&["bad.yaml"]), 1);
     assert_eq!(code(&["good.yaml", "bad.yaml"]), 1);
     assert_eq!(code(&["missing.yaml", "bad.yaml"]), 2);
+
     for (arguments, named) in [
         (&["-o", "xml", "good.yaml"][..], "--output"),
         (&["-n", "Not_A_Name", "good.yaml"], "--namespace"),
@@ -204,15 +214,18 @@ fn existing_error_is_ratcheted_and_a_new_one_is_not() {
     folder.file("old.yaml", contract("web", &spec(&[key("a", "9A"), key("b", "9B")])));
     folder.file("same.yaml", contract("web", &spec(&[key("b", "9B"), key("a", "9A")])));
     folder.file("new.yaml", contract("web", &spec(&[key("a", "9A"), key("b", "8B")])));
+
     assert_eq!(folder.check(&["same.yaml"]).code, 1);
     let same = folder.check(&["--old", "old.yaml", "same.yaml", "-o", "json"]);
     assert_eq!(same.code, 0, "{}", same.out);
     let report = same.json();
     assert_eq!(report["results"][0]["verdict"], "Valid");
     assert_eq!(report["summary"]["warnings"], 2);
+
     let new = folder.check(&["--old", "old.yaml", "new.yaml", "-o", "json"]);
     assert_eq!(new.code, 1);
     assert_eq!(new.json()["summary"]["errors"], 1);
+
     // `--old` matches objects by name. The same error in a contract with another name counts as new, and fails the check.
     folder.file("other.yaml", contract("other", &spec(&[key("a", "9A")])));
     assert_eq!(folder.check(&["--old", "old.yaml", "other.yaml"]).code, 1);
@@ -225,6 +238,7 @@ fn existing_error_is_ratcheted_and_a_new_one_is_not() {
 fn report_and_exit_code_survive_a_broken_stderr() {
     let folder = Folder::new("stderr");
     folder.file("seven.yaml", SEVEN);
+
     for (arguments, expected_part) in
         [(&["check", "nowhere.yaml", "seven.yaml"][..], "1 refused"), (&["chekc"], "")]
     {
@@ -234,6 +248,7 @@ fn report_and_exit_code_survive_a_broken_stderr() {
             .stderr(std::fs::File::options().write(true).open("/dev/full").unwrap())
             .output()
             .unwrap();
+
         let out = String::from_utf8(run.stdout).unwrap();
         assert_eq!(run.status.code(), Some(2), "{arguments:?}: {:?} {out}", run.status);
         assert!(out.contains(expected_part), "{arguments:?}: {:?} {out}", run.status);

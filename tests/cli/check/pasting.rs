@@ -39,8 +39,10 @@ fn no_line_begins_with_a_workflow_command_from_the_input() {
         contract("\"\\n::error::made up\"", "{secretRef: {name: web}}"),
     ]
     .join("---\n");
+
     let folder = Folder::new("workflow-commands");
     folder.file("::error::made up.yaml", &input);
+
     for format in ["text", "github", "junit", "json", "sarif"] {
         for run in [
             check_input(&["-o", format, "-"], &input),

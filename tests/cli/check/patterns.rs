@@ -15,6 +15,7 @@ fn a_forbidden_pattern_either_forbids_or_gets_a_warning() {
             "\n  secretRef: {{name: web}}\n  requiredKeys:\n  - name: token\n    forbiddenPattern: {written}"
         );
         let run = check_input(&["-o", "json", "-"], &format!("{}---\n{SECRET}", contract("web", &spec)));
+
         let report = run.json();
         let result = &report["results"][0];
         assert_eq!((run.code, result["verdict"].as_str()), (code, Some("Valid")), "{}", run.out);

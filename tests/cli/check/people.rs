@@ -18,6 +18,7 @@ fn every_workload_is_reported_and_each_container_once() {
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web}}]}, {name: sidecar}]}}}\n";
     let input = [&web, SECRET, workload].join("---\n");
+
     let run = check_input(&["-"], &input);
     let message = unwrapped(&run.out);
     for part in [
@@ -29,6 +30,7 @@ fn every_workload_is_reported_and_each_container_once() {
     ] {
         assert!(message.contains(part), "{part:?} is not in {}", run.out);
     }
+
     let report = check_input(&["-o", "json", "-"], &input).json();
     assert_eq!(
         report["results"][0]["workloadFindings"].as_array().unwrap().len(),
@@ -99,6 +101,7 @@ fn malformed_sealed_secret_is_reported() {
             "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {{name: web}}\nspec:\n  encryptedData:\n{keys}"
         )
     };
+
     for (keys, error) in [
         ("  - token: AgB\n", "-:11: error: spec.encryptedData is not a map"),
         ("    token: 5\n", "-:11: error: the value of \"token\" in spec.encryptedData is not a string"),
@@ -186,6 +189,7 @@ fn notes_are_shown_for_a_ready_contract() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\nstringData: {token: \"CANARY\\n\"}\n";
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web}}, {secretRef: {name: other}}]}]}}}\n";
+
     let run = check_input(&["-"], &[&web, secret, workload].join("---\n"));
     let message = unwrapped(&run.out);
     for part in [

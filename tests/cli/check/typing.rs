@@ -36,6 +36,7 @@ fn mistyped_secret_field_or_kind_gets_a_suggestion() {
         assert_eq!(code, 2, "{wrong}: {output}");
         assert!(output.contains(expected), "{wrong}: {output}");
     }
+
     for other in ["kind: Service", "kind: ServiceAccount", "kind: Event", "kind: ConfigMap"] {
         let (code, output) = output(&[GOOD, &SECRET.replace("kind: Secret", other)]);
         assert_eq!(code, 0, "{other}: {output}");
@@ -150,6 +151,7 @@ fn kustomize_generated_name_is_recognised() {
     let generated = SECRET.replace("{name: web}", "{name: web-tbdk9tf7c9}");
     let workload = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {spec: {containers: [{name: app, \
                     envFrom: [{secretRef: {name: web-tbdk9tf7c9}}]}]}}}\n";
+
     let (code, text) = output(&[&web, &generated, workload]);
     let expected = "-:4: error: Secret \"web\" does not exist [SecretNotFound] → \"web-tbdk9tf7c9\" on line 6 has a name that kustomize \
                     made";
@@ -157,6 +159,7 @@ fn kustomize_generated_name_is_recognised() {
     assert!(text.contains(expected), "{text}");
     assert!(text.contains("names.yaml"), "{text}");
     assert!(!text.contains("secretKeyRef"), "the container has the right Secret: {text}");
+
     // `-production` does not look like a hash that kustomize appends, so `check` must treat `web-production` as an unrelated
     // Secret.
     let (code, text) = output(&[&web, &SECRET.replace("{name: web}", "{name: web-production}")]);

@@ -81,6 +81,7 @@ fn the_systems_cas_are_needed_only_to_verify_the_server() {
         folder.file("kubeconfig", config.to_string());
         covenant(&folder, &["scan", "--server"], &[("SSL_CERT_FILE", empty.to_str().unwrap())])
     };
+
     assert_scanned(&scan(true));
     // Other systems ignore that variable.
     if cfg!(target_os = "linux") {
@@ -194,6 +195,7 @@ async fn expired_list_starts_again_and_yields_each_object_once() {
 fn silent_server_ends_each_command_with_the_timeout() {
     let server = Server::start(|_| Some(Reply::Never));
     let folder = kubeconfig(&server, &server.address.to_string());
+
     for (command, seconds) in [
         ("status --request-timeout=1", "1"),
         ("scan --server --request-timeout=100ms", "0.1"),
@@ -207,6 +209,7 @@ fn silent_server_ends_each_command_with_the_timeout() {
             ),
         );
     }
+
     assert_failed(&covenant(&folder, &["status", "--request-timeout=soon"], &[]), "must be a duration");
 }
 
@@ -226,8 +229,10 @@ fn a_wait_ends_although_the_server_goes_silent() {
         let contract = harness::contracts::contract("default", "web", &harness::contracts::simple("mail"));
         is_contract.then(|| Reply::Json(contract.parse().unwrap()))
     });
+
     let folder = kubeconfig(&server, &server.address.to_string());
     let run = covenant(&folder, &["status", "sctr/web", "--wait=20s", "--request-timeout=15"], &[]);
+
     assert_ne!(run.code, 0, "{}{}", run.out, run.err);
     run.assert_stderr_has("waiting: ");
 }
@@ -265,6 +270,7 @@ fn webhook_and_controller_start_behind_a_proxy() {
             Some(Reply::Never)
         });
         let folder = kubeconfig(&server, BEHIND_PROXY);
+
         let mut command = Command::new(program);
         command
             .args(flags)
@@ -273,6 +279,7 @@ fn webhook_and_controller_start_behind_a_proxy() {
         command.env("HTTPS_PROXY", format!("http://{}", server.address));
         let processes = covenant::controlplane::Processes::new().unwrap();
         processes.start("server", command).unwrap();
+
         assert!(requests.recv_timeout(Duration::from_mins(2)).is_ok(), "{}", processes.last_lines("server"));
     }
 }

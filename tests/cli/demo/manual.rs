@@ -97,6 +97,7 @@ mod nightly {
         let output = RunningDemo::start().run_and_stop(&script);
         let parts: Vec<_> = output.split(MARK).collect();
         assert_eq!(parts.len(), 2 * examples.len() + 1, "the script ended early:\n{output}");
+
         let mut differences = String::new();
         for (Example { commands, output }, [before, printed]) in examples.iter().zip(parts.as_chunks().0) {
             if !is_match(output, printed) {

@@ -213,14 +213,17 @@ fn readme_and_tutorial_work_as_written() {
     steps.extend(steps_in_the_prose_of_the_readme());
     steps.extend(tutorial.into_iter().map(|(commands, output)| (commands.to_owned(), output)));
     steps.extend(steps_for_optional_parts());
+
     let commands: Vec<_> =
         steps.iter().map(|(commands, _)| format!("{commands}\necho '{END}'$?\n")).collect();
     let output = RunningDemo::start().run_and_stop(&commands.concat());
+
     let mut rest = output.as_str();
     for (commands, expected) in steps {
         let (printed, after) = rest.split_once(END).unwrap_or_else(|| panic!("{commands}\n{rest}"));
         let (code, after) = after.split_once('\n').unwrap();
         rest = after;
+
         let is_right = expected.map_or(code == "0", |expected| {
             let mut parts = expected.split(['…', '\n']);
             parts.try_fold(printed, |printed, part| Some(printed.split_once(part)?.1)).is_some()

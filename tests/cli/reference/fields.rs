@@ -11,6 +11,7 @@ fn fields() {
         "Fields",
         "`covenant explain KIND.FIELD` and `kubectl explain` show the same texts. [Rules](rules.md) lists what is validated.",
     );
+
     for kind in Kind::ALL {
         let schema = serde_json::to_value(kind.schema()).unwrap();
         page.block(&format!("## {kind}\n\n`apiVersion: {}`", kind.api_version()));
@@ -21,6 +22,7 @@ fn fields() {
             page.table(["Field", "Type", "Description"], rows);
         }
     }
+
     page.assert_current("fields.md");
 }
 

@@ -33,6 +33,7 @@ fn findings() {
         "In each example, the lines with `-` cause the finding, and the lines with `+` remove it. A line `# NAME` begins a file.\n\
          [Scan](../scan/scan.md) describes the command.",
     );
+
     for reason in ScanReason::ALL {
         let meaning = reason.explain().split_whitespace().collect::<Vec<_>>().join(" ");
         page.block(&format!("## {reason}\n\n{meaning}"));
@@ -45,10 +46,12 @@ fn findings() {
             page.block("Pass `--base \"$(git merge-base origin/main HEAD)\"`, or rebase your branch.");
             continue;
         }
+
         let example = read(format!("tests/cli/reference/examples/{reason}.diff"));
         let (severity, message) = run_example(*reason, &example);
         page.block(&format!("```diff\n{example}```\n\n```text\n{severity}: {message}\n```"));
     }
+
     page.assert_current("findings.md");
 }
 

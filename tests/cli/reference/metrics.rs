@@ -11,6 +11,7 @@ fn metrics() {
         "Metrics",
         "Both processes serve them at `/metrics` on port 8080. No label holds a user, a key or a message.",
     );
+
     for (process, metrics) in
         [("Webhook", registered_metrics::webhook()), ("Controller", registered_metrics::controller())]
     {
@@ -20,6 +21,7 @@ fn metrics() {
             metrics.into_iter().map(|it| [code(it.name), it.type_, it.help]),
         );
     }
+
     page.block("## Changes");
     page.block("The values of `change`, in `covenant_database_changes_total` and in the log.");
     let row = |change: &ChangeKind| {
@@ -33,5 +35,6 @@ fn metrics() {
         [code(change.as_str()), event.to_owned(), meaning]
     };
     page.table(["Change", "Event on", "Meaning"], ChangeKind::ALL.iter().map(row));
+
     page.assert_current("metrics.md");
 }

@@ -13,12 +13,14 @@ fn annotations_and_labels() {
         Regex::new(r#"((?:///.*\n)+)(?:#\[cfg.*\n)?pub(?:\(crate\))? const (\w+): &str =\s+"([^"]*)";"#)
             .unwrap();
     let constants: Vec<[&str; 3]> = constant.captures_iter(&source).map(|found| found.extract().1).collect();
+
     // Replace each doc link to another constant with that constant's value.
     let plain = |doc: &str| {
         let resolve =
             |text: String, [_, name, value]: &[&str; 3]| text.replace(&format!("[`{name}`]"), &code(value));
         constants.iter().fold(doc.replace("///", ""), resolve)
     };
+
     let mut page = Page::new(
         "Annotations, labels and finalizers",
         "Each entry says who sets it. Leave those that Covenant sets alone.",
@@ -30,6 +32,7 @@ fn annotations_and_labels() {
         page.block(&format!("## {heading}"));
         page.table(["Name", "Meaning"], named.map(|[doc, _, value]| [code(value), plain(doc)]));
     }
+
     page.block(include_str!("requests.md"));
     page.assert_current("annotations.md");
 }

@@ -29,6 +29,7 @@ fn reasons() {
         "Conditions, reasons and phases",
         "`covenant explain WORD` shows the same texts. The message of a condition has the details of your case.",
     );
+
     for (heading, words) in groups(false) {
         page.block(&heading);
         if heading.ends_with("covenant scan") {
@@ -42,6 +43,7 @@ fn reasons() {
             page.table(["Name", "Meaning", "What to do"], words.into_iter().map(row));
         }
     }
+
     page.assert_current("reasons.md");
 }
 

@@ -127,13 +127,16 @@ fn a_revision_that_cannot_be_read_is_refused_with_the_remedy() {
         assert!(run.out.is_empty(), "{arguments:?}: {}{}", run.out, run.err);
         run.err
     };
+
     assert!(refusal("", &[".", "--base", "mian"]).contains("no revision \"mian\"; correct the name"));
     assert!(refusal("", &[".", "--base=--all"]).contains("no revision \"--all\""));
     assert!(refusal("", &["prod/mail.yaml", "--base", "HEAD"]).contains("name the folder"));
+
     repository.git(&["config", "uploadpack.allowFilter", "true"]);
     let url = format!("file://{}", repository.0.0.display());
     repository.git(&["clone", "-q", "--depth=1", &url, "shallow"]);
     assert!(refusal("shallow", &[".", "--base", "HEAD^"]).contains("git fetch --unshallow"));
+
     // A partial clone lacks old file contents. The scan must report that instead of letting Git download them.
     repository.git(&["clone", "-q", "--filter=blob:none", &url, "partial"]);
     assert!(

@@ -97,6 +97,7 @@ fn a_flux_variable_is_reported_only_if_all_sources_are_known() {
     const WARNING: &str = "warning VariableNotDefined app/web.yaml:4 [app]";
     let repository = Repository::new("undefined-variable");
     let with_unread_source = FROM_SETTINGS.replace('[', "[{kind: ConfigMap, name: other}, ");
+
     for (sources, text, findings) in [
         (FROM_SETTINGS, "${MAIL_PASSWORD}", WARNING),
         (FROM_SETTINGS, "${MIAL_PASS}", WARNING),
@@ -111,6 +112,7 @@ fn a_flux_variable_is_reported_only_if_all_sources_are_known() {
         let pod = format!(
             "apiVersion: v1\nkind: Pod\nmetadata: {{name: web}}\nspec: {{containers: [{{args: ['{text}']}}]}}\n"
         );
+
         assert_eq!(repository.file("app/web.yaml", &pod).scan(&[]), expected(0, findings), "{text}");
         let report = repository.run(&["scan", ".", "-o", "json"]).json();
         assert_eq!(report["secrets"][0]["result"] == "Ok", findings.is_empty(), "{report}");
@@ -122,6 +124,7 @@ fn makers_in_two_roots_conflict_only_in_one_cluster() {
     let repository = Repository::new("rivals");
     repository.kustomization("app", "", &[("web.yaml", &web()), ("mail.yaml", &maker("mail", "token"))]);
     let renamed = maker("post", "login").replace("spec: {", "spec: {target: {name: mail}, ");
+
     for (second, more, is_reported) in [
         (&renamed, "", true),
         (&maker("mail", "login"), "", true),
@@ -134,6 +137,7 @@ fn makers_in_two_roots_conflict_only_in_one_cluster() {
             "",
             &[("app.yaml", &flux("app", "app", "")), ("post.yaml", &flux("post", "post", more))],
         );
+
         let findings = if is_reported { "warning MakerConflict post/mail.yaml:1 [post]" } else { "" };
         assert_eq!(repository.scan(&[]), expected(0, findings), "{second}{more}");
     }
@@ -155,6 +159,7 @@ fn a_plain_folder_may_deploy_each_overlay_to_its_own_cluster() {
             );
             repository.file(&format!("cluster/{folder}.yaml"), &flux(folder, folder, ""));
         }
+
         assert_eq!(repository.scan(&[]), expected(0, findings));
     }
 }

@@ -22,10 +22,12 @@ fn flags_add_to_the_file_or_override_it() {
         ".covenant.yaml",
         "scan:\n  complete: true\n  namespace: shop\n  made-elsewhere: [shop/mail]\n",
     );
+
     assert_eq!(repository.scan(&[]), expected(1, "error SecretNotMade hack/api.yaml:10 [hack]"));
     assert_eq!(repository.scan(&["--made-elsewhere", "queue"]), expected(0, ""));
     assert_eq!(repository.run(&["scan", "base"]).code, 0, "the file is found above the folder");
     assert_eq!(repository.run(&["scan", "base", "-n", "other"]).code, 1);
+
     repository
         .file(".covenant.yaml", "scan:\n  exclude: [hack/, gone/]\n  made-elsewhere:\n  - mail\n  - queue\n");
     let unused = "note UnusedSetting .covenant.yaml:2 []; note UnusedSetting .covenant.yaml:5 []";
@@ -58,6 +60,7 @@ fn every_mistake_in_the_file_is_named_with_its_line() {
         assert_eq!(run.code, 2, "{content}: {}", run.err);
         assert!(errors.iter().all(|error| run.err.contains(error)), "{content}: {}", run.err);
     }
+
     assert_eq!(repository.file(".covenant.yaml", "# Nothing yet\n").scan(&[]), expected(0, ""));
 }
 
@@ -118,6 +121,7 @@ fn wrong_entry_in_the_ignore_list_is_refused() {
     ] {
         let run =
             repository.file(".covenant.yaml", &format!("scan:\n  ignore: {list}\n")).run(&["scan", "."]);
+
         assert_eq!(run.code, 2, "{list}: {}", run.err);
         assert!(run.err.contains(":2: "), "{list}: {}", run.err);
         assert!(run.err.contains(error), "{list}: {}", run.err);

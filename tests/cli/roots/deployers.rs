@@ -53,6 +53,7 @@ fn not_followed(repository: &Repository) -> (String, String) {
 fn a_field_that_is_not_followed_is_named() {
     let repository = with_wrong_key("unknown-fields");
     let list = "generators: [{list: {elements: [{}]}";
+
     for (deployer, name, severity) in [
         (flux_kustomization("path: web, newField: a"), "spec.newField", "warning"),
         (flux_kustomization("path: web, postBuild: {newField: a}"), "spec.postBuild.newField", "warning"),
@@ -77,11 +78,13 @@ fn a_field_that_is_not_followed_is_named() {
         assert!(message.contains(&format!("{name} is not followed")), "{name}: {message}");
         assert_eq!(found, severity, "{name}");
     }
+
     repository.file(
         "cluster/web.yaml",
         &application("web", "source: {path: web}\n  syncPolicy: {automated: {prune: true}}"),
     );
     assert_eq!(not_followed(&repository), (String::new(), "error".to_owned()));
+
     let (message, _) = not_followed(repository.file("web/more.jsonnet", "{}"));
     assert!(message.contains("web/more.jsonnet: jsonnet is not followed"), "{message}");
 }

@@ -39,12 +39,14 @@ fn a_root_of_two_clusters_needs_a_maker_in_both() {
         cluster(&repository, name, &["web", &folder]);
     }
     assert_eq!(repository.commit().scan(&[]), expected(0, ""));
+
     repository.git(&["rm", "-rq", "secrets/prod"]);
     cluster(&repository, "prod", &["web"]);
     assert_eq!(
         repository.scan(&["--base", "HEAD"]),
         expected(0, "warning MakerLeftOut web/web.yaml:10 [web]")
     );
+
     let text = repository.run(&["scan", "."]).out;
     assert!(text.contains("clusters/prod deploys makes Secret \"mail\""), "{text}");
 }
@@ -61,6 +63,7 @@ fn repairing_another_cluster_does_not_make_a_missing_secret_new() {
     repository.kustomization("secrets", "- nowhere.yaml\nnamespace: shop\n", &[("mail.yaml", &mail)]);
     cluster(&repository, "dev", &["secrets"]);
     cluster(&repository, "prod", &["web"]);
+
     repository.commit().kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &mail)]);
     assert_eq!(
         repository.scan(&["--base", "HEAD"]),
@@ -74,6 +77,7 @@ fn a_moved_root_is_compared_with_its_own_cluster() {
     let mail = external("mail", "token");
     let web = deployment("web", "mail", "token");
     repository.kustomization("secrets", "namespace: shop\n", &[("mail.yaml", &mail)]);
+
     let deploy = |folder: &str| {
         for name in ["dev", "prod"] {
             repository.kustomization(&format!("{folder}/{name}"), "namespace: shop\n", &[("web.yaml", &web)]);
@@ -82,9 +86,11 @@ fn a_moved_root_is_compared_with_its_own_cluster() {
         cluster(&repository, "dev", &[&format!("{folder}/dev")]);
         cluster(&repository, "prod", &[&format!("{folder}/prod"), "secrets"]);
     };
+
     deploy("old");
     repository.commit().git(&["rm", "-rq", "old"]);
     deploy("new");
+
     assert_eq!(repository.scan(&["--base", "HEAD"]), expected(0, ""));
 }
 

@@ -50,6 +50,7 @@ fn only_unread_files_that_may_hold_manifests_or_values_are_named() {
         repository.kustomization("broken", "- gone.yaml\n", &[("queue.yaml", &external("queue", version))]);
         repository.file("plain/cache.yaml", &external("cache", version));
     };
+
     write("a");
     repository.commit();
     write("b");
@@ -57,6 +58,7 @@ fn only_unread_files_that_may_hold_manifests_or_values_are_named() {
         repository.not_read(),
         ["app.jsonnet", "broken/queue.yaml", "env/prod.yaml", "prod/unlisted.yaml"]
     );
+
     repository.commit().git(&["rm", "-q", "env/prod.yaml", "plain/cache.yaml"]);
     repository.file("env/test.yaml", "version: a\n").file("app.jsonnet", "version: b\r\n");
     assert_eq!(repository.not_read(), ["env/prod.yaml", "env/test.yaml"]);
@@ -72,15 +74,19 @@ fn ignored_files_and_nested_checkouts_are_skipped_unless_they_are_named() {
         repository.file(file, &wrong);
     }
     repository.file("out/cache.yaml", &external("cache", "url"));
+
     let run = repository.run(&["scan", ".", "--base", "HEAD"]);
     run.assert_code(0).assert_prints("4 ignored paths skipped");
     for path in ["build", "feature", "all.local.yaml", "out"] {
         assert_eq!(repository.run(&["scan", path]).code, 1, "{path}");
     }
+
     repository.file("build/all.yaml", "apiVersion: v1\nkind: [Secret\n");
     assert_eq!(repository.run(&["check", "."]).code, 0);
+
     repository.kustomization("test", "- ../out/all.local.yaml\n", &[]);
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade out/all.local.yaml:10 [test]"));
+
     std::fs::remove_dir_all(repository.0.0.join("test")).unwrap();
     repository.git(&["add", "-f", "all.local.yaml"]);
     assert_eq!(repository.scan(&[]).0, 1, "a tracked file is not ignored");

@@ -64,9 +64,11 @@ fn a_near_miss_in_a_field_that_may_hold_a_password_names_only_its_line() {
              registryAuthSecret: {value}\n"
         )
     };
+
     repository.file("app/login.yaml", &external("registry-login", "token"));
     repository.file("app/shop.yaml", &release("registry-login")).commit();
     repository.file("app/shop.yaml", &release("registry-logn"));
+
     assert_eq!(repository.scan(&BASE), expected(0, "warning SimilarSecret app/shop.yaml:6 [app]"));
     for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
         let out = repository.run(&["scan", ".", "--base", "HEAD", "-o", format]).out;

@@ -48,6 +48,7 @@ fn only_the_annotations_that_reach_a_secret_copy_it() {
              spec: {{encryptedData: {{token: AAEA}}, template: {{metadata: {{{template}}}}}}}"
         )
     };
+
     for (maker, code) in [
         (sealed(""), 1),
         (sealed(copied), 0),
@@ -129,12 +130,14 @@ fn the_issuer_of_a_certificate_may_be_in_another_root() {
         "",
         &[("tls.yaml", certificate), ("web.yaml", &deployment("web", "web", "ca.crt"))],
     );
+
     let add_issuer = |folder: &str, type_: &str| {
         let issuer = format!(
             "apiVersion: cert-manager.io/v1\nkind: ClusterIssuer\nmetadata: {{name: main}}\nspec: {{{type_}: {{}}}}\n"
         );
         repository.kustomization(folder, "", &[("issuer.yaml", &issuer)]).scan(&[])
     };
+
     // An ACME issuer writes no `ca.crt`.
     assert_eq!(add_issuer("prod", "acme"), expected(1, "error KeyNotMade web/web.yaml:10 [web]"));
     assert_eq!(add_issuer("dev", "selfSigned"), expected(0, ""), "either issuer may be the one");

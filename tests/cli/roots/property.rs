@@ -213,15 +213,18 @@ proptest! {
         const BASE: [&str; 2] = ["--base", "HEAD"];
         let repository = Repository::new("property");
         let choices: Vec<_> = choices.iter().map(|(index, hide)| (index.index(objects.len()), *hide)).collect();
+
         write(&repository, &objects, 0, None);
         commit(&repository);
         write(&repository, &objects, 1, None);
         let (whole, change) = (scan(&repository, &[]), scan(&repository, &BASE));
+
         for hidden in choices.iter().copied() {
             write(&repository, &objects, 1, Some(hidden));
             assert_claims_no_more(&objects, &whole, &scan(&repository, &[]), &format!("{hidden:?}"));
             assert_claims_no_more(&objects, &change, &scan(&repository, &BASE), &format!("{hidden:?} in the change"));
         }
+
         for hidden in choices {
             write(&repository, &objects, 0, Some(hidden));
             commit(&repository);

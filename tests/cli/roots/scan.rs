@@ -31,12 +31,15 @@ fn an_overlay_with_its_own_role_for_creating_secrets_may_leave_a_maker_out() {
     };
     let (maker, creator) = (external("mail", "token"), role("create"));
     let left_out = expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]");
+
     repository.overlay("dev", "", &[("mail.yaml", &maker)]);
     repository.overlay("prod", "", &[("role.yaml", &role("get"))]);
     assert_eq!(repository.scan(&[]), left_out);
+
     repository.overlay("prod", "", &[("role.yaml", &creator)]);
     assert_eq!(repository.scan(&[]), expected(0, "note MakerUnknown"));
     assert_eq!(repository.scan(&["--complete"]), expected(1, "error SecretNotMade base/web.yaml:10 [prod]"));
+
     // The warning must return once `dev` has the same Role. While only `prod` had a Role that can create Secrets, the scan
     // assumed that `prod` might create `mail` at run time.
     repository.overlay("dev", "", &[("mail.yaml", &maker), ("role.yaml", &creator)]);
@@ -124,6 +127,7 @@ fn a_finding_points_into_the_patch() {
         &[("mail.yaml", &external("mail", "token"))],
     );
     repository.file("prod/patch.yaml", &format!("# Two\n# lines\n{}", deployment("web", "mail", "login")));
+
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade prod/patch.yaml:12 [prod]"));
     for (format, position) in [
         ("text", "prod/patch.yaml:12: error"),
@@ -150,11 +154,13 @@ fn the_same_finding_in_many_overlays_is_shown_once() {
             &[],
         );
     }
+
     let report = repository.run(&["scan", ".", "-o", "json"]).json();
     assert_eq!(report["findings"].as_array().unwrap().len(), 1, "{report}");
     assert_eq!(report["findings"][0]["roots"].as_array().unwrap().len(), 40);
     let schema = repository.run(&["scan", "--print-schema"]).json();
     assert_eq!(json_schema::faults(&schema, &report), [""; 0]);
+
     let text = repository.run(&["scan", "."]).out;
     assert!(text.lines().count() < 15, "{text}");
     assert!(text.contains("and 37 more"), "{text}");
@@ -194,6 +200,7 @@ fn what_cannot_be_built_is_a_note_unless_complete() {
     let template =
         "apiVersion: v1\nkind: Secret\n{{- if .enabled }}\nmetadata: {name: {{ .name }}}\n{{- end }}\n";
     let patch = "resources: [../dev]\npatches:\n- target: {kind: Deployment}\n  patch: '[{op: remove, path: /spec/nothing}]'\n";
+
     for (name, file, content) in [
         ("missing", "prod/kustomization.yaml", "resources: [../nowhere]\n"),
         ("cycle", "prod/kustomization.yaml", "resources: [../prod]\n"),
@@ -207,6 +214,7 @@ fn what_cannot_be_built_is_a_note_unless_complete() {
         assert!(findings.starts_with("note "), "{name}: {findings}");
         assert!(!findings.contains(';'), "{name}: {findings}");
         assert!(repository.run(&["scan", "."]).out.contains(file), "{name}");
+
         assert_eq!(repository.scan(&["--complete"]).0, 2, "{name}");
         repository.file("test/mail.yaml", &external("mail", "login"));
         assert_eq!(repository.scan(&[]).0, 1, "{name}: the rest is scanned");
@@ -299,6 +307,7 @@ fn a_piece_of_a_value_is_not_printed_as_a_key() {
         let secret = format!("apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\nstringData: {data}\n");
         repository.file("all.yaml", &format!("{secret}---\n{}", deployment("web", "mail", "token")))
     };
+
     for data in ["{token:CANARY}", "{token: ab,CANARY}", "{a: b, CANARY , c: d}", "{\"token=CANARY\": a}"] {
         let (code, findings) = write(data).scan(&[]);
         assert_eq!(code, 2, "{data}: {findings}");
@@ -308,6 +317,7 @@ fn a_piece_of_a_value_is_not_printed_as_a_key() {
             assert_eq!(repository.run(arguments).code, 2, "{data}: {arguments:?}");
         }
     }
+
     for data in ["{token: ab, a: null, b: }", "\n  token: ab\n  a:\n  ${KEY}: b"] {
         assert_eq!(write(data).scan(&[]), expected(0, ""), "{data}");
     }
@@ -370,14 +380,17 @@ fn the_files_of_ksops_are_read() {
             "apiVersion: v1\nkind: Secret\nmetadata: {{name: '{name}'}}\ndata: {{login: 'ENC[x]'}}\nsops: {{}}\n"
         )
     };
+
     repository.overlay("prod", "generators: [ksops.yaml]\n", &[]);
     repository.file("prod/ksops.yaml", "apiVersion: viaduct.ai/v1\nkind: ksops\nfiles: [./mail.enc.yaml]\n");
     repository.file("prod/mail.enc.yaml", &secret("mail"));
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));
+
     let item = "{apiVersion: v1, kind: Secret, metadata: {name: mail}, data: {token: 'ENC[x]'}}";
     repository
         .file("prod/mail.enc.yaml", &format!("apiVersion: v1\nkind: List\nitems: [{item}]\nsops: {{}}\n"));
     assert_eq!(repository.scan(&[]), expected(0, ""));
+
     repository.file("prod/mail.enc.yaml", &secret("ENC[x]"));
     assert_eq!(repository.scan(&[]), expected(0, "note NotFollowed; note MakerUnknown"));
 }

@@ -41,10 +41,12 @@ fn github_and_sarif_place_a_new_finding_in_the_changed_file() {
             .kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", SECRET)])
             .commit()
             .file(file, &content);
+
         let run = |format| repository.run(&["scan", ".", "--base", "HEAD", "-o", format]);
         let annotations = run("github").out;
         assert!(annotations.starts_with(&format!("::error file={file},line={line},")), "{annotations}");
         assert_eq!(annotations.contains("this affects ./app/web.yaml:10"), file != "app/web.yaml");
+
         let place = &run("sarif").json()["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
         assert_eq!(place["artifactLocation"]["uri"], file, "{place}");
         assert_eq!(place["region"]["startLine"], line, "{place}");
@@ -77,6 +79,7 @@ fn a_helmfile_and_an_empty_submodule_are_named() {
         .file(".gitmodules", "[submodule \"shared\"]\npath = shared\nurl = ../shared\n")
         .file("helmfile.yaml.gotmpl", "releases: []\n")
         .kustomization("app", "- ../shared\n", &[("mail.yaml", SECRET)]);
+
     let run = repository.run(&["scan", ".", "--base", "HEAD", "-o", "json"]);
     assert_eq!(run.code, 0, "{}", run.out);
     for text in
@@ -94,11 +97,13 @@ fn a_listener_set_inherits_the_issuer_of_its_gateway() {
         "{head} ListenerSet\nmetadata: {{name: web, namespace: shop}}\nspec:\n  parentRef: {{name: edge, namespace: edge}}\n  \
          listeners: [{{hostname: shop.example.com, tls: {{certificateRefs: [{{name: web-tls}}]}}}}]\n"
     );
+
     for (annotations, result) in [("", "NoMaker"), ("cert-manager.io/cluster-issuer: public", "Ok")] {
         let gateway = format!(
             "{head} Gateway\nmetadata: {{name: edge, namespace: edge, annotations: {{{annotations}}}}}\n"
         );
         repository.file("web/set.yaml", &set).file("edge/gateway.yaml", &gateway);
+
         for paths in
             [["web", "edge"], ["web/set.yaml", "edge/gateway.yaml"], ["edge/gateway.yaml", "web/set.yaml"]]
         {

@@ -20,11 +20,13 @@ fn a_key_with_a_placeholder_is_not_missing_and_not_fine() {
         let web = deployment("web", "mail", "token").replace("key: token", &format!("key: '{taken}'"));
         repository.kustomization("app", "", &[("web.yaml", &web), ("mail.yaml", &external("mail", made))])
     };
+
     for (made, taken) in [("prod-token", "${ENV}-token"), ("'${ENV}-token'", "prod-token")] {
         assert_eq!(write(made, taken).scan(&[]), expected(0, ""));
         assert_eq!(results(&repository), ["KeysUnknown"]);
         assert_eq!(repository.scan(&["--complete"]).0, 1);
     }
+
     assert_eq!(results(write("'${ENV}-token'", "${ENV}-token")), ["Ok"]);
     // No value of the variable makes these two equal.
     assert_eq!(
@@ -159,6 +161,7 @@ fn a_replacement_of_the_path_silences_maker_left_out_but_one_of_the_namespace_do
     repository.kustomization("web", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
     repository.kustomization("mail", "", &[("mail.yaml", &external("mail", "token"))]);
     let web = flux("web", "web", "");
+
     let scan = |entry: &str| {
         let more = format!("replacements: [{entry}]\n");
         repository.kustomization(
@@ -171,9 +174,11 @@ fn a_replacement_of_the_path_silences_maker_left_out_but_one_of_the_namespace_do
     let setting = |field| {
         format!("{{source: {{kind: Namespace}}, targets: [{{select: {{}}, fieldPaths: [{field}]}}]}}")
     };
+
     let text = scan(&setting("spec.path"));
     assert!(!text.contains("MakerLeftOut"), "{text}");
     assert!(text.contains("in at least one environment"), "{text}");
+
     let namespace = setting("spec.targetNamespace");
     repository.file("one.yaml", &namespace).file("list.yaml", &format!("- {namespace}"));
     for entry in [namespace.as_str(), "{path: ../one.yaml}", "{path: ../list.yaml}"] {

@@ -134,6 +134,7 @@ fn no_value_and_no_weak_match_appears_in_any_format() {
         "chart": {"secret": {"create": true, "name": "mail", "key": VALUE}},
         "env": {"EXISTING_SECRET": VALUE},
     });
+
     let job = json!({"containers": [{"name": "a", "args": ["create", "secret", VALUE]}]});
     let objects = [
         secret("mail", json!({"token": VALUE})),
@@ -144,6 +145,7 @@ fn no_value_and_no_weak_match_appears_in_any_format() {
         workload("Job", "setup", job),
         web(taking("mail", &["login"])),
     ];
+
     let formats = FORMATS.iter().map(|format| vec!["-o", format, "--all"]).chain([vec!["--contracts"]]);
     for flags in formats {
         for more in [&[][..], &["--complete"], &["--made-elsewhere", "*"]] {
@@ -198,6 +200,7 @@ fn a_secret_without_a_maker_gets_a_warning_only_with_evidence() {
     let maker = |name, key| placed(external(name, key, json!({})), "shop");
     let hashed = placed(workload("Job", "a", taking("mail-7g2hk9t4bm", &["a"])), "shop");
     let (warning, note) = ("warning SimilarSecret", "note MakerUnknown");
+
     for (objects, expected) in [
         (vec![user("mail", "tls.crt"), maker("mail-relay-login", "tls.crt")], warning),
         (vec![user("old-smtp-mail", "tls.crt"), maker("mail", "tls.crt")], warning),
@@ -252,9 +255,11 @@ fn a_secret_is_reported_ok_only_if_its_keys_were_checked() {
     let uses =
         [("open", "listed"), ("open", "other"), ("optional", "a?"), ("presumed", "a"), ("unknown", "a")];
     objects.extend(uses.map(|(name, key)| workload("Job", &format!("{name}-{key}"), taking(name, &[key]))));
+
     let report = scan(&["-o", "json"], &objects).json();
     let results: Vec<_> = report["secrets"].as_array().unwrap().iter().map(|it| &it["result"]).collect();
     assert_eq!(results, ["KeysUnknown", "Optional", "MakerPresumed", "Ok", "NoMaker"]);
+
     let line = "2 of 6 references evaluated; 1 to keys that are not known, 1 without a maker in the input, \
                 1 with a presumed maker, 1 optional and not made\n";
     for format in ["text", "markdown"] {
@@ -282,6 +287,7 @@ spec:
         key: login
     - secretName: mails
 ";
+
     let out = run(&["scan", "-", "--complete"], Path::new("."), input).out;
     assert!(out.contains("-:13: error: App \"a\" takes"), "{out}");
     assert!(out.contains("-:14: error: nothing makes"), "{out}");
