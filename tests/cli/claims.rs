@@ -10,9 +10,16 @@ use std::process::Stdio;
 use harness::environment::Command;
 use serde_json::{Value, json};
 
-/// Runs `covenant check` on `input`, passing `old` as `--old`. Returns the exit code, and each object's name, verdict and
-/// findings.
-fn check(input: &[Value], old: Option<&[Value]>) -> (i32, Vec<(String, String, Vec<String>)>) {
+/// What the report says about one object.
+#[derive(Debug, PartialEq)]
+struct Entry {
+    name: String,
+    verdict: String,
+    findings: Vec<String>,
+}
+
+/// Runs `covenant check` on `input`, passing `old` as `--old`. Returns the exit code and the report's entries.
+fn check(input: &[Value], old: Option<&[Value]>) -> (i32, Vec<Entry>) {
     let list = |objects: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string();
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
     command.args(["check", "-o", "json"]);
@@ -42,7 +49,7 @@ fn check(input: &[Value], old: Option<&[Value]>) -> (i32, Vec<(String, String, V
                 text(&finding["message"])
             )
         });
-        (text(&entry["name"]), text(&entry["verdict"]), findings.collect())
+        Entry { name: text(&entry["name"]), verdict: text(&entry["verdict"]), findings: findings.collect() }
     });
     (output.status.code().unwrap(), results.collect())
 }
@@ -79,7 +86,11 @@ fn conflicting_input_objects_are_both_invalid() {
     let taken = "is taken on this Instance by another Tenant or Database; choose another name, or to move a Tenant, \
                  see docs/databases/move.md";
     let line = |field: &str| vec![format!("error {field}: Duplicate value: \"orders\": {taken}")];
-    let entry = |name: &str, verdict: &str, findings| (name.to_owned(), verdict.to_owned(), findings);
+    let entry = |name: &str, verdict: &str, findings| Entry {
+        name: name.to_owned(),
+        verdict: verdict.to_owned(),
+        findings,
+    };
     assert_eq!(
         results,
         [
@@ -97,28 +108,34 @@ fn instance_and_claims_are_validated_together_and_absent_objects_are_ignored() {
     let instance = object("PostgreSQLInstance", &json!({"name": "main"}), &spec);
     let claim = database("legacy", "legacy", "owner");
     let (code, results) = check(&[claim.clone(), instance], None);
-    assert_eq!((code, results[0].1.as_str(), results[1].1.as_str()), (1, "Invalid", "Invalid"));
-    assert!(results[0].2[0].starts_with("error spec.database: Invalid value: \"legacy\""), "{results:?}");
+    assert_eq!((code, results[0].verdict.as_str(), results[1].verdict.as_str()), (1, "Invalid", "Invalid"));
     assert!(
-        results[1].2[0].starts_with("error spec.endpoint.database: Duplicate value: \"legacy\""),
+        results[0].findings[0].starts_with("error spec.database: Invalid value: \"legacy\""),
+        "{results:?}"
+    );
+    assert!(
+        results[1].findings[0].starts_with("error spec.endpoint.database: Duplicate value: \"legacy\""),
         "{results:?}"
     );
     let (code, results) = check(&[claim], None);
-    assert_eq!((code, &results[0].2), (0, &vec![]), "the Instance may well be in the cluster");
+    assert_eq!((code, &results[0].findings), (0, &vec![]), "the Instance may well be in the cluster");
 }
 
 #[test]
 fn a_conflict_is_only_a_warning_if_the_holder_is_released_or_it_is_not_new() {
     let released = with(&database("legacy", "orders", "owner"), "/status", json!({"phase": "Released"}));
     let (code, results) = check(&[tenant("shop", "orders"), released.clone()], None);
-    assert_eq!(results[0].1, "Valid");
-    assert!(results[0].2[0].starts_with("warning spec.provision.database: Duplicate value"), "{results:?}");
+    assert_eq!(results[0].verdict, "Valid");
+    assert!(
+        results[0].findings[0].starts_with("warning spec.provision.database: Duplicate value"),
+        "{results:?}"
+    );
     assert_eq!(code, 1, "the Released Database itself is refused, because the Tenant claims its name");
     let old = [tenant("shop", "orders"), database("legacy", "orders", "owner")];
     let (code, results) = check(&old, Some(&old));
     assert_eq!(code, 0, "{results:?}");
     assert!(
-        results.iter().all(|(_, verdict, findings)| verdict == "Valid" && findings.len() == 1),
+        results.iter().all(|Entry { verdict, findings, .. }| verdict == "Valid" && findings.len() == 1),
         "{results:?}"
     );
 }
@@ -131,11 +148,15 @@ fn bound_tenant_cannot_change_its_database() {
     {
         let old = with(&tenant("shop", "orders"), "/status", status);
         let (code, results) = check(std::slice::from_ref(&new), Some(&[old]));
-        assert_eq!((results[0].1.as_str(), code), (verdict, i32::from(verdict == "Invalid")), "{results:?}");
+        assert_eq!(
+            (results[0].verdict.as_str(), code),
+            (verdict, i32::from(verdict == "Invalid")),
+            "{results:?}"
+        );
         let is_frozen = |line: &String| {
             line.starts_with("error spec.provision: Forbidden: cannot be changed once binding")
         };
-        assert_eq!(results[0].2.iter().any(is_frozen), verdict == "Invalid", "{results:?}");
+        assert_eq!(results[0].findings.iter().any(is_frozen), verdict == "Invalid", "{results:?}");
     }
 }
 
@@ -144,7 +165,7 @@ fn a_default_status_in_a_file_does_not_hide_the_recorded_one() {
     let old = with(&tenant("shop", "orders"), "/status", json!({"phase": "Bound"}));
     let exported = with(&old, "/status", json!({"observedGeneration": 0}));
     let (code, results) = check(&[with(&exported, "/spec/provision/database", json!("other"))], Some(&[old]));
-    assert_eq!((code, results[0].1.as_str()), (1, "Invalid"), "{results:?}");
+    assert_eq!((code, results[0].verdict.as_str()), (1, "Invalid"), "{results:?}");
 }
 
 #[test]
@@ -152,9 +173,9 @@ fn a_change_to_the_policy_delete_gets_a_note() {
     let tenant = json!({"namespace": "shop", "name": "web", "uid": "u"});
     let old = with(&database("legacy", "orders", "owner"), "/spec/tenantRef", tenant);
     let (code, results) = check(&[with(&old, "/spec/reclaimPolicy", json!("Delete"))], Some(&[old]));
-    assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
+    assert_eq!((code, results[0].verdict.as_str()), (0, "Valid"), "{results:?}");
     assert_eq!(
-        results[0].2,
+        results[0].findings,
         [
             "note spec.reclaimPolicy: with Delete, deleting the tenant \"shop/web\" will drop the database \"orders\" \
           with all its data; if you did not mean that, set Retain again"
@@ -169,9 +190,9 @@ fn releasing_database_cannot_change_its_policy_or_role() {
     let new = with(&with(&known, "/spec/reclaimPolicy", json!("Delete")), "/spec/loginRole", json!("other"));
 
     let (code, results) = check(std::slice::from_ref(&new), Some(&[old]));
-    assert_eq!((code, results[0].1.as_str()), (1, "Invalid"));
+    assert_eq!((code, results[0].verdict.as_str()), (1, "Invalid"));
     assert_eq!(
-        results[0].2,
+        results[0].findings,
         [
             "error spec.loginRole: Forbidden: cannot be changed once Covenant has seen the database on its server or bound it to a Tenant",
             "error spec.reclaimPolicy: Forbidden: cannot be changed once the Tenant is deleted, until the database is re-opened; \
@@ -182,7 +203,7 @@ fn releasing_database_cannot_change_its_policy_or_role() {
     );
 
     let (code, results) = check(&[new], Some(&[known]));
-    assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
+    assert_eq!((code, results[0].verdict.as_str()), (0, "Valid"), "{results:?}");
 }
 
 #[test]
@@ -201,8 +222,8 @@ fn without_an_old_status_a_change_that_is_refused_in_use_gets_a_warning() {
         (&pending, "/spec/provision/database", json!("other"), &[]),
     ] {
         let (code, results) = check(&[with(old, pointer, value)], Some(std::slice::from_ref(old)));
-        assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
-        assert_eq!(severities_and_fields(&results[0].2), expected, "{results:?}");
+        assert_eq!((code, results[0].verdict.as_str()), (0, "Valid"), "{results:?}");
+        assert_eq!(severities_and_fields(&results[0].findings), expected, "{results:?}");
     }
 }
 
@@ -210,7 +231,10 @@ fn without_an_old_status_a_change_that_is_refused_in_use_gets_a_warning() {
 fn a_change_that_is_always_refused_is_reported_once_and_hides_no_warning() {
     let moved = with(&database("legacy", "other", "owner"), "/spec/instanceRef/name", json!("spare"));
     let (_, results) = check(&[moved], Some(&[database("legacy", "orders", "owner")]));
-    assert_eq!(severities_and_fields(&results[0].2), ["error spec.instanceRef", "warning spec.database"]);
+    assert_eq!(
+        severities_and_fields(&results[0].findings),
+        ["error spec.instanceRef", "warning spec.database"]
+    );
 }
 
 #[test]
@@ -222,8 +246,8 @@ fn a_rotating_tenant_with_a_fixed_user_in_a_url_is_valid_and_gets_a_warning() {
 
     let (code, results) = check(&[rotating], None);
 
-    assert_eq!((code, results[0].1.as_str()), (0, "Valid"), "{results:?}");
-    assert_eq!(severities_and_fields(&results[0].2), ["warning spec.delivery.keys[URL]"]);
+    assert_eq!((code, results[0].verdict.as_str()), (0, "Valid"), "{results:?}");
+    assert_eq!(severities_and_fields(&results[0].findings), ["warning spec.delivery.keys[URL]"]);
 }
 
 fn severities_and_fields(findings: &[String]) -> Vec<&str> {

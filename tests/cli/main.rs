@@ -3,25 +3,19 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, missing_docs)]
 
 mod builds;
-#[cfg(feature = "demo")]
-mod charts;
 mod check;
 mod claims;
 mod connection;
 mod demo;
 mod docs;
 mod health;
-mod injection;
+mod manifests;
 mod prerequisites;
 #[cfg(feature = "demo")]
 mod recipes;
 mod reference;
-mod roots;
+mod repository;
 mod scan;
-mod scan_checks;
-mod scan_references;
-mod scan_restarts;
-mod scan_values;
 mod startup;
 mod terminal;
 #[cfg(feature = "demo")]

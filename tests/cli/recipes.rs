@@ -9,7 +9,8 @@ use covenant::cli::input::yaml;
 use harness::environment::Command;
 use serde_json::Value;
 
-use crate::charts::{HELMS, path_with};
+use crate::repository::{GIT_ENVIRONMENT, Repository};
+use crate::tools::{HELMS, path_with};
 
 fn recipes() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("manifests/recipes")
@@ -21,23 +22,19 @@ fn recipe(name: &str) -> Value {
     document.root.unwrap_or_else(|error| panic!("{name}: {error:?}")).value
 }
 
-/// A temporary repository with a SecretContract and its Secret in `deploy/`, where the recipes expect manifests. The
-/// contract requires a password of at least 16 bytes.
-struct Repository(PathBuf);
-
 impl Repository {
-    fn new(name: &str, password: &str) -> Self {
-        let root =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("recipe-{name}-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&root);
-        std::fs::create_dir_all(root.join("deploy")).unwrap();
+    /// A SecretContract and its Secret in `deploy/`, where the recipes expect manifests. The contract requires a password of
+    /// at least 16 bytes.
+    fn with_password(name: &str, password: &str) -> Self {
         let contract = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: web}\nspec:\n  \
                         secretRef: {name: web}\n  requiredKeys:\n  - name: password\n    minLength: 16\n";
         let secret = format!(
             "apiVersion: v1\nkind: Secret\nmetadata: {{name: web}}\nstringData: {{password: {password}}}\n"
         );
-        std::fs::write(root.join("deploy/web.yaml"), format!("{contract}---\n{secret}")).unwrap();
-        Self(root)
+
+        let repository = Self::without_git(name);
+        repository.file("deploy/web.yaml", &format!("{contract}---\n{secret}"));
+        repository
     }
 
     /// Runs a recipe's command as a CI system would: in `bash -e -o pipefail`, with `covenant` and `helm` on the `PATH`.
@@ -46,18 +43,12 @@ impl Repository {
         let path = format!("{}:{}", program.display(), path_with(&HELMS[1]));
         Command::new("bash")
             .args(["--noprofile", "--norc", "-e", "-o", "pipefail", "-c", line])
-            .current_dir(&self.0)
+            .current_dir(self.path(""))
             .env("PATH", path)
-            .envs(crate::roots::GIT_ENVIRONMENT)
+            .envs(GIT_ENVIRONMENT)
             .envs(variables.iter().copied())
             .output()
             .unwrap()
-    }
-}
-
-impl Drop for Repository {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
@@ -69,8 +60,8 @@ fn the_commands_for_github_actions_annotate_and_upload() {
     let workflow = recipe("github-actions.yaml");
     let steps = workflow["jobs"]["check"]["steps"].as_array().unwrap();
     let run = |name: &str| steps.iter().find(|step| step["name"] == name).unwrap()["run"].as_str().unwrap();
-    let bad = Repository::new("github-bad", SHORT);
-    let root = bad.0.display().to_string();
+    let bad = Repository::with_password("github-bad", SHORT);
+    let root = bad.path("").display().to_string();
     let variables = [("GITHUB_ACTIONS", "true"), ("GITHUB_WORKSPACE", root.as_str())];
 
     let output = bad.shell(run("Check contracts"), &variables);
@@ -85,10 +76,10 @@ fn the_commands_for_github_actions_annotate_and_upload() {
 
     assert!(bad.shell(run("Results for code scanning"), &variables).status.success());
     let upload = steps.last().unwrap()["with"]["sarif_file"].as_str().unwrap();
-    let log: Value = serde_json::from_slice(&std::fs::read(bad.0.join(upload)).unwrap()).unwrap();
+    let log: Value = serde_json::from_slice(&std::fs::read(bad.path(upload)).unwrap()).unwrap();
     assert_eq!(log["runs"][0]["results"][0]["ruleId"], "KeysInvalid");
 
-    let good = Repository::new("github-good", LONG);
+    let good = Repository::with_password("github-good", LONG);
     assert!(good.shell(run("Check contracts"), &variables).status.success());
 }
 
@@ -102,9 +93,9 @@ fn the_commands_for_gitlab_report_and_fail() {
     for (name, password, code, failures) in
         [("gitlab-bad", SHORT, 1, "failures=\"1\""), ("gitlab-good", LONG, 0, "failures=\"0\"")]
     {
-        let repository = Repository::new(name, password);
+        let repository = Repository::with_password(name, password);
         assert_eq!(repository.shell(line, &[]).status.code(), Some(code));
-        let xml = std::fs::read_to_string(repository.0.join(report)).unwrap();
+        let xml = std::fs::read_to_string(repository.path(report)).unwrap();
         assert!(xml.contains(failures), "{xml}");
         assert!(repository.shell(job["after_script"][0].as_str().unwrap(), &[]).status.success());
     }
@@ -118,8 +109,8 @@ fn the_command_for_pre_commit_checks_the_whole_folder() {
     // of the objects.
     assert_eq!(hook["pass_filenames"], false);
     let line = hook["entry"].as_str().unwrap();
-    assert_eq!(Repository::new("hook-bad", SHORT).shell(line, &[]).status.code(), Some(1));
-    assert_eq!(Repository::new("hook-good", LONG).shell(line, &[]).status.code(), Some(0));
+    assert_eq!(Repository::with_password("hook-bad", SHORT).shell(line, &[]).status.code(), Some(1));
+    assert_eq!(Repository::with_password("hook-good", LONG).shell(line, &[]).status.code(), Some(0));
 }
 
 #[test]
@@ -130,8 +121,8 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     let text = String::from_utf8(built.stdout).unwrap();
 
-    let repository = Repository::new("kustomize", LONG);
-    std::fs::write(repository.0.join("built.yaml"), &text).unwrap();
+    let repository = Repository::with_password("kustomize", LONG);
+    repository.file("built.yaml", &text);
     let checked = repository.shell("covenant check -o json built.yaml", &[]);
     let report: Value = serde_json::from_slice(&checked.stdout).unwrap();
 
@@ -145,8 +136,8 @@ fn kustomize_follows_generated_and_prefixed_names_into_contracts() {
 
 #[test]
 fn the_recipe_for_cloudnativepg_passes_check_and_a_complete_scan() {
-    let repository = Repository::new("cloudnativepg", LONG);
-    std::fs::copy(recipes().join("cloudnativepg.yaml"), repository.0.join("server.yaml")).unwrap();
+    let repository = Repository::with_password("cloudnativepg", LONG);
+    std::fs::copy(recipes().join("cloudnativepg.yaml"), repository.path("server.yaml")).unwrap();
 
     let output = repository.shell("covenant check server.yaml && covenant scan --complete server.yaml", &[]);
 
@@ -157,8 +148,8 @@ fn the_recipe_for_cloudnativepg_passes_check_and_a_complete_scan() {
 fn the_helm_release_for_flux_renders_the_chart_with_its_image() {
     let text = std::fs::read_to_string(recipes().join("flux-install.yaml")).unwrap();
     let release = yaml::documents(&text).last().unwrap().root.unwrap().value;
-    let repository = Repository::new("flux-install", LONG);
-    std::fs::write(repository.0.join("values.json"), release["spec"]["values"].to_string()).unwrap();
+    let repository = Repository::with_password("flux-install", LONG);
+    std::fs::write(repository.path("values.json"), release["spec"]["values"].to_string()).unwrap();
     let chart = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join(release["spec"]["chart"]["spec"]["chart"].as_str().unwrap());
 
@@ -197,7 +188,7 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     let steps = &recipe("github-actions.yaml")["jobs"]["check"]["steps"];
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
     assert_eq!(hook["always_run"], true, "pre-commit passes no deleted file to a filter");
-    let repository = Repository::new("scan", LONG);
+    let repository = Repository::with_password("scan", LONG);
     let run = |line: &Value| {
         repository.shell(line.as_str().unwrap(), &[("CI_MERGE_REQUEST_DIFF_BASE_SHA", "HEAD^")]).status.code()
     };
@@ -205,7 +196,7 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     let in_ci = || [&steps[1]["run"], &recipe("gitlab-ci.yaml")["covenant-scan"]["script"][0]].map(run);
     let user = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n\
                 spec: {containers: [{name: app, envFrom: [{secretRef: {name: web}}]}]}\n";
-    std::fs::write(repository.0.join("deploy/pod.yaml"), user).unwrap();
+    repository.file("deploy/pod.yaml", user);
     git("git init -q && git add .");
     assert_eq!(run(&hook["entry"]), Some(0), "the first commit has no HEAD");
     git("git commit -qm first && git commit -qm second --allow-empty");
@@ -215,7 +206,7 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     git("git commit -qm third");
     assert_eq!(in_ci(), [Some(1); 2]);
     assert_eq!(run(&steps[2]["run"]), Some(0));
-    let upload = repository.0.join(steps[3]["with"]["sarif_file"].as_str().unwrap());
+    let upload = repository.path(steps[3]["with"]["sarif_file"].as_str().unwrap());
     let log: Value = serde_json::from_slice(&std::fs::read(upload).unwrap()).unwrap();
     assert_eq!(log["runs"][0]["results"][0]["ruleId"], "MakerRemoved");
 
@@ -229,14 +220,14 @@ fn every_ci_recipe_fails_on_a_commit_that_only_deletes_a_producer() {
     git("git checkout -q --orphan new && git commit -qm first");
     assert_eq!(run(&steps[2]["run"]), Some(0));
     let upload = steps[3]["with"]["sarif_file"].as_str().unwrap();
-    assert!(!repository.0.join(upload).exists(), "a scan that cannot start leaves no empty file");
+    assert!(!repository.path(upload).exists(), "a scan that cannot start leaves no empty file");
     assert!(steps[3]["if"].as_str().unwrap().contains(&format!("hashFiles('{upload}')")));
 }
 
 #[test]
 fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
-    let repository = Repository::new("second-step", LONG);
-    std::fs::copy(recipes().join("covenant.yaml"), repository.0.join(".covenant.yaml")).unwrap();
+    let repository = Repository::with_password("second-step", LONG);
+    std::fs::copy(recipes().join("covenant.yaml"), repository.path(".covenant.yaml")).unwrap();
     let hook = &recipe("pre-commit.yaml")["repos"][0]["hooks"][0];
     assert!(repository.shell("git init -q && mkdir examples", &[]).status.success());
 
@@ -248,7 +239,7 @@ fn the_strict_configuration_fails_only_on_a_new_secret_without_a_source() {
             "apiVersion: v1\nkind: Pod\nmetadata: {{name: web, namespace: {namespace}}}\n\
              spec: {{containers: [{{name: app, envFrom: [{{secretRef: {{name: login}}}}]}}]}}\n"
         );
-        std::fs::write(repository.0.join(format!("{folder}/{namespace}.yaml")), pod).unwrap();
+        std::fs::write(repository.path(&format!("{folder}/{namespace}.yaml")), pod).unwrap();
 
         assert_eq!(
             repository.shell(hook["entry"].as_str().unwrap(), &[]).status.code(),

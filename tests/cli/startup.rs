@@ -14,17 +14,19 @@ const CONTROLLER: &str = env!("CARGO_BIN_EXE_covenant-controller");
 const COVENANT: &str = env!("CARGO_BIN_EXE_covenant");
 
 /// A temporary folder that is deleted on drop.
-struct Folder(PathBuf);
+struct Folder {
+    path: PathBuf,
+}
 
 impl Folder {
     fn new(name: &str) -> Self {
         let path = std::env::temp_dir().join(format!("covenant-startup-{}-{name}", std::process::id()));
         std::fs::create_dir_all(&path).unwrap();
-        Self(path)
+        Self { path }
     }
 
     fn write(&self, name: &str, content: &str) -> PathBuf {
-        let path = self.0.join(name);
+        let path = self.path.join(name);
         std::fs::write(&path, content).unwrap();
         path
     }
@@ -49,7 +51,7 @@ impl Folder {
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
+        let _ = std::fs::remove_dir_all(&self.path);
     }
 }
 
@@ -89,7 +91,7 @@ fn a_certificate_that_cannot_be_used_is_named() {
     let (certificate, key, other_key) = folder.certificates();
     let rubbish =
         folder.write("rubbish.pem", "-----BEGIN CERTIFICATE-----\n????\n-----END CERTIFICATE-----\n");
-    let missing = folder.0.join("missing.crt");
+    let missing = folder.path.join("missing.crt");
 
     let webhook = |certificate: &Path, key: &Path, expected: &[&str]| {
         let certificate = flag("--tls-cert-file", certificate);
@@ -106,7 +108,7 @@ fn a_certificate_that_cannot_be_used_is_named() {
     webhook(&rubbish, &key, &["rubbish.pem", "certificate"]);
     webhook(&key, &key, &["tls.key holds no PEM certificate"]);
     webhook(&certificate, &certificate, &["tls.crt holds no PEM private key"]);
-    webhook(&folder.0, &key, &["cannot read"]);
+    webhook(&folder.path, &key, &["cannot read"]);
 }
 
 #[test]
@@ -133,7 +135,7 @@ fn unusable_client_ca_is_named() {
     let (certificate, key) = (flag("--tls-cert-file", &certificate), flag("--tls-key-file", &key));
     let empty = folder.write("clients.crt", "");
     for (path, words) in
-        [(&empty, "clients.crt holds no PEM certificate"), (&folder.0.join("gone"), "cannot read")]
+        [(&empty, "clients.crt holds no PEM certificate"), (&folder.path.join("gone"), "cannot read")]
     {
         let clients = flag("--client-ca-file", path);
         let arguments =
@@ -183,9 +185,12 @@ fn a_broken_kubeconfig_is_named() {
     let empty = folder.write("empty", "");
     let dangling = folder
         .write("dangling", &kubeconfig("https://127.0.0.1:1").replace("cluster: c,", "cluster: other,"));
-    for (path, name) in
-        [(broken, "broken"), (empty, "empty"), (dangling, "dangling"), (folder.0.join("missing"), "missing")]
-    {
+    for (path, name) in [
+        (broken, "broken"),
+        (empty, "empty"),
+        (dangling, "dangling"),
+        (folder.path.join("missing"), "missing"),
+    ] {
         let path = flag("--kubeconfig", &path);
         refuses(CONTROLLER, &[&path, "--metrics-listen=127.0.0.1:0"], &["covenant-controller: ", name]);
     }

@@ -1,6 +1,6 @@
 //! The other programs that these tests run. The first use of one checks that none is missing.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use covenant::controlplane::binaries;
@@ -25,3 +25,8 @@ pub(crate) static HELMS: LazyLock<[PathBuf; 2]> = LazyLock::new(|| {
     prerequisites::require(NEEDS);
     [3, 4].map(|major| binaries::helm(major).unwrap().parent().unwrap().to_owned())
 });
+
+/// The `PATH`, with `programs` in front.
+pub(crate) fn path_with(programs: &Path) -> String {
+    format!("{}:{}", programs.display(), std::env::var("PATH").unwrap())
+}

@@ -1,6 +1,6 @@
 //! Tests that the folders of an Argo CD Application or ApplicationSet are built with that object's settings.
 
-use super::{Fixture, assert_outline};
+use super::{Repository, assert_outline};
 
 /// Returns the YAML of an Argo CD object. Keep the YAML two lines long, because the tests assert line numbers.
 fn argo(kind: &str, name: &str, spec: &str) -> String {
@@ -20,8 +20,9 @@ fn set(more: &str, generator: &str, path: &str, namespace: &str) -> String {
 /// the stray roots.
 fn deployed(deployers: &str, folders: &[&str], more: &str) -> Vec<String> {
     let pods: Vec<_> = folders.iter().map(|folder| format!("== {folder}/pod.yaml\n@Pod p")).collect();
-    let fixture = Fixture::new(&format!("== argo/all.yaml\n{deployers}\n{}\n{more}", pods.join("\n")));
-    let mut outline = fixture.outline(&fixture.read());
+    let repository =
+        Repository::with_files(&format!("== argo/all.yaml\n{deployers}\n{}\n{more}", pods.join("\n")));
+    let mut outline = repository.outline(&repository.read());
     outline.retain(|line| !line.contains(" stray: "));
     outline
 }

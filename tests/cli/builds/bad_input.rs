@@ -5,7 +5,7 @@ use std::os::unix::fs::symlink;
 
 use covenant::cli::repository::ProblemKind;
 
-use super::{Fixture, assert_outline};
+use super::{Repository, assert_outline};
 
 #[test]
 fn a_broken_kustomization_does_not_hide_the_others() {
@@ -111,7 +111,7 @@ metadata:
 
 #[test]
 fn nothing_outside_the_repository_is_read() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         "
 == ../outside/kustomization.yaml
 resources: [secret.yaml]
@@ -134,16 +134,16 @@ secretGenerator:
 ",
     );
 
-    symlink("../outside", fixture.path("folder-link")).unwrap();
-    symlink(fixture.0.0.join("outside/secret.yaml"), fixture.path("plain/link.yaml")).unwrap();
-    symlink("../inside/web.yaml", fixture.path("plain/inside.yaml")).unwrap();
-    symlink("..", fixture.path("plain/up")).unwrap();
-    symlink("loop", fixture.path("loop")).unwrap();
+    symlink("../outside", repository.path("folder-link")).unwrap();
+    symlink(repository.sibling("outside/secret.yaml"), repository.path("plain/link.yaml")).unwrap();
+    symlink("../inside/web.yaml", repository.path("plain/inside.yaml")).unwrap();
+    symlink("..", repository.path("plain/up")).unwrap();
+    symlink("loop", repository.path("loop")).unwrap();
 
-    let repository = fixture.read();
+    let built = repository.read();
     let outside = [2, 3, 4, 5, 8, 9, 10].map(|line| format!("Outside at app/kustomization.yaml:{line}"));
     assert_eq!(
-        fixture.outline(&repository),
+        repository.outline(&built),
         [
             &format!("app broken: Missing at app/kustomization.yaml:6, {}", outside.join(", ")),
             "inside stray: web",
@@ -151,12 +151,12 @@ secretGenerator:
             "Outside at plain/link.yaml:1",
         ]
     );
-    assert_eq!(repository.roots[0].objects().count(), 0);
+    assert_eq!(built.roots[0].objects().count(), 0);
 }
 
 #[test]
 fn no_message_quotes_a_generator_or_a_url() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         "
 == app/kustomization.yaml
 resources: ['https://user:canary@example.com/base']
@@ -173,8 +173,8 @@ canary+canary==
 ",
     );
 
-    let repository = fixture.read();
-    let problems = &repository.roots[0].problems;
+    let built = repository.read();
+    let problems = &built.roots[0].problems;
     assert_eq!(problems.len(), 8, "{problems:#?}");
     assert!(!format!("{problems:?}").contains("canary"), "{problems:#?}");
 }
@@ -183,15 +183,15 @@ canary+canary==
 /// `words`.
 #[track_caller]
 fn assert_limit(files: &str, words: &str) {
-    let repository = Fixture::new(files).read();
-    let [root] = repository.roots.as_slice() else { panic!("{} roots", repository.roots.len()) };
+    let built = Repository::with_files(files).read();
+    let [root] = built.roots.as_slice() else { panic!("{} roots", built.roots.len()) };
     let limit = root.problems.iter().find(|problem| problem.kind == ProblemKind::Limit).expect("a limit");
     assert!(limit.message.summary.contains(words), "{}", limit.message);
     assert!(root.is_broken);
     assert!(root.objects().next().is_none());
 }
 
-/// Describes a test repository with folders named `0` to `depth`, in the format that `Fixture::new` reads. The last folder
+/// Describes a test repository with folders named `0` to `depth`, in the format that `Repository::with_files` reads. The last folder
 /// gets `last` as its `kustomization.yaml`. Every other folder `n` gets the files from `level(n)`.
 fn levels(depth: usize, level: impl Fn(usize) -> String, last: &str) -> String {
     (0..depth).map(level).collect::<String>() + &format!("\n== {depth}/kustomization.yaml\n{last}")

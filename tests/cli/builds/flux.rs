@@ -1,6 +1,6 @@
 //! Tests that a folder named by a Flux Kustomization is built with that object's settings.
 
-use super::{Fixture, assert_outline};
+use super::{Repository, assert_outline};
 
 /// Returns the YAML of a Flux Kustomization. Keep the YAML two lines long, because the tests assert line numbers.
 fn flux(name: &str, spec: &str) -> String {
@@ -92,17 +92,17 @@ fn a_left_out_flux_kustomization_is_followed_unless_its_folder_is_excluded() {
         "== kustomization.yaml\nresources: []\n== ks.yaml\n{}\n== apps/web/web.yaml\n@Pod web",
         flux("web", "path: apps/web, targetNamespace: shop")
     );
-    let fixture = Fixture::new(&files);
-    assert_eq!(fixture.outline(&fixture.read()), [": ", "apps/web: shop/web"]);
-    assert_eq!(fixture.outline(&fixture.read_in("", &["apps"])), [": "]);
+    let repository = Repository::with_files(&files);
+    assert_eq!(repository.outline(&repository.read()), [": ", "apps/web: shop/web"]);
+    assert_eq!(repository.outline(&repository.read_in("", &["apps"])), [": "]);
 }
 
 #[test]
 fn kustomizations_that_create_each_other_without_end_reach_a_limit() {
     for growth in ["${V}x", "${V}${V}x"] {
         let spec = format!("path: loop, postBuild: {{substitute: {{V: '{growth}'}}}}");
-        let fixture = Fixture::new(&format!("== loop/ks.yaml\n{}", flux("loop", &spec)));
-        let outline = fixture.outline(&fixture.read());
+        let repository = Repository::with_files(&format!("== loop/ks.yaml\n{}", flux("loop", &spec)));
+        let outline = repository.outline(&repository.read());
         assert!(
             outline.iter().any(|line| line.contains("Limit at loop/ks.yaml:2")),
             "{growth}: {:?}",
@@ -119,13 +119,13 @@ fn a_later_source_of_variables_overrides_an_earlier_one() {
             "substitute: {{C: inline}}, substituteFrom: [{}]",
             sources.collect::<Vec<_>>().join(", ")
         );
-        let fixture = Fixture::new(&format!(
+        let repository = Repository::with_files(&format!(
             "== app/all.yaml\n@Pod ${{A}}-${{B:=default}}-${{C}}\n== flux/all.yaml\n{}\n\
              ---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: one}}, data: {{A: one, C: one}}}}\n\
              ---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: two}}, data: {{A: \"two\\n\"}}}}",
             flux("app", &format!("path: app, postBuild: {{{post_build}}}")),
         ));
-        fixture.outline(&fixture.read()).remove(0)
+        repository.outline(&repository.read()).remove(0)
     };
 
     assert_eq!(name("one two"), "app: two-default-inline");
@@ -138,9 +138,10 @@ fn a_later_source_of_variables_overrides_an_earlier_one() {
 fn a_substituted_value_is_parsed_as_yaml() {
     let pod = "{apiVersion: v1, kind: Pod, spec: {optional: '${A:=true}', list: '${B}', text: 'a ${B}'}}";
     let spec = "path: app, postBuild: {substitute: {B: '[b]'}}, commonMetadata: {labels: {team: shop}}";
-    let repository =
-        Fixture::new(&format!("== app/pod.yaml\n{pod}\n== flux/all.yaml\n{}", flux("app", spec))).read();
-    let pod = repository.roots[0].objects().next().unwrap().value;
+    let built =
+        Repository::with_files(&format!("== app/pod.yaml\n{pod}\n== flux/all.yaml\n{}", flux("app", spec)))
+            .read();
+    let pod = built.roots[0].objects().next().unwrap().value;
     assert_eq!(pod["spec"], serde_json::json!({"optional": true, "list": ["b"], "text": "a [b]"}));
     assert_eq!(pod["metadata"]["labels"]["team"], "shop");
 }
@@ -207,9 +208,11 @@ fn a_source_with_another_url_is_not_this_repository() {
             source("flux-system", "ssh://git@example.com/shop/config"),
             source("team", url),
         ];
-        let fixture =
-            Fixture::new(&format!("== web/web.yaml\n@Pod web\n== flux/all.yaml\n{}", objects.join("\n")));
-        fixture.outline(&fixture.read()).split_off(1)
+        let repository = Repository::with_files(&format!(
+            "== web/web.yaml\n@Pod web\n== flux/all.yaml\n{}",
+            objects.join("\n")
+        ));
+        repository.outline(&repository.read()).split_off(1)
     };
 
     assert_eq!(outline("https://example.com/team/app.git"), ["web: shop/web", "Remote at flux/all.yaml:4"]);

@@ -4,17 +4,17 @@ use covenant::cli::input::yaml;
 use harness::environment::Command;
 use serde_json::Value;
 
-use super::Fixture;
+use super::Repository;
 use crate::tools::KUBECTL;
 
 /// Builds the folder `top` in `files` with both Covenant and `kubectl kustomize`. Asserts that they produce the same
 /// objects, or that both fail. Returns whether the build succeeded.
 #[track_caller]
 pub(super) fn compare(files: &str) -> bool {
-    let fixture = Fixture::new(files);
-    let real = kustomize(&fixture);
-    let repository = fixture.read_in("top", &[]);
-    let root = &repository.roots[0];
+    let repository = Repository::with_files(files);
+    let real = kustomize(&repository);
+    let built = repository.read_in("top", &[]);
+    let root = &built.roots[0];
     let error = String::from_utf8_lossy(&real.stderr);
     assert_eq!(
         root.problems.is_empty(),
@@ -39,8 +39,8 @@ pub(super) fn compare(files: &str) -> bool {
     real.status.success()
 }
 
-fn kustomize(fixture: &Fixture) -> std::process::Output {
-    Command::new(&*KUBECTL).arg("kustomize").arg(fixture.path("top")).output().unwrap()
+fn kustomize(repository: &Repository) -> std::process::Output {
+    Command::new(&*KUBECTL).arg("kustomize").arg(repository.path("top")).output().unwrap()
 }
 
 fn lines(objects: impl Iterator<Item = Value>) -> Vec<String> {
@@ -106,11 +106,11 @@ fn utf16(text: &str) -> Vec<u8> {
 
 /// Builds a kustomization of `fields` with one `file`. Returns kustomize's output if it succeeds, and our messages.
 fn build_with_file(fields: &str, file: &[u8]) -> (Option<String>, Vec<String>) {
-    let fixture = Fixture::new(&format!("== top/kustomization.yaml\n{fields}"));
-    std::fs::write(fixture.path("top/file"), file).unwrap();
-    let real = kustomize(&fixture);
-    let repository = fixture.read_in("top", &[]);
-    let messages = repository.roots[0].problems.iter().map(|problem| problem.message.to_string()).collect();
+    let repository = Repository::with_files(&format!("== top/kustomization.yaml\n{fields}"));
+    std::fs::write(repository.path("top/file"), file).unwrap();
+    let real = kustomize(&repository);
+    let built = repository.read_in("top", &[]);
+    let messages = built.roots[0].problems.iter().map(|problem| problem.message.to_string()).collect();
     (real.status.success().then(|| String::from_utf8_lossy(&real.stdout).into_owned()), messages)
 }
 

@@ -11,23 +11,19 @@ mod positions;
 mod random;
 mod roots;
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-
 use covenant::cli::input::object::Object;
-use covenant::cli::repository::{self, Location, Problem, Repository, Root, WorkTree};
+use covenant::cli::repository::{self, Location, Problem, Repository as Built, Root, WorkTree};
 
-use crate::check::harness::Folder;
+use crate::repository::Repository;
 
-/// A temporary Git work tree for one test.
-struct Fixture(Folder);
-
-impl Fixture {
+impl Repository {
     /// Creates the files that `files` describes. A line `== PATH` starts a new file. A line `@Kind name` expands to a
     /// minimal `v1` object of that kind and name.
-    fn new(files: &str) -> Self {
-        static NEXT: AtomicUsize = AtomicUsize::new(0);
-        let fixture = Self(Folder::new(&format!("builds-{}", NEXT.fetch_add(1, Ordering::Relaxed))));
-        fixture.file(".git/HEAD", "");
+    fn with_files(files: &str) -> Self {
+        let repository = Self::without_git("builds");
+        // The library needs only this mark of a work tree.
+        repository.file(".git/HEAD", "");
+
         let expand = |line: &str| match line.strip_prefix('@').and_then(|rest| rest.split_once(' ')) {
             Some((kind, name)) => {
                 format!("---\n{{apiVersion: v1, kind: {kind}, metadata: {{name: \"{name}\"}}}}\n")
@@ -36,24 +32,16 @@ impl Fixture {
         };
         for file in format!("\n{files}").split("\n== ").skip(1) {
             let mut lines = file.lines();
-            fixture.file(lines.next().unwrap(), &lines.map(expand).collect::<String>());
+            repository.file(lines.next().unwrap(), &lines.map(expand).collect::<String>());
         }
-        fixture
+        repository
     }
 
-    fn file(&self, path: &str, content: &str) {
-        self.0.file(&format!("repository/{path}"), content);
-    }
-
-    fn path(&self, path: &str) -> std::path::PathBuf {
-        self.0.0.join("repository").join(path)
-    }
-
-    fn read(&self) -> Repository {
+    fn read(&self) -> Built {
         self.read_in("", &[])
     }
 
-    fn read_in(&self, folder: &str, excludes: &[&str]) -> Repository {
+    fn read_in(&self, folder: &str, excludes: &[&str]) -> Built {
         let location = Location::of(&self.path(folder)).unwrap();
         let excludes =
             excludes.iter().map(|pattern| location.exclude(pattern, Some(&self.path(""))).unwrap());
@@ -67,7 +55,7 @@ impl Fixture {
 
     /// Summarizes a repository for assertions. Each root (a set of objects that are applied together) gets one line with its
     /// objects and problems. Each problem that belongs to no root gets a separate line.
-    fn outline(&self, repository: &Repository) -> Vec<String> {
+    fn outline(&self, built: &Built) -> Vec<String> {
         let problem =
             |Problem { kind, place, .. }: &Problem| format!("{kind:?} at {}:{}", place.file, place.line);
         let root = |root: &Root| {
@@ -77,7 +65,7 @@ impl Fixture {
             let parts: Vec<_> = objects.chain(root.problems.iter().map(problem)).collect();
             format!("{}{flags}: {}", root.name, parts.join(", "))
         };
-        let lines = repository.roots.iter().map(root).chain(repository.problems.iter().map(problem));
+        let lines = built.roots.iter().map(root).chain(built.problems.iter().map(problem));
         lines.map(|line| self.short(&line)).collect()
     }
 }
@@ -89,6 +77,6 @@ fn label(object: &Object) -> String {
 
 #[track_caller]
 fn assert_outline(files: &str, expected: &[&str]) {
-    let fixture = Fixture::new(files);
-    assert_eq!(fixture.outline(&fixture.read()), expected);
+    let repository = Repository::with_files(files);
+    assert_eq!(repository.outline(&repository.read()), expected);
 }

@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use super::Fixture;
+use super::Repository;
 
 #[test]
 fn values_point_into_the_base_the_patch_or_the_generator() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         r#"
 == base/kustomization.yaml
 resources: [web.yaml]
@@ -60,8 +60,8 @@ spec:
           key: password
 "#,
     );
-    let repository = fixture.read();
-    let objects: Vec<_> = repository.roots[0].objects().collect();
+    let built = repository.read();
+    let objects: Vec<_> = built.roots[0].objects().collect();
     for (index, path, expected) in [
         (1, "metadata/name", "base/web.yaml:7"),
         (1, "spec/containers/0/env/0/value", "prod/key.yaml:8"),
@@ -73,18 +73,18 @@ spec:
         (2, "data/password", "prod/kustomization.yaml:7"),
     ] {
         assert_eq!(
-            fixture.short(&objects[index].place_of(path.split('/')).file_and_line()),
+            repository.short(&objects[index].place_of(path.split('/')).file_and_line()),
             expected,
             "{path}"
         );
     }
     assert_eq!((objects[1].place.document, objects[1].place_of(["spec", "hostname"]).document), (2, 1));
-    assert_eq!(repository.roots[0].hashed_names[objects[2].name().unwrap()], "prod-mail");
+    assert_eq!(built.roots[0].hashed_names[objects[2].name().unwrap()], "prod-mail");
 }
 
 #[test]
 fn chart_values_are_merged_from_files_and_inline() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         "
 == app/kustomization.yaml
 namespace: shop
@@ -100,14 +100,14 @@ auth:
 ",
     );
 
-    let chart = fixture.read().roots[0].objects().next().unwrap();
+    let chart = repository.read().roots[0].objects().next().unwrap();
     assert_eq!((chart.kind(), chart.namespace()), ("HelmChartInflationGenerator", Some("shop")));
     assert_eq!(
         chart.value["valuesInline"]["auth"],
         json!({"existingSecret": "inline", "existingSecretKey": "password"})
     );
 
-    let place = |key| fixture.short(&chart.place_of(["valuesInline", "auth", key]).file_and_line());
+    let place = |key| repository.short(&chart.place_of(["valuesInline", "auth", key]).file_and_line());
     assert_eq!(
         [place("existingSecret"), place("existingSecretKey")],
         ["app/kustomization.yaml:6", "app/values.yaml:3"]

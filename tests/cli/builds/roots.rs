@@ -3,7 +3,7 @@
 
 use covenant::cli::repository::Location;
 
-use super::{Fixture, assert_outline};
+use super::{Repository, assert_outline};
 
 const OVERLAYS: &str = "
 == base/kustomization.yaml
@@ -36,10 +36,10 @@ colour: [unclosed
 
 #[test]
 fn roots_are_unincluded_kustomizations_and_plain_folders() {
-    let fixture = Fixture::new(OVERLAYS);
-    let repository = fixture.read();
+    let repository = Repository::with_files(OVERLAYS);
+    let built = repository.read();
     assert_eq!(
-        fixture.outline(&repository),
+        repository.outline(&built),
         [
             "base/example stray: example",
             "envs/prod: prod/web, prod/mail",
@@ -47,33 +47,33 @@ fn roots_are_unincluded_kustomizations_and_plain_folders() {
             "hack stray: job"
         ]
     );
-    assert_eq!(repository.left_out, [fixture.path("base/forgotten.yaml")]);
-    assert_eq!(repository.plain_files, [fixture.path("hack/job.yaml"), fixture.path("hack/settings.yaml")]);
+    assert_eq!(built.left_out, [repository.path("base/forgotten.yaml")]);
+    assert_eq!(built.plain_files, [repository.path("hack/job.yaml"), repository.path("hack/settings.yaml")]);
 }
 
 #[test]
 fn a_subfolder_is_built_with_its_bases_outside() {
-    let fixture = Fixture::new(OVERLAYS);
-    assert_eq!(fixture.outline(&fixture.read_in("envs/prod", &[])), ["envs/prod: prod/web, prod/mail"]);
-    assert_eq!(fixture.outline(&fixture.read_in("mail", &[])), ["mail: mail"]);
+    let repository = Repository::with_files(OVERLAYS);
+    assert_eq!(repository.outline(&repository.read_in("envs/prod", &[])), ["envs/prod: prod/web, prod/mail"]);
+    assert_eq!(repository.outline(&repository.read_in("mail", &[])), ["mail: mail"]);
 }
 
 #[test]
 fn an_excluded_folder_holds_no_root_but_can_be_included() {
-    let fixture = Fixture::new(OVERLAYS);
-    let repository = fixture.read_in("", &["base/", "envs/t*", "job.*", "/prod", "mail.yaml/"]);
-    assert_eq!(fixture.outline(&repository), ["envs/prod: prod/web, prod/mail"]);
-    assert!(repository.left_out.is_empty());
-    assert_eq!(repository.unused_excludes, ["/prod", "mail.yaml/"]);
-    assert_eq!(fixture.outline(&fixture.read_in("envs", &["**/prod"])), ["envs/test: test/web"]);
+    let repository = Repository::with_files(OVERLAYS);
+    let built = repository.read_in("", &["base/", "envs/t*", "job.*", "/prod", "mail.yaml/"]);
+    assert_eq!(repository.outline(&built), ["envs/prod: prod/web, prod/mail"]);
+    assert!(built.left_out.is_empty());
+    assert_eq!(built.unused_excludes, ["/prod", "mail.yaml/"]);
+    assert_eq!(repository.outline(&repository.read_in("envs", &["**/prod"])), ["envs/test: test/web"]);
     // A folder that is named on the command line is read even if it matches an exclude pattern.
-    assert_eq!(fixture.outline(&fixture.read_in("hack", &["hack/"])), ["hack stray: job"]);
+    assert_eq!(repository.outline(&repository.read_in("hack", &["hack/"])), ["hack stray: job"]);
 }
 
 #[test]
 fn invalid_exclude_patterns_are_refused() {
-    let fixture = Fixture::new("");
-    let location = Location::of(&fixture.path("")).unwrap();
+    let repository = Repository::with_files("");
+    let location = Location::of(&repository.path("")).unwrap();
     for pattern in ["", "/", "!hack", "../other", "[z-a]"] {
         assert!(location.exclude(pattern, None).is_err(), "{pattern:?}");
     }
@@ -81,7 +81,7 @@ fn invalid_exclude_patterns_are_refused() {
 
 #[test]
 fn chart_templates_are_skipped_and_listed_once() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         "
 == chart/Chart.yaml
 apiVersion: v2
@@ -97,12 +97,12 @@ kind: {{ .Values.kind }}
 ",
     );
 
-    let repository = fixture.read();
+    let built = repository.read();
     assert_eq!(
-        fixture.outline(&repository),
+        repository.outline(&built),
         ["chart (defaults): plain, release-name, NotRendered at chart/Chart.yaml:1"]
     );
-    assert_eq!(repository.charts, [fixture.path("chart").to_str().unwrap()]);
+    assert_eq!(built.charts, [repository.path("chart").to_str().unwrap()]);
 }
 
 #[test]
@@ -133,7 +133,7 @@ patches:
 
 #[test]
 fn an_env_file_encrypted_by_sops_gives_only_its_own_keys() {
-    let fixture = Fixture::new(
+    let repository = Repository::with_files(
         "
 == kustomization.yaml
 secretGenerator: [{name: mail, envs: [mail.env]}]
@@ -143,6 +143,6 @@ sops_mac=ENC[AES256_GCM,data:eQ==,type:str]
 sops_version=3.9.0
 ",
     );
-    let secret = fixture.read().roots[0].objects().next().unwrap();
+    let secret = repository.read().roots[0].objects().next().unwrap();
     assert_eq!(secret.value["data"].as_object().unwrap().keys().collect::<Vec<_>>(), ["PASSWORD"]);
 }

@@ -142,7 +142,7 @@ fn billion_laughs_is_refused() {
 #[test]
 fn a_file_of_a_gigabyte_is_refused_unread() {
     let folder = Folder::new("gigabyte");
-    let file = std::fs::File::create(folder.0.join("large.yaml")).unwrap();
+    let file = std::fs::File::create(folder.path.join("large.yaml")).unwrap();
     // `set_len` creates a sparse file, so the test uses no disk space.
     file.set_len(1 << 30).unwrap();
     folder.file("good.yaml", GOOD);
@@ -229,7 +229,7 @@ fn read_errors_include_the_os_message() {
     let folder = Folder::new("unreadable");
     folder.file("good.yaml", GOOD);
     // `/proc/self/mem` can be opened, but reading it from the start fails, even for root.
-    symlink("/proc/self/mem", folder.0.join("mem.yaml")).unwrap();
+    symlink("/proc/self/mem", folder.path.join("mem.yaml")).unwrap();
 
     let run = folder.check(&["./mem.yaml"]);
     assert_eq!((run.code, run.err.lines().count()), (2, 1), "{}", run.err);
@@ -241,7 +241,7 @@ fn read_errors_include_the_os_message() {
     assert_eq!((inside.code, inside.err.lines().count()), (2, 1), "{}", inside.err);
 
     // Next, a file with mode 000. Root can still read it, so the expected result depends on who runs the test.
-    let locked = folder.0.join("locked.yaml");
+    let locked = folder.path.join("locked.yaml");
     std::fs::File::create(&locked).unwrap().write_all(GOOD.as_bytes()).unwrap();
     let mut permissions = std::fs::metadata(&locked).unwrap().permissions();
     std::os::unix::fs::PermissionsExt::set_mode(&mut permissions, 0);

@@ -205,13 +205,15 @@ spec: {encryptedData: {token: AgB, url: AgC}, template: {data: {made: 'x'}}}\n";
         conditions(&missing, &[sealed]),
         (unknown(), "False KeysInvalid".to_owned(), json!(["absent"]))
     );
-    assert_eq!(conditions(&missing, &[sealed, SECRET]).0, "True SecretFound", "a plain Secret is preferred");
+    let (found, ..) = conditions(&missing, &[sealed, SECRET]);
+    assert_eq!(found, "True SecretFound", "a plain Secret is preferred");
 
     // SOPS encrypts only the values, so the keys can still be checked. The ciphertext must not be decoded as base64 or
     // validated as a value.
     let sops = "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\ndata: {token: 'ENC[x]', made: 'ENC[y]'}\nsops: {mac: x}\n";
     assert_eq!(conditions(&there, &[sops]), (unknown(), unknown(), json!([])));
-    assert_eq!(conditions(&missing, &[sops]).2, json!(["absent"]));
+    let (.., missing_keys) = conditions(&missing, &[sops]);
+    assert_eq!(missing_keys, json!(["absent"]));
 
     // A Secret that is sealed as one blob does not reveal its keys.
     let whole = sealed.replace("encryptedData: {token: AgB, url: AgC}", "data: AgD");
@@ -295,7 +297,8 @@ fn input_workload_is_evaluated_and_its_findings_are_listed() {
 
     let consumed = evaluate(&[&contract, SECRET, &deployment(reference)]);
     assert_eq!(consumed, (0, "True WorkloadsReferenceSecret".to_owned(), json!([])));
-    assert_eq!(evaluate(&[&contract, SECRET]).1, "Unknown NotInInput");
+    let (_, without_workload, _) = evaluate(&[&contract, SECRET]);
+    assert_eq!(without_workload, "Unknown NotInInput");
 }
 
 #[test]

@@ -225,11 +225,11 @@ fn an_annotation_has_the_remedies_of_the_text() {
 fn annotations_are_the_default_in_github_actions() {
     let folder = Folder::new("workflow");
     folder.file("app/seven.yaml", SEVEN);
-    let app = folder.0.join("app");
+    let app = folder.path.join("app");
     let workflow = |value: &str, arguments: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.arg("check").args(arguments).current_dir(&app).env("GITHUB_ACTIONS", value);
-        let output = command.env("GITHUB_WORKSPACE", &folder.0).output().unwrap();
+        let output = command.env("GITHUB_WORKSPACE", &folder.path).output().unwrap();
         String::from_utf8(output.stdout).unwrap()
     };
     assert!(workflow("true", &["seven.yaml"]).starts_with("::error file=app/seven.yaml,line=12,"));

@@ -17,7 +17,9 @@ pub(crate) fn run(arguments: &[&str], folder: &Path, input: &str) -> Run {
 }
 
 /// A temporary folder for one test. Dropping it deletes the folder.
-pub(crate) struct Folder(pub(crate) PathBuf);
+pub(crate) struct Folder {
+    pub(crate) path: PathBuf,
+}
 
 impl Folder {
     pub(crate) fn new(name: &str) -> Self {
@@ -25,24 +27,24 @@ impl Folder {
             Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("cli-check-{name}-{}", std::process::id()));
         let _ = std::fs::remove_dir_all(&path);
         std::fs::create_dir_all(&path).unwrap();
-        Self(path)
+        Self { path }
     }
 
     pub(crate) fn file(&self, name: &str, content: impl AsRef<[u8]>) -> &Self {
-        let path = self.0.join(name);
+        let path = self.path.join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, content).unwrap();
         self
     }
 
     pub(crate) fn check(&self, arguments: &[&str]) -> Run {
-        run(&[&["check"], arguments].concat(), &self.0, "")
+        run(&[&["check"], arguments].concat(), &self.path, "")
     }
 }
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
+        let _ = std::fs::remove_dir_all(&self.path);
     }
 }
 

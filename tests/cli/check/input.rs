@@ -232,16 +232,16 @@ fn symlink_loops_end_and_dangling_links_are_reported() {
     use std::os::unix::fs::symlink;
     let folder = Folder::new("links");
     folder.file("a/good.yaml", GOOD);
-    symlink("..", folder.0.join("a/up")).unwrap();
-    symlink("a", folder.0.join("b")).unwrap();
+    symlink("..", folder.path.join("a/up")).unwrap();
+    symlink("a", folder.path.join("b")).unwrap();
 
     assert_eq!(
         folder.check(&["-q", "."]).out,
         "1 object: 1 admitted, 0 refused; contracts: 0 Ready, 0 not Ready, 1 Unknown\n"
     );
 
-    symlink("nowhere.yaml", folder.0.join("dangling.yaml")).unwrap();
-    symlink("round.yaml", folder.0.join("round.yaml")).unwrap();
+    symlink("nowhere.yaml", folder.path.join("dangling.yaml")).unwrap();
+    symlink("round.yaml", folder.path.join("round.yaml")).unwrap();
     let run = folder.check(&["."]);
     assert_eq!(run.code, 2);
     assert_eq!(run.err.lines().count(), 2, "{}", run.err);

@@ -15,7 +15,7 @@ const HEAD: &str = "apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a,
 fn read_by_kubectl(folder: &Folder) -> Option<Vec<Value>> {
     let mut command = Command::new(&*KUBECTL);
     command.args(["label", "--local", "--overwrite", "-f", "a.yaml", "a=b", "-o", "json"]);
-    let output = command.current_dir(&folder.0).output().unwrap();
+    let output = command.current_dir(&folder.path).output().unwrap();
     let objects = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
     output.status.success().then(|| objects.map(Result::unwrap).collect())
 }
@@ -24,7 +24,7 @@ fn read_by_kubectl(folder: &Folder) -> Option<Vec<Value>> {
 fn assert_read_as_by_kubectl(folder: &Folder, content: &[u8]) {
     folder.file("a.yaml", content);
     let mut ours = Vec::new();
-    let read = Input::default().each(&folder.0.join("a.yaml"), |item| match item {
+    let read = Input::default().each(&folder.path.join("a.yaml"), |item| match item {
         Item::Object(object) => ours.push(object.value),
         Item::Broken(place, problem) | Item::UnreadableFile(place, problem) => panic!("{place:?}: {problem}"),
         _ => {}
@@ -114,21 +114,22 @@ fn an_equal_entry_twice_is_only_a_warning_and_a_comment_in_windows_1252_changes_
     let folder = Folder::new("like-the-clean-file");
     let reports = |content: &[u8]| {
         folder.file("a.yaml", content);
-        let reports = ["check", "scan"].map(|command| run(&[command, "-o", "json", "."], &folder.0, ""));
+        let reports = ["check", "scan"].map(|command| run(&[command, "-o", "json", "."], &folder.path, ""));
         (read_by_kubectl(&folder).unwrap(), reports.map(|report| (report.code, report.out, report.err)))
     };
     let clean = format!("{GOOD}---\n{SECRET}");
     let expected = reports(clean.as_bytes());
+    let (clean_objects, [_, clean_scan]) = &expected;
 
     let twice = |text: &str| text.replace("{name: web}", "{name: web, name: web}");
     for text in [format!("{}---\n{SECRET}", twice(GOOD)), format!("{GOOD}---\n{}", twice(SECRET))] {
         let (objects, [(code, report, _), scan]) = reports(text.as_bytes());
-        assert_eq!((&objects, &scan), (&expected.0, &expected.1[1]));
+        assert_eq!((&objects, &scan), (clean_objects, clean_scan));
         assert_eq!(code, 0, "{report}");
         assert!(report.contains("DuplicateKey"), "{report}");
         assert_eq!(report.matches("\"SecretContract\"").count(), 1, "{report}");
         // Unlike that of `scan`, this flag concerns Ready=Unknown, and no warning.
-        assert_eq!(run(&["check", "--strict", "."], &folder.0, "").code, 0);
+        assert_eq!(run(&["check", "--strict", "."], &folder.path, "").code, 0);
     }
     assert_eq!(reports(&[clean.as_bytes(), b"# f\xfcr\n"].concat()), expected);
 }

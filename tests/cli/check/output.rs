@@ -244,7 +244,7 @@ fn report_and_exit_code_survive_a_broken_stderr() {
     {
         let run = Command::new(env!("CARGO_BIN_EXE_covenant"))
             .args(arguments)
-            .current_dir(&folder.0)
+            .current_dir(&folder.path)
             .stderr(std::fs::File::options().write(true).open("/dev/full").unwrap())
             .output()
             .unwrap();

@@ -18,9 +18,9 @@ fn a_pasted_command_gets_the_folder_as_one_argument() {
         let command = out.lines().find_map(|line| line.get(line.find("kubectl kustomize")?..));
         let script =
             format!("kubectl() {{ printf '<%s>' \"$@\"; }}; covenant() {{ cat; }}; {}", command.unwrap());
-        let pasted = Command::new("bash").args(["-c", &script]).current_dir(&folder.0).output().unwrap();
+        let pasted = Command::new("bash").args(["-c", &script]).current_dir(&folder.path).output().unwrap();
         assert_eq!(String::from_utf8(pasted.stdout).unwrap(), format!("<kustomize><./{name}>"), "{out}");
-        assert!(!folder.0.join("ran").exists());
+        assert!(!folder.path.join("ran").exists());
     }
 }
 

@@ -31,7 +31,7 @@ fn kubeconfig(server: &Server, host: &str) -> Folder {
 
 fn covenant(folder: &Folder, arguments: &[&str], variables: &[(&str, &str)]) -> Run {
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
-    command.env_clear().env("KUBECONFIG", folder.0.join("kubeconfig")).envs(variables.iter().copied());
+    command.env_clear().env("KUBECONFIG", folder.path.join("kubeconfig")).envs(variables.iter().copied());
     program::run(command.args(arguments), "")
 }
 
@@ -73,7 +73,7 @@ fn assert_failed(run: &Run, message: &str) {
 fn the_systems_cas_are_needed_only_to_verify_the_server() {
     let server = Server::start(healthy);
     let folder = kubeconfig(&server, "");
-    let empty = folder.file("empty.crt", "").0.join("empty.crt");
+    let empty = folder.file("empty.crt", "").path.join("empty.crt");
     let scan = |skips_verification: bool| {
         let cluster = json!({"server": format!("https://{}", server.address), "insecure-skip-tls-verify": skips_verification});
         let config = json!({"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
@@ -105,7 +105,7 @@ fn a_starting_controller_is_not_ready_at_its_first_answer() {
         let mut controller = Command::new(env!("CARGO_BIN_EXE_covenant-controller"))
             .args([format!("--leader-elect={elects}"), format!("--metrics-listen=127.0.0.1:{port}")])
             .arg("--kubeconfig")
-            .arg(folder.0.join("kubeconfig"))
+            .arg(folder.path.join("kubeconfig"))
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
@@ -182,7 +182,7 @@ async fn expired_list_starts_again_and_yields_each_object_once() {
         }
     });
     let folder = kubeconfig(&server, &server.address.to_string());
-    let client = client::of_person(Some(&folder.0.join("kubeconfig")), None, "test").await.unwrap();
+    let client = client::of_person(Some(&folder.path.join("kubeconfig")), None, "test").await.unwrap();
     let mut names = Vec::new();
     let list = pages::for_each(&client, "/api/v1/pods", pages::Items::Whole, |pod: serde_json::Value| {
         names.push(pod["metadata"]["name"].clone());
@@ -275,7 +275,7 @@ fn webhook_and_controller_start_behind_a_proxy() {
         command
             .args(flags)
             .args(["--metrics-listen=127.0.0.1:0", "--kubeconfig"])
-            .arg(folder.0.join("kubeconfig"));
+            .arg(folder.path.join("kubeconfig"));
         command.env("HTTPS_PROXY", format!("http://{}", server.address));
         let processes = covenant::controlplane::Processes::new().unwrap();
         processes.start("server", command).unwrap();

@@ -4,7 +4,7 @@ use std::{fs, process};
 
 use covenant::controlplane::Processes;
 
-use crate::charts::path_with;
+use crate::tools::path_with;
 
 /// With the default for `get`, even the demo's wait for its servers would fail.
 const KUBERC: &str = "apiVersion: kubectl.config.k8s.io/v1beta1

@@ -9,9 +9,9 @@ use harness::environment::Command;
 use harness::program::run;
 
 use super::{Page, read};
-use crate::charts::{HELMS, path_with};
 use crate::check::harness::Folder;
-use crate::roots::GIT_ENVIRONMENT;
+use crate::repository::GIT_ENVIRONMENT;
+use crate::tools::{HELMS, path_with};
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
 /// them.
@@ -75,7 +75,7 @@ fn run_example(reason: ScanReason, example: &str) -> (String, String) {
                 assert!(
                     Command::new("git")
                         .args(command)
-                        .current_dir(&folder.0)
+                        .current_dir(&folder.path)
                         .envs(GIT_ENVIRONMENT)
                         .status()
                         .unwrap()
@@ -84,7 +84,11 @@ fn run_example(reason: ScanReason, example: &str) -> (String, String) {
             }
         }
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
-        command.args(arguments).args(["-o", "json"]).current_dir(&folder.0).env("PATH", path_with(&HELMS[1]));
+        command
+            .args(arguments)
+            .args(["-o", "json"])
+            .current_dir(&folder.path)
+            .env("PATH", path_with(&HELMS[1]));
         run(&mut command, "").json()["findings"].as_array().unwrap().clone()
     };
     let (right, wrong) = (scan('-'), scan('+'));

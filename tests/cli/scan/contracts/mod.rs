@@ -1,0 +1,4 @@
+//! Tests `covenant scan --contracts`.
+
+mod generated;
+mod restarts;

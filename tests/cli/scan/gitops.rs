@@ -1,0 +1,77 @@
+//! Tests the warnings about objects that Flux or Argo CD would spoil when applying them.
+
+use super::Outcome;
+use crate::manifests::{deployment, flux};
+use crate::repository::Repository;
+
+const ENCRYPTED: &str = "apiVersion: v1\nkind: Secret\nmetadata: {name: mail}\n\
+    stringData:\n  token: ENC[AES256_GCM,data:CANARY,iv:dXA=,tag:dGFn,type:str]\nsops: {version: 3.9.0}\n";
+
+const CONTRACT: &str = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\n\
+    spec: {secretRef: {name: mail}}\n";
+
+const POST_BUILD: &str = ", postBuild: {substitute: {region: north}}";
+
+fn tenant(annotations: &str, url: &str) -> String {
+    format!(
+        "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\n\
+         metadata: {{name: orders, annotations: {{{annotations}}}}}\nspec: {{delivery: {{keys: {{URL: '{url}'}}}}}}\n"
+    )
+}
+
+/// The reasons of the warnings about `object`, if a Kustomization with the fields `settings` deploys it.
+fn warnings(repository: &Repository, settings: &str, object: &str) -> String {
+    repository.file("cluster/sync.yaml", &flux("shop", "shop", settings));
+    repository.file("shop/object.yaml", object);
+    let Outcome { code, findings } = repository.scan(&[]);
+    assert_eq!(code, 0, "{findings}");
+    let warnings =
+        findings.split("; ").filter_map(|finding| finding.strip_prefix("warning ")?.split(' ').next());
+    warnings.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn encrypted_secret_needs_a_kustomization_that_decrypts() {
+    let repository = Repository::new("not-decrypted");
+    repository.file("shop/web.yaml", &deployment("web", "mail", "token"));
+    assert_eq!(warnings(&repository, "", ENCRYPTED), "NotDecrypted");
+    assert_eq!(warnings(&repository, ", decryption: {provider: sops}", ENCRYPTED), "");
+
+    let patch = ", patches: [{target: {kind: Kustomization}, patch: '[{op: add, path: /spec/decryption, value: {provider: sops}}]'}]";
+    repository.file("parent/sync.yaml", &flux("parent", "cluster", patch));
+    assert_eq!(warnings(&repository, "", ENCRYPTED), "", "the parent adds decryption");
+    repository.file("parent/sync.yaml", &flux("parent", "cluster", ", newField: a"));
+    assert_eq!(warnings(&repository, "", ENCRYPTED), "", "a field that is not followed may add it");
+}
+
+#[test]
+fn placeholders_of_a_tenant_must_be_hidden_from_flux() {
+    let repository = Repository::new("placeholders");
+    let exposed = tenant("", "db://${host}/a");
+    assert_eq!(warnings(&repository, POST_BUILD, &exposed), "PlaceholderSubstituted");
+    assert_eq!(warnings(&repository, "", &exposed), "");
+    for safe in [
+        tenant("kustomize.toolkit.fluxcd.io/substitute: disabled", "db://${host}/a"),
+        tenant("", "db://$${host}/${region}"),
+    ] {
+        assert_eq!(warnings(&repository, POST_BUILD, &safe), "", "{safe}");
+    }
+}
+
+#[test]
+fn forced_apply_of_a_tenant_or_a_contract_is_a_warning() {
+    let repository = Repository::new("forced");
+    for (settings, object, expected) in [
+        (", force: true", tenant("", "a"), "AppliedWithForce"),
+        (", force: true", CONTRACT.to_owned(), "AppliedWithForce"),
+        (", force: true", tenant("kustomize.toolkit.fluxcd.io/force: disabled", "a"), "AppliedWithForce"),
+        (", force: true", tenant("kustomize.toolkit.fluxcd.io/ssa: IfNotPresent", "a"), ""),
+        (", force: true", deployment("web", "mail", "token"), ""),
+        (", force: false", tenant("", "a"), ""),
+        ("", tenant("kustomize.toolkit.fluxcd.io/force: Enabled", "a"), "AppliedWithForce"),
+        ("", tenant("argocd.argoproj.io/sync-options: 'Replace=true, Force=true'", "a"), "AppliedWithForce"),
+        ("", tenant("argocd.argoproj.io/sync-options: Prune=false", "a"), ""),
+    ] {
+        assert_eq!(warnings(&repository, settings, &object), expected, "{settings} {object}");
+    }
+}

@@ -1,0 +1,93 @@
+//! Tests `KeyNotMade`: a reference names a key that its Secret lacks.
+
+use serde_json::json;
+
+use super::objects::{external, external_mail, found, scan, taking, web, workload};
+use super::{expected, scan_file};
+use crate::manifests::{self, deployment};
+use crate::repository::Repository;
+
+#[test]
+fn references_of_workloads_ingresses_and_image_pulls_are_checked() {
+    for kind in ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod", "Rollout"] {
+        assert_eq!(
+            found(&[], &[external_mail(), workload(kind, "a", taking("mail", &["login"]))]),
+            "error KeyNotMade",
+            "{kind}"
+        );
+    }
+    assert_eq!(found(&[], &[external_mail(), web(taking("mail", &["token", "login?"]))]), "");
+    let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "a"},
+        "spec": {"tls": [{"secretName": "mail"}]}});
+    assert_eq!(found(&[], &[external_mail(), ingress]), "error KeyNotMade");
+    let pulling = web(json!({"containers": [], "imagePullSecrets": [{"name": "mail"}]}));
+    assert_eq!(found(&[], &[external_mail(), pulling]), "error PullSecretIgnored");
+}
+
+#[test]
+fn made_elsewhere_hides_a_missing_key_only_if_it_lists_that_key() {
+    let objects = [external("mail", "token", json!({})), web(taking("mail", &["login"]))];
+    for (pattern, expected) in
+        [("*", "error KeyNotMade"), ("default/*", "error KeyNotMade"), ("mail:login", "")]
+    {
+        assert_eq!(found(&["--made-elsewhere", pattern], &objects), expected, "{pattern}");
+    }
+}
+
+#[test]
+fn a_key_that_is_not_a_string_is_reported_as_such() {
+    let mut pod = taking("mail", &["a"]);
+    pod["containers"][0]["env"][0]["valueFrom"]["secretKeyRef"]["key"] = json!(123);
+    let out = scan(&[], &[external("mail", "123", json!({})), web(pod)]).out;
+    assert!(out.contains("takes an empty or non-string key of"), "{out}");
+    assert!(out.contains("in quotes"), "{out}");
+}
+
+#[test]
+fn a_key_in_helm_values_belongs_to_the_secret_with_the_same_stem() {
+    for (field, findings) in
+        [("existingSecretSecretKey", ""), ("existingSecretAdminKey", "warning KeyNotMade")]
+    {
+        let release = format!(
+            "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {{name: shop}}\n\
+             spec: {{values: {{existingSecretAdmin: mail, {field}: cipher}}}}"
+        );
+        let found = scan_file("stem", &[&release, &manifests::external("mail", "token")], &[]).findings;
+        assert_eq!(found, findings);
+    }
+}
+
+#[test]
+fn the_issuer_of_a_certificate_may_be_in_another_root() {
+    let repository = Repository::new("issuer");
+    let certificate = "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: web}\n\
+                       spec: {secretName: web, issuerRef: {kind: ClusterIssuer, name: main}}\n";
+    repository.kustomization(
+        "web",
+        "",
+        &[("tls.yaml", certificate), ("web.yaml", &deployment("web", "web", "ca.crt"))],
+    );
+
+    let add_issuer = |folder: &str, type_: &str| {
+        let issuer = format!(
+            "apiVersion: cert-manager.io/v1\nkind: ClusterIssuer\nmetadata: {{name: main}}\nspec: {{{type_}: {{}}}}\n"
+        );
+        repository.kustomization(folder, "", &[("issuer.yaml", &issuer)]).scan(&[])
+    };
+
+    // An ACME issuer writes no `ca.crt`.
+    assert_eq!(add_issuer("prod", "acme"), expected(1, "error KeyNotMade web/web.yaml:10 [web]"));
+    assert_eq!(add_issuer("dev", "selfSigned"), expected(0, ""), "either issuer may be the one");
+}
+
+/// Alone, a `subPath` without its key is only a warning, because the Pod starts.
+#[test]
+fn the_worst_use_of_a_missing_key_decides_the_severity() {
+    let mut pod = taking("mail", &["login"]);
+    pod["containers"][0]["volumeMounts"] = json!([{"name": "v", "mountPath": "/a", "subPath": "login"}]);
+    pod["volumes"] = json!([{"name": "v", "secret": {"secretName": "mail"}}]);
+    let objects = [external_mail(), web(pod)];
+
+    assert_eq!(found(&[], &objects), "error KeyNotMade");
+    scan(&["-o", "json"], &objects).assert_prints("Its Pods cannot start");
+}

@@ -1,0 +1,93 @@
+//! Tests that makers are read as their operators read them.
+
+use super::scan_file;
+use crate::manifests::{deployment, with_target};
+use crate::repository::Repository;
+
+/// Reflector copies an annotated Secret to other namespaces, here from `platform` to the Deployment's.
+#[test]
+fn only_the_annotations_that_reach_a_secret_copy_it() {
+    let copied = "annotations: {reflector.v1.k8s.emberstack.com/reflection-auto-enabled: 'true'}";
+    let sealed = |template: &str| {
+        format!(
+            "apiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {{name: mail}}\n\
+             spec: {{encryptedData: {{token: AAEA}}, template: {{metadata: {{{template}}}}}}}"
+        )
+    };
+
+    for (maker, code) in [
+        (sealed(""), 1),
+        (sealed(copied), 0),
+        (with_target("{template: {type: Opaque}}"), 1),
+        (with_target(&format!("{{template: {{metadata: {{{copied}}}}}}}")), 0),
+        // Only an ExternalSecret without a template passes its own annotations on to the Secret.
+        (with_target("{}"), 0),
+    ] {
+        let maker = maker.replace("{name: mail}", &format!("{{name: mail, namespace: platform, {copied}}}"));
+        assert_eq!(
+            scan_file("copied", &[&deployment("web", "mail", "token"), &maker], &["--complete"]).code,
+            code,
+            "{maker}"
+        );
+    }
+}
+
+#[test]
+fn an_orphaning_external_secret_replaces_the_data() {
+    let plain = "apiVersion: v1\nkind: Secret\nmetadata: {name: mail}\nstringData: {user: CANARY-q8Zr2}";
+    let web = deployment("web", "mail", "user");
+    for (policy, code) in [("Orphan", 1), ("Merge", 0)] {
+        let maker = with_target(&format!("{{creationPolicy: {policy}}}"));
+        assert_eq!(scan_file("orphan", &[&web, plain, &maker], &[]).code, code, "{policy}");
+    }
+}
+
+#[test]
+fn an_ingress_makes_its_tls_secret_only_if_tls_acme_is_true() {
+    for (value, code) in [("true", 0), ("false", 1)] {
+        let ingress = format!(
+            "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{name: web, annotations: {{kubernetes.io/tls-acme: '{value}'}}}}\n\
+             spec: {{tls: [{{hosts: [shop.example.com], secretName: web}}]}}"
+        );
+        assert_eq!(
+            scan_file("tls-acme", &[&deployment("web", "web", "tls.crt"), &ingress], &["--complete"]).code,
+            code
+        );
+    }
+}
+
+#[test]
+fn a_listener_set_inherits_the_issuer_of_its_gateway() {
+    let repository = Repository::new("listener-set");
+    let head = "apiVersion: gateway.networking.k8s.io/v1\nkind:";
+    let set = format!(
+        "{head} ListenerSet\nmetadata: {{name: web, namespace: shop}}\nspec:\n  parentRef: {{name: edge, namespace: edge}}\n  \
+         listeners: [{{hostname: shop.example.com, tls: {{certificateRefs: [{{name: web-tls}}]}}}}]\n"
+    );
+
+    for (annotations, result) in [("", "NoMaker"), ("cert-manager.io/cluster-issuer: public", "Ok")] {
+        let gateway = format!(
+            "{head} Gateway\nmetadata: {{name: edge, namespace: edge, annotations: {{{annotations}}}}}\n"
+        );
+        repository.file("web/set.yaml", &set).file("edge/gateway.yaml", &gateway);
+
+        for paths in
+            [["web", "edge"], ["web/set.yaml", "edge/gateway.yaml"], ["edge/gateway.yaml", "web/set.yaml"]]
+        {
+            let report = repository.run(&["scan", paths[0], paths[1], "-o", "json"]).json();
+            assert_eq!(report["secrets"][0]["result"], result, "{paths:?}");
+        }
+    }
+}
+
+#[test]
+fn a_replica_cluster_makes_no_login_for_applications() {
+    let repository = Repository::new("replica");
+    repository.file("web.yaml", &deployment("web", "db-app", "password"));
+    for (is_replica, code) in [(false, 0), (true, 1)] {
+        let cluster = format!(
+            "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {{name: db}}\nspec: {{replica: {{enabled: {is_replica}}}}}\n"
+        );
+        assert_eq!(repository.file("db.yaml", &cluster).scan(&["--complete"]).code, code);
+    }
+}

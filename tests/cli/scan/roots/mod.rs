@@ -1,0 +1,9 @@
+//! Tests how the scan finds the roots of a repository, and what it concludes within one root and across them.
+
+mod deployers;
+mod environments;
+mod files;
+mod generators;
+mod property;
+mod separation;
+mod unknowns;
