@@ -186,6 +186,7 @@ mod tests {
         assert!(flags.leader_elect);
         assert_eq!(flags.settings(), Settings::default());
         assert_eq!(flags.shared.rules.installation(), Installation::default());
+
         let flags = read(&[
             "--leader-elect",
             "false",
@@ -223,6 +224,7 @@ mod tests {
             assert!(error.starts_with(&format!("invalid value '{value}' for '{flag} <")), "{error}");
             assert!(error.ends_with(&format!(" {right}; see --help")), "{error}");
         }
+
         for (flag, value) in [("--watch-namespace", "A_b"), ("--leader-elect", "perhaps")] {
             let error = read(&[flag, value]).unwrap_err();
             assert!(error.starts_with(&format!("invalid value '{value}' for '{flag}")), "{error}");

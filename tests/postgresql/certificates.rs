@@ -80,6 +80,7 @@ async fn the_certificates_of_the_manual_are_verified_as_libpq_does() {
         std::fs::create_dir(&folder).unwrap();
         let made = Command::new("sh").args(["-ec", RECIPES]).current_dir(&folder).output().unwrap();
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+
         for (name, ca, refusal) in [
             ("self", "self", None),
             ("direct", "root", None),
@@ -146,6 +147,7 @@ async fn an_expired_ca_is_not_trusted_and_the_expiry_of_a_current_one_is_known()
             .issue(LeafRequest::serving("localhost", in_days(-2), in_days(5)).dns_name("localhost"))
             .unwrap();
         serve(&server, &pair.cert_pem, pair.key_pem.pem());
+
         // Also trust an unrelated CA that expires later. It must not hide the expiry of the CA that signed the certificate.
         match log_in(&server, SslMode::VerifyFull, &(ca.cert_pem() + &server.authority)).await {
             Err(message) => {

@@ -54,6 +54,7 @@ async fn a_connection_limit_is_recognized_through_a_fake_translation() {
             let code = error.split('\0').find_map(|field| field.strip_prefix('C')).unwrap();
             client.write_all(&error_response(code, "zu viele Verbindungen von Rolle »translated«")).unwrap();
         };
+
         assert_eq!(refusal("translated", translate).await, PgErrorKind::ConnectionLimit);
     }
 }
@@ -93,6 +94,7 @@ async fn a_denial_proves_the_login_only_after_the_password_was_accepted() {
             }
             client.write_all(&error_response("42501", "keine Berechtigung")).unwrap();
         };
+
         assert_eq!(refusal("any", refuse).await, expected, "{asks} {accepts}");
     }
 }

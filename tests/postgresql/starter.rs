@@ -103,12 +103,14 @@ fn a_frozen_server_answers_nobody_until_it_is_thawed() {
         while rows(server.psql("postgres", sleeping)) == "0\n" {
             assert!(!old.is_finished(), "the session ended before it was seen");
         }
+
         let frozen = Frozen::new(&server);
         server.write("released", "").unwrap();
         let new = scope.spawn(|| server.psql("postgres", "SELECT 'new'"));
         std::thread::sleep(Duration::from_secs(5));
-        assert!(!old.is_finished(), "a frozen server answered");
-        assert!(!new.is_finished(), "a frozen server answered");
+        assert!(!old.is_finished(), "a frozen server answered an open session");
+        assert!(!new.is_finished(), "a frozen server answered a new session");
+
         drop(frozen);
         assert_eq!(rows(old.join().unwrap()), "old\n");
         assert_eq!(rows(new.join().unwrap()), "new\n");
@@ -125,6 +127,7 @@ fn a_server_ends_when_the_process_that_started_it_is_killed() {
             std::thread::park();
         }
     }
+
     let file = std::env::temp_dir().join(format!("covenant-test-postgresql-{}", std::process::id()));
     let name = "starter::a_server_ends_when_the_process_that_started_it_is_killed";
     let mut holder = Command::downloading(std::env::current_exe().unwrap());
@@ -134,9 +137,11 @@ fn a_server_ends_when_the_process_that_started_it_is_killed() {
         assert!(holder.try_wait().unwrap().is_none(), "the holder has ended");
         file.exists()
     });
+
     let port: u16 = std::fs::read_to_string(&file).unwrap().parse().unwrap();
     std::fs::remove_file(&file).unwrap();
     assert!(TcpStream::connect(("127.0.0.1", port)).is_ok());
+
     holder.kill().unwrap();
     holder.wait().unwrap();
     eventually("the server ends with its parent", || TcpStream::connect(("127.0.0.1", port)).err());

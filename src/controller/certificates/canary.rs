@@ -119,8 +119,10 @@ mod tests {
         };
         let denied = "admission webhook \"claim.database.ayatori.ddupan.top\" denied the request: no";
         assert_eq!(Reachability::of(&Err(refusal(Some(422), denied))), Reachability::Reached);
+
         let failed = "Internal error occurred: failed calling webhook \"claim.database.ayatori.ddupan.top\"";
         assert_eq!(Reachability::of(&Err(refusal(Some(500), failed))), Reachability::Unreachable);
+
         for refusal in [
             refusal(Some(500), "Internal error occurred: failed calling webhook \"policy.example.com\""),
             refusal(Some(422), "PostgreSQLInstance \"covenant-canary\" is invalid: spec.endpoint.hostaddr"),

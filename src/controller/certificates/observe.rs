@@ -172,12 +172,15 @@ mod tests {
             let (client, mut problems) = (Client::new(service, "n"), Vec::new());
             let mut memory = Memory::default();
             memory.canary_came_back();
+
             assert!(configuration(&client, &mut memory, &mut problems).await.is_none());
             assert_eq!(memory == Memory::default(), code == 404);
+
             assert!(Stored::read(&client, "n", &mut problems).await.is_none());
             assert!(problems[0].starts_with(&format!("ValidatingWebhookConfiguration \"covenant\" {error}")));
             assert!(problems[1].starts_with(&format!("Secret \"covenant-webhook-ca\" {error}")));
             assert_eq!(problems.len(), 3);
+
             assert_eq!(injection(&client, &mut problems).await == Injection::Unread, code == 503);
             assert_eq!(problems.len(), if code == 404 { 3 } else { 4 });
         }

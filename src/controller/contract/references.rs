@@ -154,16 +154,19 @@ mod tests {
             index.set(&key(namespace, name), referents.iter().cloned().collect());
         };
         let deployment = || Referent::new("Deployment", "s");
+
         set("n", "b", &[secret("s")]);
         set("n", "a", &[secret("s"), deployment()]);
         set("m", "a", &[secret("s")]);
         assert_eq!(index.contracts("n", secret("s")), [key("n", "a"), key("n", "b")]);
         assert_eq!(index.contracts("n", deployment()), [key("n", "a")]);
+
         set("n", "a", &[secret("t")]);
         set("n", "a", &[secret("t")]);
         assert_eq!(index.contracts("n", secret("s")), [key("n", "b")]);
         assert_eq!(index.contracts("n", secret("t")), [key("n", "a")]);
         assert!(index.contracts_of_kind("Deployment").is_empty());
+
         set("n", "b", &[]);
         set("n", "a", &[]);
         set("n", "never", &[]);
@@ -171,6 +174,7 @@ mod tests {
         assert!(index.contracts("n", secret("t")).is_empty());
         assert_eq!(index.contracts("m", secret("s")), [key("m", "a")]);
         assert_eq!(index.contracts_of_kind(SECRET), [key("m", "a")]);
+
         let maps = index.maps.read();
         assert_eq!((maps.referents_of.len(), maps.contracts_of.len()), (1, 1), "nothing is left behind");
     }

@@ -247,6 +247,7 @@ mod tests {
     fn metric_names_match_the_documentation() {
         let mut registry = Registry::default();
         let metrics = Metrics::register(&mut registry);
+
         metrics.reconciled(Kind::SecretContract, Duration::from_millis(3));
         metrics.failed(Kind::SecretContract, FailureClass::AccessDenied);
         metrics.wrote(Kind::PostgreSQLTenant);
@@ -259,6 +260,7 @@ mod tests {
         metrics.bundle_in_sync(true);
         metrics.certificate_step("IssueLeaf", "done");
         metrics.configuration_repaired("rules");
+
         let name = crate::controller::ObjectName::new("team", "shop");
         let count = |kind, phase: &str, reason: &str| {
             let ready = serde_json::json!({"type": "Ready", "status": "False", "reason": reason});
@@ -269,6 +271,7 @@ mod tests {
         count(Kind::PostgreSQLTenant, "Bound", "DatabaseLost");
         count(Kind::PostgreSQLDatabase, "written by anybody", "written by anybody");
         metrics.change(ChangeKind::DatabaseDropped);
+
         let text = crate::process::metrics::text(&registry);
         for line in [
             "covenant_reconcile_seconds_count{kind=\"SecretContract\"} 1",

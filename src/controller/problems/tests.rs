@@ -89,8 +89,10 @@ fn an_outage_excuses_a_rotation_but_no_revocation_or_failed_grant() {
         ("PasswordChangePending", "RevocationPending"),
     ]);
     during["grants"] = json!([{"reason": "Granted"}, {"reason": "NoConsent"}, {"reason": "AccessRemains"}]);
+
     assert_eq!(problems.see(PostgreSQLTenant, "shop", during, 0), "AccessRemains");
     assert_eq!(reasons(&problems.due(at(60))), "RevocationPending");
+
     let after = status(&[("Ready", "Ready"), ("RotationComplete", "RotationBlocked")]);
     assert_eq!(
         problems.see(PostgreSQLTenant, "shop", after, 61),
@@ -135,6 +137,7 @@ fn an_outage_does_not_give_a_stuck_rotation_another_week() {
         status["conditions"][0]["lastTransitionTime"] = at(0).to_string().into();
         status
     };
+
     for has_restarted in [false, true] {
         let problems = Problems::default();
         if !has_restarted {
@@ -142,9 +145,11 @@ fn an_outage_does_not_give_a_stuck_rotation_another_week() {
             assert!(problems.series(at(WEEK - 1)).is_empty());
             assert_eq!(reasons(&problems.due(at(WEEK))), "SessionsOpen");
         }
+
         let outage = rotation("RotationBlocked", &[("ServerReachable", "ServerUnreachable")]);
         problems.see(PostgreSQLTenant, "shop", outage, WEEK + 10);
         assert!(problems.series(at(WEEK + 10)).is_empty());
+
         problems.see(PostgreSQLTenant, "shop", rotation("SessionsOpen", &[]), WEEK + 20);
         assert_eq!(problems.series(at(WEEK + 20)).len(), 1);
     }

@@ -235,6 +235,7 @@ mod tests {
             let due = stream::iter(due).map(urgent).chain(stream::pending());
             run(Kind::SecretContract, &*reconciles, due, &metrics, &ending).await;
         });
+
         let enough = async {
             while recording.reconciles("again") < 5 || recording.reconciles("fails") < 2 {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -242,6 +243,7 @@ mod tests {
         };
         tokio::time::timeout(Duration::from_mins(1), enough).await.unwrap();
         assert_eq!((recording.reconciles("good"), recording.reconciles("panics")), (1, 1));
+
         stop.cancel();
         tokio::time::timeout(Duration::from_mins(1), running).await.unwrap().unwrap();
         let text = crate::process::metrics::text(&registry);

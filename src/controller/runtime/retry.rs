@@ -43,12 +43,14 @@ mod tests {
                 "{class:?} {failures}: {pause} ms"
             );
         };
+
         within(FailureClass::Conflict, 1, 200, 240);
         within(FailureClass::Transport, 1, 1_000, 1_200);
         within(FailureClass::Transport, 3, 4_000, 4_800);
         within(FailureClass::Server, 1_000, 60_000, 72_000);
         within(FailureClass::AccessDenied, 1, 60_000, 72_000);
         within(FailureClass::AccessDenied, 99, 600_000, 720_000);
+
         assert_eq!(pause(FailureClass::NotFound, 1, "uid"), None);
         let differ = pause(FailureClass::Server, 1, "a") != pause(FailureClass::Server, 1, "b");
         assert!(differ, "objects do not all come back at once");

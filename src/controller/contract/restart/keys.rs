@@ -212,6 +212,7 @@ mod tests {
         ] {
             assert_eq!(counted("Deployment", workload(container.clone(), 0)), expected, "{container}");
         }
+
         assert_eq!(counted("Deployment", workload(variables(255), 0)).len(), 256);
         assert_eq!(counted("Job", workload(variables(1), 1)), ["listed"]);
     }

@@ -26,6 +26,7 @@ async fn a_failed_read_evicts_nothing_and_stops_the_reconcile() {
         let passes = async |read: Read, crds: Crds| {
             Api::new(&shared).read(&read, &mut Context { crds, ..Context::default() }).await.is_ok()
         };
+
         for code in CUSTOM_FAILURES {
             server.fail("/", code);
             for crds in [Crds::NotRead, Crds::Unreadable, Crds::Installed, Crds::Deleted] {
@@ -37,6 +38,7 @@ async fn a_failed_read_evicts_nothing_and_stops_the_reconcile() {
                 assert!(is_cached(), "{resource:?}, {code}, {crds:?}");
             }
         }
+
         server.fail("nothing", 503);
         assert!(passes(Read::Object(key.clone()), Crds::Installed).await);
         assert!(!is_cached());
@@ -58,6 +60,7 @@ async fn a_crd_that_cannot_be_read_is_neither_deleted_nor_installed() {
     for crd in &crds {
         server.put(crd, &json!({}));
     }
+
     for crd in &crds {
         for code in CUSTOM_FAILURES {
             server.fail(crd, code);
@@ -65,6 +68,7 @@ async fn a_crd_that_cannot_be_read_is_neither_deleted_nor_installed() {
             assert!(!removes_finalizer().await, "{crd}, {code}");
         }
     }
+
     server.remove(&crds[0]);
     assert!(removes_finalizer().await);
 }

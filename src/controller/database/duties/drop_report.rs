@@ -294,6 +294,7 @@ mod tests {
         let closed = Catalog { twin: None, database: Some(database("shop", "7", false)), ..whole.clone() };
         let role_only = Catalog { renamed_role: Some(role(false)), ..Catalog::default() };
         let reassigned = Catalog { database: Some(database("copy", "8", true)), ..role_only.clone() };
+
         for (found, expected) in [
             (whole, r#"Done: nothing. Left: the database "shop", the role "shop", the role "_shop"."#),
             (

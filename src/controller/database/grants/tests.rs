@@ -194,6 +194,7 @@ fn each_situation_has_its_step_and_its_status() {
             "Ending GroupConflict",
         ),
     ];
+
     for (name, edits, steps, status) in cases {
         let mut case = Case::active();
         for edit in *edits {
@@ -272,6 +273,7 @@ fn a_member_stays_only_if_every_field_identifies_the_guest() {
         ("another role has ended", &[REMOVED, TRIED, |case| case.ended[0].role = "other".into()], "end"),
         ("the owner's role", &[REMOVED, |case| case.role.name = "orders".into()], ""),
     ];
+
     for (name, edits, steps) in cases {
         let mut case = Case::active();
         for edit in *edits {
@@ -311,6 +313,7 @@ fn sharing_again_is_advised_only_where_it_works() {
         has_only_public_schema: true,
         ..DatabasePrivileges::default()
     };
+
     for (privileges, is_advised) in [
         (lost.clone(), true),
         (DatabasePrivileges { has_only_public_schema: false, ..lost.clone() }, false),

@@ -207,6 +207,7 @@ fn the_record_of_another_tenant_yields_only_to_former_uid() {
         ("*", "take-over"),
     ];
     let tenant = TenantRef { namespace: "a".to_owned(), name: "shop".to_owned(), uid: "t1".to_owned() };
+
     for case in combinations(&columns) {
         let [marked, request, recorded, life] = case[..] else { panic!() };
         let mut catalog = catalog(marked);
@@ -218,6 +219,7 @@ fn the_record_of_another_tenant_yields_only_to_former_uid() {
         };
         let claimant =
             Claimant { tenant: Some(&tenant), is_handed_back: request != "none", former_uid, ..orders() };
+
         let ownership = settle(claimant, &catalog, &[predecessor(marked, life == "exists", "this")], true);
         let attribution = expected(&table, &case);
         let attributions =
@@ -253,6 +255,7 @@ fn a_twin_that_differs_from_its_owner_has_a_verdict_of_its_own() {
         ("third", "not-requested"),
     ];
     let recorded = identity("same");
+
     for case in combinations(&columns) {
         let [twin, owner, named, membership, record, third] = case[..] else { panic!() };
         let twin = role(twin).map(|role| CatalogRole { is_member_of_owner: membership == "member", ..role });
@@ -265,6 +268,7 @@ fn a_twin_that_differs_from_its_owner_has_a_verdict_of_its_own() {
         let stored_for = if third == "another" { third } else { "none" };
         let stored =
             [predecessor("other", false, "none"), predecessor("third", third == "exists", stored_for)];
+
         let ownership = settle(claimant, &Catalog { twin, ..catalog(owner) }, &stored, false);
         assert_eq!(word(&ownership.twin.attribution), expected(&table, &case), "{case:?}");
     }
@@ -282,6 +286,7 @@ fn a_database_is_judged_by_its_owner_and_an_import_by_its_oid() {
         ("import   shop", "take-over"),
         ("*        shop", "ours"),
     ];
+
     for case in combinations(&columns) {
         let [source, owner, recorded, oid] = case[..] else { panic!() };
         let (mut catalog, recorded) = (catalog("own"), identity(recorded));
@@ -293,6 +298,7 @@ fn a_database_is_judged_by_its_owner_and_an_import_by_its_oid() {
             created_oid: oid.parse().ok().filter(|_| source == "creation"),
             ..orders()
         };
+
         let ownership = settle(claimant, &catalog, &[], false);
         assert_eq!(word(&ownership.database.attribution), expected(&table, &case), "{case:?}");
         assert_eq!(ownership.our_roles().count(), if claimant.is_import { 0 } else { 2 }, "{case:?}");

@@ -118,12 +118,15 @@ mod tests {
             let found = consumer(json!({"containers": [container]}), keys.clone()).unwrap();
             assert_eq!(found.lacks_username, expected, "{container} {keys}");
         }
+
         let migration = json!({"containers": [env(&["uri"])], "initContainers": [env(&["password"])]});
         assert!(consumer(migration, json!({})).unwrap().lacks_username);
+
         let source = json!({"secret": {"name": "db", "items": [{"key": "password", "path": "p"}]}});
         let mounted = json!({"containers": [{"volumeMounts": [{"name": "v", "mountPath": "/v"}]}],
             "volumes": [{"name": "v", "projected": {"sources": [source]}}]});
         assert!(consumer(mounted, json!({})).unwrap().lacks_username);
+
         assert_eq!(
             consumer(json!({"containers": [{"envFrom": [{"secretRef": {"name": "x"}}]}]}), json!({})),
             None

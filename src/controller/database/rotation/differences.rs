@@ -363,6 +363,7 @@ mod tests {
         };
         let [of_owner, of_twin] =
             ["shop", "_shop"].map(|name| format!("ALTER ROLE \"{name}\" VALID UNTIL 'infinity';"));
+
         for (owner, twin, statements) in [
             (Some("2999-01-01"), None, of_owner.clone()),
             (None, Some("2020-01-01"), of_twin.clone()),
@@ -372,6 +373,7 @@ mod tests {
             assert!(text.ends_with(&format!(": {statements}")), "{text}");
             assert!(text.contains("give both roles that date"), "{text}");
         }
+
         let intended = Some("2999-01-01");
         assert_eq!(blocker(&expiring("shop", intended), &expiring("_shop", intended)), None);
     }

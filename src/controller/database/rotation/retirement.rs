@@ -103,6 +103,7 @@ mod tests {
     fn the_old_login_waits_for_pods_time_and_sessions() {
         let limits = OverlapLimits { min: SignedDuration::from_mins(60), max: None };
         let (old, new, client) = ([pod(minute(9))], [pod(minute(11))], ["10.0.0.1".to_owned()]);
+
         for (now, pods, clients, expected) in [
             (11, &old, &[][..], Some(RotationReason::PodsOutdated)),
             (9000, &old, &[], Some(RotationReason::PodsOutdated)),

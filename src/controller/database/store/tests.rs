@@ -188,12 +188,15 @@ fn routine_checks_take_turns_and_wait_for_a_slow_one() {
     fixture.observe(verified());
     let Fixture { mut store, now, .. } = fixture;
     let interval = 5 * MINUTE;
+
     assert!(store.start_routine_checks(interval, now + 4 * MINUTE).is_empty());
+
     let now = now + interval;
     assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("orders")].into());
     assert_eq!(store.observation(&first.database, now), Observation::Due);
     store.begin_check(&first, Sharing::default());
     assert!(store.start_routine_checks(interval, now).is_empty());
+
     store.record_check(
         &first,
         Sharing::default(),
@@ -243,6 +246,7 @@ fn a_check_is_repeated_if_the_instance_has_changed_meanwhile() {
         fixture
             .store
             .apply(Object::of_stored(Resource::Instance, &instance, &Installation::default()).unwrap());
+
         fixture.record(epoch, verified().into());
         assert_eq!(fixture.observation(), verified());
         assert_eq!(

@@ -46,11 +46,14 @@ fn policy_becomes_fail_after_the_canary_and_stays() {
             observed.memory = memory;
         })
     };
+
     assert_eq!(shipped(Memory::default()).step(), Step::SendCanary);
     let passed = Memory { canary_after: Some(SignedDuration::ZERO), ..Memory::default() };
     assert_eq!(applied(&shipped(passed)), all("a;", "Fail"));
+
     let strict = settled().with(|observed| observed.memory = Memory::default());
     assert_eq!(strict.step(), Step::SendCanary, "only to know that it is in sync");
+
     let bare = settled().with(|observed| {
         observed.configuration = Some(configuration("", "Ignore"));
         observed.memory = Memory::default();
@@ -90,12 +93,14 @@ fn external_mode_manages_the_policy_but_not_the_bundle() {
         })
     };
     let passed = Memory { canary_after: Some(SignedDuration::ZERO), ..Memory::default() };
+
     let without = plan(&external("", "Ignore", Memory::default()));
     assert_eq!(
         (without.step, without.problem),
         (Step::Idle, Some(Problem::NoBundle)),
         "no webhook can be reached"
     );
+
     assert_eq!(external("x;", "Ignore", Memory::default()).step(), Step::SendCanary);
     assert_eq!(applied(&external("x;", "Ignore", passed.clone())), all("x;", "Fail"));
     let settled = plan(&external("x;", "Fail", passed));

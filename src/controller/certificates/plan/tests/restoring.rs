@@ -62,6 +62,7 @@ fn each_drifted_field_is_restored_and_reported() {
         (2, "timeoutSeconds", json!(30)),
         (2, "admissionReviewVersions", json!(["v1beta1"])),
     ];
+
     for (at, field, value) in cases {
         let (entries, reported) = restored(|entries| changed(entries, at, field, value.clone()));
         assert_eq!(reported, format!("{field} of {:?}", names::WEBHOOK_ENTRIES[at]));
@@ -78,6 +79,7 @@ fn many_changes_are_one_write_with_bundle_and_policy() {
         observed.entries()[1].set_bundle("");
         observed.entries()[2].failure_policy = "Fail".to_owned();
     });
+
     let (entries, changes) = observed.applied();
     let wanted: Vec<_> = entries.into_iter().map(|entry| (entry.pem(), entry.failure_policy)).collect();
     let one = |policy: &str| ("a;".to_owned(), policy.to_owned());
@@ -113,7 +115,9 @@ fn customizations_are_preserved() {
         foreign.other.insert("rules".to_owned(), json!([]));
         observed.entries().push(foreign);
     });
+
     assert_eq!(observed.step(), Step::Idle);
+
     // Customizations also survive the repair of another field.
     let observed = observed.with(|observed| changed(observed.entries(), 0, "timeoutSeconds", json!(1)));
     let (entries, _) = observed.applied();

@@ -18,6 +18,7 @@ fn bootstrap_order_is_ca_leaf_bundle_canary_fail() {
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(365) };
     let expected = Step::MakeAuthority(validity, Former::default());
     assert_eq!(observed.step(), expected);
+
     let a = ca("a", now);
     let observed = observed.with(|observed| {
         let (stored_ca, _) = observed.secrets();
@@ -25,10 +26,12 @@ fn bootstrap_order_is_ca_leaf_bundle_canary_fail() {
     });
     let validity = Validity { not_before: now - SignedDuration::from_hours(1), not_after: now + days(90) };
     assert_eq!(observed.step(), Step::IssueLeaf(validity));
+
     let observed = observed.with(|observed| *observed.secrets().1 = Some(leaf(&a, now)));
     assert_eq!(observed.name(), Some("ApplyConfiguration"));
     let observed = observed.with(|observed| observed.configuration = Some(configuration("a;", "Ignore")));
     assert_eq!(observed.step(), Step::SendCanary);
+
     let observed = observed.with(|observed| observed.memory.canary_after = Some(SignedDuration::ZERO));
     assert_eq!(observed.name(), Some("ApplyConfiguration"));
     let observed = observed.with(|observed| observed.configuration = Some(configuration("a;", "Fail")));
@@ -74,10 +77,12 @@ fn invalid_or_untrusted_leaf_is_replaced_immediately() {
     });
     let damaged = settled().with(|observed| *observed.secrets().1 = None);
     let foreign = settled().with(|observed| observed.secrets().1.as_mut().unwrap().issuer = None);
+
     for observed in [expired, early, damaged, foreign] {
         let observed = observed.with(|observed| observed.memory = Memory::default());
         assert_eq!(observed.name(), Some("IssueLeaf"), "{observed:#?}");
     }
+
     let trusted = settled().with(|observed| {
         *observed.secrets().1 = Some(leaf(&stranger, noon()));
         observed.configuration = Some(configuration("stranger;", "Fail"));
@@ -154,6 +159,7 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
     let observed = settled().with(|observed| observed.secrets().0.signing = None);
     let Step::MakeAuthority(_, former) = observed.step() else { panic!("{:?}", observed.step()) };
     assert_eq!((former.authorities, former.until), (vec![a.clone()], Some(noon() + days(90))));
+
     // Now the old CA `a` is missing from the CA Secret and remains only in the `caBundle`. It must stay trusted, because it
     // issued the serving certificate.
     let b = ca("b", noon() + days(1));
@@ -164,6 +170,7 @@ fn a_lost_ca_is_replaced_and_trusted_until_its_leaf_has_expired() {
     });
     let (entries, _) = observed.applied();
     assert_eq!(entries[0].pem(), "a;b;");
+
     let observed = observed.with(|observed| observed.configuration = Some(configuration("a;b;", "Fail")));
     let recorded = Step::RecordAuthorities(Former { authorities: vec![a], until: Some(noon() + days(90)) });
     assert_eq!(observed.step(), recorded);

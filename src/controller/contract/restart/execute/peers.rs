@@ -236,6 +236,7 @@ mod tests {
         references.set(&mail, BTreeSet::from([web.clone()]));
         let (waker, _due) = futures::channel::mpsc::unbounded();
         let peers = Peers::new(references, waker);
+
         for (state, is_unfinished) in [
             (RestartState::Running, true),
             (RestartState::Reverted, false),
@@ -248,6 +249,7 @@ mod tests {
                 restart: Some(Restart { state, ..Restart::default() }),
                 ..WorkloadStatus::default()
             };
+
             peers.publish(&db, &[workload], Instant::now());
             assert_eq!(peers.are_restarting(&mail, &web), is_unfinished, "{state:?}");
         }

@@ -215,16 +215,19 @@ mod tests {
         let (waker, mut due) = futures::channel::mpsc::unbounded();
         let mut requeued = || due.next().now_or_never().flatten();
         let slots = Slots::new(2, 1);
+
         assert!(!slots.acquire(&first, Change, &waker), "the list is not complete");
         slots.expect(&old);
         slots.listed();
         for contract in [&second, &third, &first] {
             assert!(!slots.acquire(contract, Change, &waker), "one contract was not read");
         }
+
         slots.read(&old, Some(Slot::default()));
         assert_eq!((requeued(), requeued()), (Some(first.clone()), None));
         assert!(slots.acquire(&first, Change, &waker));
         assert!(!slots.acquire(&third, Change, &waker));
+
         slots.release(&old);
         assert_eq!((requeued(), requeued()), (Some(second), None));
     }
@@ -268,6 +271,7 @@ mod tests {
         let [ordinary, first, second] = ["ordinary", "1", "2"].map(|name| ObjectName::new("", name));
         let (waker, _due) = futures::channel::mpsc::unbounded();
         let slots = Slots::new(1, 0);
+
         for (contract, replaced_revoked_time) in
             [(&ordinary, None), (&first, Some(now)), (&second, Some(now))]
         {
@@ -279,6 +283,7 @@ mod tests {
             };
             slots.read(contract, Slot::of_status(&status, now));
         }
+
         assert_eq!([&first, &ordinary].map(|it| slots.acquire(it, Repair, &waker)), [false, true]);
         slots.release(&ordinary);
         assert_eq!([&first, &second].map(|it| slots.acquire(it, Repair, &waker)), [true, false]);

@@ -67,6 +67,7 @@ fn a_stored_block_stays_with_its_end_time_after_any_failed_read_but_a_403_or_404
     let unrepaired = Block { message: "a fault".into(), prevents_start: true, end_time: None };
     let ending = |second| Block { end_time: Some(at(second)), ..Block::default() };
     let sound = || facts("true", "db");
+
     for (facts, pods, case) in [
         (ContractFacts { secret: Lookup::Failed(BUSY), ..sound() }, None, "the Secret"),
         (
@@ -83,6 +84,7 @@ fn a_stored_block_stays_with_its_end_time_after_any_failed_read_but_a_403_or_404
         }
         assert_eq!(block(&facts, pods, Some(&ending(200))), None, "{case}");
     }
+
     for code in [403, 404] {
         assert_eq!(block(&sound(), Some(ReadFailure::Status(code)), Some(&unrepaired)), None);
     }
@@ -123,6 +125,7 @@ fn the_block_for_a_missing_container_allows_for_another_webhook() {
 fn a_workload_keeps_its_own_record_until_it_is_known_to_be_gone() {
     let object = &json!({"spec": {"workloadRefs": [{"kind": "Deployment", "name": "web"}]}});
     let contract = &EffectiveContract::of_object(object);
+
     for (kind, name, lookup, is_kept) in [
         ("Deployment", "web", Lookup::Forbidden, true),
         ("Deployment", "web", Lookup::Failed(ReadFailure::Status(503)), true),
@@ -148,6 +151,7 @@ fn a_workload_keeps_its_own_record_until_it_is_known_to_be_gone() {
             now: at(200),
             was_watching: true,
         };
+
         let entry = observed.plan_input(&contract.workloads[0], Ok(Listed::default()), None, SETTINGS.delay);
         assert_eq!(entry.workload.restart.is_some(), is_kept, "{case}");
     }
@@ -170,6 +174,7 @@ fn a_missing_secret_blocks_only_a_workload_that_takes_it() {
 fn a_secret_that_is_being_deleted_is_not_rolled_out() {
     let object = &json!({"spec": {"secretRef": {"name": "mail"}, "workloadRefs": [{"kind": "Deployment", "name": "web"}]}});
     let contract = &EffectiveContract::of_object(object);
+
     for terminating in [false, true] {
         let secret = || SecretFacts { terminating, ..late_secret::secret(&[("token", "made-up")]) };
         let facts = &ContractFacts { secret: Lookup::Found(secret()), ..facts("false", "") };
@@ -184,6 +189,7 @@ fn a_secret_that_is_being_deleted_is_not_rolled_out() {
             now: at(200),
             was_watching: true,
         };
+
         let entry = observed.plan_input(&contract.workloads[0], Ok(Listed::default()), None, SETTINGS.delay);
         assert_eq!(entry.workload.is_secret_usable, !terminating);
     }

@@ -6,6 +6,7 @@ use super::*;
 fn a_pod_belongs_to_a_workload_by_its_kind_and_its_name() {
     let owned = |kind: &str, name: &str| json!({"ownerReferences": [{"kind": kind, "name": name, "controller": true}]});
     let spec = json!({"workloadRefs": [{"kind": "StatefulSet", "name": "web"}]});
+
     for (metadata, expected) in [
         (owned("StatefulSet", "web"), true),
         (owned("StatefulSet", "web-2"), false),
@@ -29,6 +30,7 @@ fn a_variable_is_injected_only_with_its_container_name_secret_and_key() {
         json!({"spec": {"containers": [{"name": container, "env": [variable]}]}})
     };
     let workload = WorkloadFacts::of_object(&json!({"spec": {"template": pod(["app", "URL", "db", "uri"])}}));
+
     for (fields, uninjected) in [
         (["app", "URL", "db", "uri"], 0),
         (["other", "URL", "db", "uri"], 1),

@@ -171,6 +171,7 @@ fn an_invalid_value_of_a_late_secret_blocks_its_revocation_but_a_missing_key_doe
         data: [("password", password)].into_iter().chain(user.map(|user| ("user", user))).collect(),
         ..Case::default()
     };
+
     for (first_user, password, user, is_usable, name) in [
         (None, "second", None, true, "the key was always missing"),
         (None, "bad", None, false, "the revocation brings an invalid password"),
@@ -211,6 +212,7 @@ fn any_other_first_record_is_no_change() {
     let beside = |other: Value| workload(&json!({"containers": [container("app", true), other]}));
     let unselected = workload(&json!({"containers": [{"name": "app"}, container("other", true)]}));
     let unread = Lookup::Failed(ReadFailure::Status(503));
+
     for (case, name) in [
         (Case { before: Lookup::Found(secret(&[])), ..Case::default() }, "it was there, without a record"),
         (Case { before: Lookup::Forbidden, ..Case::default() }, "it could not be read"),
@@ -243,6 +245,7 @@ fn only_a_pod_that_ran_before_the_secret_is_restarted_however_short_the_delay() 
     let settings = Settings { delay: SignedDuration::ZERO, ..SETTINGS };
     let pulling = TestPod::pending("first", 90);
     let started = pulling.clone().ready_since(101);
+
     for (pods, now, expected) in [
         (vec![TestPod::old(), pulling.clone()], 102, ("RestartPending", Some(0))),
         (vec![started.clone()], 102, ("AllPodsCurrent", None)),

@@ -105,6 +105,7 @@ fn only_differing_declared_keys_count_as_a_change() {
     let first = readings.read(&["a"], &[("a", "1")]);
     assert_eq!((first.changed_time, first.known_since), (None, at(100)));
     assert_eq!(readings.read(&["a"], &[("a", "1"), ("b", "1")]), first);
+
     let wider = readings.read(&["b", "a"], &[("a", "1"), ("b", "2")]);
     assert_eq!((wider.changed_time, wider.known_since), (None, at(300)), "nothing is known of b before");
     assert_eq!(
@@ -112,11 +113,13 @@ fn only_differing_declared_keys_count_as_a_change() {
         Some(at(400)),
         "keys and value at once"
     );
+
     assert_ne!(
         readings.read(&["a"], &[("a", "1")]).fingerprint,
         first.fingerprint,
         "a value is not recognised again"
     );
+
     readings.key = 1;
     assert_eq!(readings.read(&[], &[("a", "3")]).changed_time, None, "the key was lost");
     assert_eq!(
@@ -155,6 +158,7 @@ fn change_records_the_settings_at_its_time() {
 fn change_counts_as_revocation_only_with_a_new_revoked_at_time() {
     let mut readings = Readings::default();
     let (first, second, third) = ("2026-01-01T00:00:00Z", "2026-01-01T00:00:00.5Z", "2026-01-03T00:00:00Z");
+
     for (revoked_at, value, expected, case) in [
         (Some(first), "1", false, "the first reading is no change"),
         (Some(first), "2", false, "an ordinary change"),
@@ -324,6 +328,7 @@ fn no_restart_if_secret_is_invalid_workload_is_blocked_or_restarts_are_off() {
     let rollout = idle(1);
     let invalid = Workload { is_secret_usable: false, ..outdated(&rollout, None) };
     assert_eq!(outcome(&planned(&[invalid], 100, 200)), ("RestartBlocked", None));
+
     let off = plan_with_pods(
         vec![outdated(&rollout, None)],
         &changed_at(100),
@@ -331,6 +336,7 @@ fn no_restart_if_secret_is_invalid_workload_is_blocked_or_restarts_are_off() {
         at(200),
     );
     assert_eq!(outcome(&off), ("PodsOutdated", None));
+
     for (object, obstacle) in [
         (json!({"metadata": {"ownerReferences": [{"controller": true}]}}), Obstacle::Owned),
         (json!({"spec": {"paused": true}}), Obstacle::Paused),

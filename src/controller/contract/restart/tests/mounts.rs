@@ -92,6 +92,7 @@ fn only_a_volume_that_requires_an_added_key_dates_from_that_key() {
         json!({"projected": {"sources": [{"secret": {"name": "web", "items": [{"key": "license"}]}}]}});
     let optional = json!({"secret": {"secretName": "web", "items": [{"key": "license"}], "optional": true}});
     let whole = json!({"secret": {"secretName": "web"}});
+
     for (pod, outdated, case) in [
         (pod_with(&[&required]), 0, "it has waited"),
         (pod_with(&[&projected]), 0, "a projected volume"),

@@ -127,6 +127,7 @@ fn the_restart_command_is_offered_only_if_the_interval_is_the_sole_wait() {
     let done = with_state(RestartState::Done);
     let current = Workload { count: Ok(Count::default()), ..ledger(&idle) };
     let unavailable = Rollout::default();
+
     for (workloads, now, expected, case) in [
         (vec![outdated(&idle, done)], 230, true, "the interval"),
         (vec![outdated(&idle, done)], 229, false, "the delay"),
@@ -148,5 +149,6 @@ fn the_restart_command_is_offered_only_if_the_interval_is_the_sole_wait() {
         let plan = planned(&workloads, 200, now);
         assert_eq!(plan.workloads.last().unwrap().message.ends_with(COMMAND), expected, "{case}");
     }
+
     assert_eq!(planned(&[outdated(&idle, done)], 200, 200).next_change, Some(at(230)));
 }

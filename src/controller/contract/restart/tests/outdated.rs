@@ -13,15 +13,19 @@ fn a_pod_is_outdated_while_a_container_from_before_the_change_runs() {
     let running = |second| json!({"running": {"startedAt": at(second)}});
     let (ended, waiting) = (json!({"terminated": {"startedAt": at(1)}}), json!({"waiting": {}}));
     let regular = |metadata, state: &Value, now| counted(metadata, "containerStatuses", state, now);
+
     assert_eq!(regular(json!({}), &running(100), 200), (1, Some(3600)));
     assert_eq!(regular(json!({}), &running(101), 200), (0, None));
     assert_eq!(regular(json!({}), &ended, 200), (0, None));
     assert_eq!(counted(json!({}), "initContainerStatuses", &ended, 200).0, 1);
+
     assert_eq!(regular(json!({}), &waiting, 101), (1, Some(5)), "its start may not be reported yet");
     assert_eq!(regular(json!({}), &waiting, 108), (1, Some(2)), "the count ends with that doubt");
     assert_eq!(regular(json!({}), &waiting, 200), (0, None));
+
     assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 200), (1, Some(5)));
     assert_eq!(regular(json!({"deletionTimestamp": at(230)}), &running(1), 830), (1, Some(120)));
+
     for (annotated, outdated) in [(99, 1), (100, 0), (999, 1)] {
         let metadata = json!({"annotations": {SECRET_CHANGED_ANNOTATION: at(annotated)}});
         assert_eq!(regular(metadata, &running(1), 200).0, outdated, "{annotated}");
@@ -49,6 +53,7 @@ fn only_owned_pods_and_containers_that_need_a_restart_are_counted() {
         let contract = EffectiveContract::of_spec(Some(&spec));
         assert_eq!(count::holders(&contract, &contract.workloads[0], &workload.pod), expected);
     }
+
     let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
     for (kind, name, expected) in
         [("ReplicaSet", "web-5d", true), ("ReplicaSet", "web-canary-5d", false), ("Job", "web-1", false)]

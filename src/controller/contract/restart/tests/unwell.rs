@@ -82,9 +82,11 @@ fn a_release_that_leaves_a_workload_down_holds_for_an_hour_if_its_pods_have_star
         let expected = format!("waits until {} for the rollout of Deployment \"web\"", at(end));
         assert!(waiting.workloads[1].message.contains(&expected), "{case}: {waiting:?}");
         assert_eq!(waiting.next_change, Some(at(end)), "{case}");
+
         assert!(Moment::at(end).lets_queue_go(&rollout, None, &pods), "{case}");
         assert!(Moment::after_revocation(100, 130).lets_queue_go(&rollout, None, &pods), "{case}");
     }
+
     let one_is_ready =
         [TestPod::pending("new", 105).ready_since(110), TestPod::pending("new", 105).crashing()];
     assert!(Moment::at(130).lets_queue_go(&rollout, None, &one_is_ready));

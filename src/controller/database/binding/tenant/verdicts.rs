@@ -123,12 +123,14 @@ mod tests {
             (["y", "y", "y", "?"], None),
             (["y", "y", "y", "y"], Some(TenantReason::Ready)),
         ];
+
         for number in 0..256 {
             let letters = [1, 4, 16, 64].map(|place| ANY.chars().nth(number / place % 4).unwrap());
             let matches =
                 |row: &[&str; 4]| row.iter().zip(letters).all(|(allowed, letter)| allowed.contains(letter));
             let expected: Vec<_> =
                 table.iter().filter(|(row, _)| matches(row)).map(|(_, reason)| *reason).collect();
+
             let found = verdicts(letters).ready().map(|verdict| match verdict {
                 ReadyVerdict::Holds => TenantReason::Ready,
                 ReadyVerdict::Fails(reason, _) | ReadyVerdict::StillFails(reason) => *reason,

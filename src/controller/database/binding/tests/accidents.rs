@@ -91,12 +91,14 @@ fn replaced_by(seed: u64, successor: Tenant) -> (Simulation, String) {
 fn a_hand_back_survives_crashes_failed_requests_and_lost_replies() {
     for seed in 0..100 {
         let (mut simulation, name) = replaced_by(seed, tenant());
+
         (simulation.config.faults, simulation.crash_after_writes) = (15, 1);
         for _ in 0..seed % 12 {
             simulation.round();
         }
         (simulation.config.faults, simulation.crash_after_writes) = (0, 16);
         settle(&mut simulation);
+
         let (database, tenant) =
             (&simulation.server.databases[&name], &simulation.server.tenants["team/orders"]);
         assert!(tenant.records(database), "{:#?}", simulation.log);
@@ -159,6 +161,7 @@ fn only_an_unprovisioned_database_is_superseded_by_a_restored_one() {
         let world = TenantWorld { claims, ..world(tenant.clone(), databases.into()) };
         shown(&super::world::plan_tenant(&world, now()))
     };
+
     let unprovisioned = made().on_record("t1");
     assert_eq!(step(in_conflict(unprovisioned.clone()), held()), "BackToPending Pending/Conflict");
     for (own, claims) in [

@@ -52,13 +52,16 @@ fn claim_is_stale_only_if_its_named_holder_is_gone() {
         Break(step) => shown(&step),
         Continue(Some((_, holder))) => format!("{holder:?}"),
     };
+
     let mut both = by_lease("d1", Some("tenant-t1"), vec![]);
     let metadata = metadata(Resource::Lease, &lease_name(ClaimKind::Role, "i1", "orders"), "l2");
     both.put(Object::Lease(Lease { metadata, holder: "d1".to_owned(), database: None }.into()));
     assert_eq!(blocker(both), "both");
+
     assert_eq!(blocker(by_lease("d1", Some("tenant-t1"), vec![])), "TakeClaim", "that of the role");
     assert_eq!(blocker(by_lease("d5", Some("other"), vec![])), "DropStaleClaim");
     assert_eq!(blocker(by_lease("d6", Some("other"), vec![renamed("other", made())])), "DropStaleClaim");
+
     // The Lease is not stale while the Database that holds it exists.
     assert_eq!(blocker(by_lease("d5", Some("other"), vec![renamed("other", made())])), r#"Rival("other")"#);
     assert_eq!(blocker(by_lease("d5", Some("legacy"), vec![stranger()])), r#"Stranger("legacy")"#);
@@ -136,12 +139,14 @@ fn database_without_a_recorded_instance_lists_unexpected_leases() {
     };
     let mut unverified = world.clone();
     unverified.seen.database.status.instance_uid = None;
+
     let step = plan_database(&unverified, now());
     assert_eq!(shown(&step), "ReportStatus Pending/InstanceIdentityChanged");
     let text = message(&step);
     assert!(text.contains(strange), "{text}");
     assert!(text.contains("delete these Leases"), "{text}");
     assert!(text.len() < 1024, "{text}");
+
     assert_eq!(
         shown(&plan_database(&world, now())),
         "TakeClaim",

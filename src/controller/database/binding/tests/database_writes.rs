@@ -47,6 +47,7 @@ fn conflict_message_suggests_a_repair_that_admission_allows() {
     let text = |world| message(&plan_database(&world, now()));
     let recorded = text(with(made().carrying("t2").on_record("t1"), another()));
     let claimed = text(seen(made().seen_with(&["t2"]), Some(tenant())));
+
     for part in [
         "If spec.tenantRef is wrong, remove it (RBAC verb reopen), then set it to the right tenant",
         "delete the other tenants",

@@ -52,6 +52,7 @@ fn tenant_with_a_cleared_status_is_treated_as_new() {
             ..wanting_legacy(tenant.asking_for_legacy(), available())
         },
     ];
+
     for (number, world) in worlds.into_iter().enumerate() {
         let emptied = tenant_step(&world(tenant().protected()));
         let new = match tenant_step(&world(tenant())).as_str() {
@@ -60,6 +61,7 @@ fn tenant_with_a_cleared_status_is_treated_as_new() {
         };
         assert_eq!(emptied, new, "world {number}");
     }
+
     // A leftover finalizer does not let the Tenant bind an Available Database straight away.
     let owed = world(tenant().protected().asking_for_legacy(), vec![free_legacy()]);
     assert_ne!(tenant_step(&owed), "BindDatabase");
@@ -79,6 +81,7 @@ fn forged_status_can_lose_only_an_unprovisioned_database() {
 fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
     let forged = tenant().bound_to("legacy", "d9");
     let own = || made().on_record("t1").seen();
+
     // The forged `status.databaseRef` names the Database `legacy`, which exists only in the second case. Both cases must
     // report Conflict, not Lost, because the Tenant's real Database still exists.
     for databases in [vec![own()], vec![own(), available().seen_with(&["t1"])]] {
@@ -91,6 +94,7 @@ fn a_record_that_names_another_database_is_a_conflict_on_both_sides() {
             "{text}"
         );
     }
+
     let step = plan_database(&databases::with(made().on_record("t1"), forged), now());
     assert_eq!(shown(&step), "RecordBinding Bound/Conflict");
     let text = message(&step);
@@ -109,6 +113,7 @@ fn tenant_ref_with_a_wrong_name_does_not_release() {
     let mut database = made().on_record("t1");
     database.reclaim_policy = ReclaimPolicy::Delete;
     database.tenant_ref.as_mut().unwrap().name = "elsewhere".to_owned();
+
     let step = plan_database(&databases::seen(database.clone().seen_with(&["t1"]), None), now());
     assert_eq!(shown(&step), "ReportStatus Bound/Conflict");
     let text = message(&step);
@@ -117,11 +122,13 @@ fn tenant_ref_with_a_wrong_name_does_not_release() {
         "{text}"
     );
     assert!(text.len() < 1024, "{text}");
+
     // The Conflict message says that deleting the Tenant ends its link to the Database. Check that this is true.
     let terminating = complete().deleting();
     assert!(terminating.metadata.has_finalizer(names::TENANT_FINALIZER));
     let step = plan_tenant(&with(terminating, database), now());
     assert_eq!(shown(&step), "RecordRelease Releasing/Releasing");
+
     let world: DatabaseWorld = databases::alone(made().released("Retain", true));
     assert_eq!(shown(&plan_database(&world, now())), "ReportStatus Released/Released");
 }

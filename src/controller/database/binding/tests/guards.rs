@@ -156,6 +156,7 @@ fn a_guest_is_ready_only_after_a_login_to_the_database_that_it_names() {
             },
             ..world(guest(), vec![made().on_record("t1").phase("Bound", "Bound").seen()])
         });
+
         assert_eq!(step.ends_with("/Ready"), name == "shared", "{step}");
     }
 }

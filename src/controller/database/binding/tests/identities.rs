@@ -73,6 +73,7 @@ fn a_database_is_kept_only_for_a_recreated_tenant_that_fits_in_every_field() {
             assert!(!edited(own.clone(), edit).is_kept_for(&asking), "{field}");
         }
     }
+
     let mut database = made();
     database.locale.name = Some("C".into());
     database.locale.encoding = Some("UTF8".into());
@@ -218,6 +219,7 @@ fn a_status_counts_as_restored_only_if_it_names_the_kept_database() {
             "{field}"
         );
     }
+
     let mut handed_back = made().carrying("t2");
     handed_back.status.hand_back_pending = Some(true);
     for recorded in ["tenant-t1", "other"] {

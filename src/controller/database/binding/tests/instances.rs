@@ -66,6 +66,7 @@ fn instance_gets_its_finalizer_and_then_its_status() {
         shown(&observed(protected(), InstanceObservation::NotObserved)),
         "ReportStatus Pending/ServerNotObserved"
     );
+
     let ready = |generation| InstanceObservation::Ready {
         generation,
         version: "17.2".to_owned(),
@@ -93,16 +94,19 @@ fn changed_server_is_not_trusted_until_confirmed() {
         extensions: Vec::new(),
         note: None,
     };
+
     assert_eq!(shown(&observed(known(None), found("7001"))), "ReportStatus Ready/Ready");
     let changed = observed(known(None), found("7002"));
     assert_eq!(shown(&changed), "ReportStatus Pending/InstanceIdentityChanged");
     let text = message(&changed);
     assert!(text.contains(&format!("main {}=7002", names::CONFIRMED_SERVER_ANNOTATION)), "{text}");
+
     assert_eq!(
         shown(&observed(known(Some("7003")), found("7002"))),
         "ReportStatus Pending/InstanceIdentityChanged"
     );
     assert_eq!(shown(&observed(known(Some("7002")), found("7002"))), "ReportStatus Ready/Ready");
+
     // InstanceIdentityChanged stays until the controller reaches the original PostgreSQL server again, or a replacement that
     // an administrator has confirmed.
     let stored = |confirmed| {
@@ -112,6 +116,7 @@ fn changed_server_is_not_trusted_until_confirmed() {
         instance.status.conditions = vec![condition("InstanceIdentityChanged", ConditionStatus::False)];
         instance
     };
+
     for silent in [
         InstanceObservation::NotObserved,
         InstanceObservation::Failed { reason: InstanceReason::ServerUnreachable, message: "no".to_owned() },
@@ -131,10 +136,12 @@ fn version_and_identifier_are_sanitized_to_fit_the_crd() {
         extensions: Vec::new(),
         note: None,
     };
+
     let step = observed(protected(), observation);
     let Operation::ReplaceStatus { status: Status::Instance(status), .. } = &write(&step).operation else {
         panic!()
     };
+
     let version = status.postgresql_version.as_deref().unwrap();
     assert!(version.len() <= 128, "{version}");
     assert!(!version.contains(char::is_control), "{version}");

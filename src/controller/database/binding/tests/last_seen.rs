@@ -63,6 +63,7 @@ fn the_cause_of_a_failed_check_replaces_older_advice_and_the_reason_stays() {
         (reporting("SecretNameTaken"), None),
     ];
     let failed = |reason| Observation::Failed { reason, message: CAUSE.into() };
+
     for (tenant, found) in faults {
         for observation in [
             failed(DatabaseReason::CredentialLost),

@@ -81,6 +81,7 @@ fn only_the_writes_that_link_a_tenant_to_its_database_keep_the_reads() {
         let graph = graph(is_bound);
         let mut reads = reads_of_tenant();
         read_all(&mut reads, &graph);
+
         // Only the name of the write matters.
         let write = step::delete(name, tenant("1").metadata());
         reads.written(write.as_write().unwrap(), &graph);

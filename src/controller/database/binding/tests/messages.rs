@@ -186,6 +186,7 @@ fn a_waiting_revocation_points_to_the_database_only_for_a_cause() {
         let tenant = ready_tenant(&Requests { rotate: None, revoke: Some("1".into()) });
         let [(_, delivery), ..] = deliveries();
         let objects = world(tenant, vec![database.seen()]);
+
         let step =
             plan_tenant(&TenantWorld { observation: verified(), delivery, claims: held(), ..objects }, now());
         let text = message(&step);

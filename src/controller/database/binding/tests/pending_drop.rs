@@ -154,6 +154,7 @@ fn every_message_about_a_pending_drop_opens_with_the_warning() {
     };
     let wrong: Vec<_> = all.iter().filter(is_wrong).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
+
     for part in [
         "its Secret is removed first",
         "needed to delete the tenant was refused",
@@ -216,6 +217,7 @@ fn the_statement_fits_after_the_warning_with_the_longest_names() {
     let claimant = Claimant { uid: "7", database: &database, owner: &owner, ..Claimant::default() };
     let remains = Remains::of(&decide(&Evidence { claimant, catalog: &catalog, predecessors: &[] }));
     assert!(remains.is_database_closed);
+
     let mut database = dropping();
     database.metadata.name = tenant_database(&"0".repeat(36));
     for blocker in [
@@ -229,6 +231,7 @@ fn the_statement_fits_after_the_warning_with_the_longest_names() {
         let (_, report) = remains.report(&DropBlockers { user: name("u"), all: vec![blocker] }, "");
         let (_, statement) = report.split_once(" run: ").unwrap();
         let context = blocked(&report);
+
         let (database, step) = reconciled(&database, None, &context, &Duties::default());
         for message in [message(&step), message(&tenant_plan(&recreated()[0], &database, &context))] {
             assert!(message.starts_with(DROP_PENDING), "{message}");

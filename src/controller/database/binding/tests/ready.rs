@@ -168,6 +168,7 @@ fn the_stored_status_and_the_findings_decide_ready() {
         (UNWRITTEN, Login::Unknown, Secret::Delivered, "DeliveryFailed"),
         (UNWRITTEN, Login::Verified, Secret::Delivered, "Ready"),
     ];
+
     for (stored, login, secret, expected) in table {
         assert_eq!(
             outcome(stored, login, secret, check(login)),
@@ -189,6 +190,7 @@ fn ready_needs_evidence_on_both_the_login_and_the_secret_also_after_a_failed_loo
         Secret::DeliveredButEnded,
         Secret::FitsButEnded,
     ];
+
     for stored in [Stored::Ready, Stored::Edited, REFUSED, LOST, UNWRITTEN] {
         let was_ready = !matches!(stored, Stored::Not(_));
         for login in logins {

@@ -241,8 +241,10 @@ fn only_the_confirmed_revocation_awaits_its_delivery() {
         let pending = status.conditions.iter().find(|condition| condition.type_ == "PasswordChangePending");
         pending.map(|condition| condition.message.clone())
     };
+
     let mut tenant = asking_to_revoke(in_overlap());
     assert_eq!(write_status(&mut tenant, revoked("1")).unwrap(), AWAITS_DELIVERY);
+
     tenant.requests.revoke = Some("2".to_owned());
     assert_eq!(write_status(&mut tenant, revoked("1")), None);
     assert_eq!(tenant.status.pending_requests, tenant.requests);

@@ -125,10 +125,12 @@ fn conflict_is_reported_once_and_names_no_other_tenant() {
     }
     assert!(!text.contains("d5"), "{text}");
     assert!(text.contains("spec.provision.loginRole"), "{text}");
+
     let existing = with(tenant().binding().asking_for_legacy(), legacy().carrying("t1").deleting());
     let text = message(&plan_tenant(&role_taken(existing, ClaimState::Free), now()));
     assert!(!text.contains("spec.provision"), "{text}");
     assert!(text.contains("ask the platform team"), "{text}");
+
     let pending = done(world, &step).tenant;
     assert_eq!(
         tenant_step(&role_taken(alone(pending), ClaimState::Free)),
@@ -154,6 +156,7 @@ fn release_records_policy_and_completion() {
     let complete = tenant().bound_to("tenant-t1", "d1").deleting();
     let half = tenant().binding().deleting();
     let half_of_legacy = tenant_for_legacy().binding().deleting();
+
     for (tenant, database, expected) in [
         (&complete, policy(ReclaimPolicy::Delete, made().on_record("t1")), ("Delete", Some(true))),
         (&complete, policy(ReclaimPolicy::Retain, made().on_record("t1")), ("Retain", Some(true))),
@@ -243,6 +246,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
     );
     assert!(missing.ends_with("covenant explain NotAvailable."), "{missing}");
     assert!(missing.len() <= 300, "{missing}");
+
     let mut released = other().phase("Released", "Released");
     assert!(text(&wanting_legacy(tenant_for_legacy(), released.clone())).ends_with(
         "covenant hand-back pgdb/legacy. To start empty instead, see docs/databases/delete.md#start-empty."
@@ -252,6 +256,7 @@ fn unbindable_database_has_one_message_for_every_cause() {
         text(&wanting_legacy(tenant_for_legacy(), taken.clone()))
             .contains("hand it back once it is Released")
     );
+
     taken.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
     released.tenant_ref.as_mut().unwrap().namespace = "other".to_owned();
     for database in [legacy(), taken, released, legacy().deleting()] {
@@ -269,10 +274,12 @@ fn bound_tenant_gets_advice_that_it_can_follow() {
     assert!(!lost.contains("choose another name"), "{lost}");
     assert!(lost.contains("stays bound"), "{lost}");
     assert!(!lost.contains("d5"), "{lost}");
+
     let emptied =
         message(&plan_tenant(&alone(tenant().protected().phase("Bound", "BindingComplete")), now()));
     assert!(emptied.contains("delete this tenant and make a new one"), "{emptied}");
     assert!(emptied.contains("put the tenant back into its spec.tenantRef"), "{emptied}");
+
     for text in [lost, emptied] {
         for part in ["Covenant cannot ", ": ", ". It is unclear ", " to check "] {
             assert!(text.contains(part), "{text}");

@@ -74,16 +74,19 @@ fn second_tenant_binds_after_the_database_is_reopened() {
     settle(&mut simulation);
     simulation.server.create_tenant(tenant_for_legacy());
     settle(&mut simulation);
+
     let mut second = tenant_for_legacy();
     second.metadata.name = "second".to_owned();
     simulation.server.create_tenant(second);
     assert_eq!(settle(&mut simulation), ["ReportStatus"]);
+
     simulation.server.edit_tenant("team/orders", |tenant| delete(&mut tenant.metadata));
     settle(&mut simulation);
     let reason = |simulation: &Simulation| {
         simulation.server.tenants["team/second"].status.conditions[0].reason.clone()
     };
     assert_eq!(reason(&simulation), "NotAvailable");
+
     simulation.server.edit_database("legacy", |database| {
         database.tenant_ref = None;
         database.metadata.generation += 1;
@@ -97,11 +100,13 @@ fn fifty_tenants_for_one_database() {
     let mut simulation = quiet(true);
     simulation.server.create_database(legacy());
     settle(&mut simulation);
+
     for number in 0..50 {
         let mut tenant = tenant_for_legacy();
         tenant.metadata.name = format!("tenant{number}");
         simulation.server.create_tenant(tenant);
     }
+
     let writes = settle(&mut simulation);
     let count = |reason: &str| {
         let tenants = simulation.server.tenants.values();
@@ -118,6 +123,7 @@ fn two_tenants_for_one_name_on_the_server() {
     second.metadata.namespace = "other".to_owned();
     simulation.server.create_tenant(tenant());
     simulation.server.create_tenant(second);
+
     // Freeze both controllers' caches now, so that each Tenant creates its Database without seeing the other's.
     (0..2).for_each(|controller| simulation.watch(controller));
     (simulation.config.lagging, simulation.crash_after_writes) = (true, 1);
@@ -126,6 +132,7 @@ fn two_tenants_for_one_name_on_the_server() {
         simulation.pass_tenant("other/orders");
     }
     assert_eq!(simulation.server.databases.len(), 2);
+
     (simulation.config.lagging, simulation.crash_after_writes) = (false, 16);
     settle(&mut simulation);
     let reasons: Vec<&str> = simulation

@@ -346,10 +346,12 @@ mod tests {
                     lines.get_mut().write_all(answer.as_bytes()).await.unwrap();
                 }
             });
+
             let flags: Flags = clap::Parser::parse_from(["controller"]);
             let session = Session::new(&address, &flags.openbao).unwrap();
             let secret = Password::new("token".to_owned());
             *session.token.lock().await = Some(Token { secret, since: Instant::now(), lease: Duration::MAX });
+
             let reply = repeat::scope(session.request(method, "entry", None)).await;
             assert_eq!(reply.map(|reply| reply.status), Ok(expected));
         }

@@ -68,6 +68,7 @@ fn keys_follow_the_service_binding_spec_and_urls_are_escaped() {
     let endpoint = Endpoint { authorities: Some(CA.to_owned()), ..ENDPOINT.clone() };
     let data = Delivery { endpoint: &endpoint, ..delivery(&credential) }.data().unwrap();
     let data: Vec<_> = data.iter().map(|(key, value)| (*key, std::str::from_utf8(value).unwrap())).collect();
+
     assert_eq!(
         data,
         [
@@ -99,8 +100,10 @@ fn manual_changes_are_reverted() {
     let delivery = delivery(&credential);
     let step =
         |change: fn(&mut Value)| delivery.step(Some(&stored(&delivery, change)), &delivery.data().unwrap());
+
     assert_eq!(step(|_| ()), SecretStep::Keep);
     assert_eq!(step(|secret| secret["metadata"]["labels"]["team"] = json!("shop")), SecretStep::Keep);
+
     assert_eq!(step(|secret| secret["data"]["password"] = json!("eA==")), SecretStep::Change);
     assert_eq!(step(|secret| secret["data"]["more"] = json!("")), SecretStep::Change);
     assert_eq!(
@@ -110,6 +113,7 @@ fn manual_changes_are_reverted() {
     assert_eq!(step(|secret| secret["metadata"]["annotations"] = json!({})), SecretStep::Change);
     assert_eq!(step(|secret| secret["metadata"]["labels"] = json!({})), SecretStep::Change);
     assert_eq!(step(|secret| secret["metadata"]["ownerReferences"] = json!([])), SecretStep::Change);
+
     assert_eq!(step(|secret| secret["immutable"] = json!(true)), SecretStep::Recreate);
     let terminating =
         |secret: &mut Value| secret["metadata"]["deletionTimestamp"] = json!("2026-12-24T18:00:00Z");
@@ -127,6 +131,7 @@ fn a_foreign_secret_is_not_changed() {
         SecretStep::Leave(why) => why,
         other => panic!("{other:?}"),
     };
+
     assert!(
         why(|secret| secret["metadata"] = json!({"uid": "u", "resourceVersion": "1"}))
             .contains("not made by")
@@ -135,6 +140,7 @@ fn a_foreign_secret_is_not_changed() {
         why(|secret| secret["type"] = json!("Opaque"))
             .contains("kubectl delete secret main-orders-postgresql")
     );
+
     let other = |secret: &mut Value| {
         secret["metadata"]["ownerReferences"] = json!([]);
         secret["metadata"]["labels"][names::TENANT_UID_LABEL] = json!("another");
@@ -171,6 +177,7 @@ fn placeholders_in_custom_keys_are_expanded_once() {
             |data| String::from_utf8(data.last().unwrap().1.to_vec()).unwrap(),
         )
     };
+
     assert_eq!(render("$${password} {{ .a }}"), "$${host} & {{ .a }}");
     assert_eq!(render("${username-encoded}:${password-encoded}"), "shop%40eu:%24%7Bhost%7D%20%26");
     assert_eq!(
@@ -178,6 +185,7 @@ fn placeholders_in_custom_keys_are_expanded_once() {
         "jdbc:postgresql://[::1]:5433/shop%2F1?sslmode=verify-full&sslrootcert=/my%20db/ca.crt"
     );
     assert_eq!(render("${owner} ${username}"), "shop shop@eu");
+
     assert!(render("${hostaddr}").contains("provides no value"));
     assert!(render(&"${ca.crt}".repeat(200)).contains("larger than 1 MiB"));
 }

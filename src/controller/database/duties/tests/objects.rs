@@ -353,6 +353,7 @@ fn no_stored_reason_or_phase_hides_a_request() {
         objects.tenant.as_mut().unwrap().status.phase = Some(phase.as_str().to_owned());
         variants.push((format!(", the Tenant is {phase}"), objects));
     }
+
     for (variant, objects) in variants {
         for reason in [InstanceReason::Ready, InstanceReason::ServerUnreachable] {
             check(&objects, InstanceState::Reports(reason), &variant);

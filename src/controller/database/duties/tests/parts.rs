@@ -74,6 +74,7 @@ fn provisioning_resumes_after_each_step() {
         database: database("covenant:7").map(|found| CatalogDatabase { is_public: true, ..found }),
         ..whole()
     };
+
     for (stored, found, action) in [
         (shop(), Catalog::default(), Some(Creation::StoreCredential)),
         (credential, Catalog::default(), Some(Creation::CreateRole)),
@@ -92,6 +93,7 @@ fn foreign_roles_and_databases_are_not_changed() {
     let foreign = |found: Option<CatalogDatabase>| {
         found.map(|database| CatalogDatabase { owner: "dba".to_owned(), owner_comment: None, ..database })
     };
+
     for found in [
         Catalog { role: unmarked(role("")), ..Catalog::default() },
         Catalog { role: unmarked(role("")), ..whole() },
@@ -112,6 +114,7 @@ fn verified_database_is_never_recreated() {
     let evidence = evidence();
     let stored = Claimant { has_credential: true, recorded: Some(&evidence), ..shop() };
     assert_eq!(next(stored, &whole()), Ok(None));
+
     let half = database("covenant:7").map(|found| CatalogDatabase { is_half_dropped: true, ..found });
     for found in [
         Catalog::default(),
@@ -123,6 +126,7 @@ fn verified_database_is_never_recreated() {
         let next = next(stored, &found);
         assert!(matches!(next, Err(Blocker::Lost(_))), "{found:?}: {next:?}");
     }
+
     let elsewhere = Catalog { server: "s2".to_owned(), ..Catalog::default() };
     assert!(matches!(next(stored, &elsewhere), Err(Blocker::Lost(_))));
     let Err(Blocker::Lost(message)) = next(stored, &Catalog { database: None, ..whole() }) else { panic!() };
@@ -177,6 +181,7 @@ fn a_drop_touches_only_marked_roles_and_their_database() {
         with_database,
         evidence: ServerIdentity { database_oid: if with_database { 22 } else { 0 }, ..evidence() },
     };
+
     for (found, next) in [
         (whole.clone(), rename(true)),
         (Catalog { database: None, ..whole.clone() }, rename(false)),
@@ -197,6 +202,7 @@ fn logins_are_closed_first_and_the_twin_is_dropped_after_the_database() {
     let renamed =
         Catalog { twin: closed("covenant:7"), renamed_role: closed("covenant:7"), ..Catalog::default() };
     let rename = DropAction::Rename { with_database: true, evidence: evidence() };
+
     for (found, next) in [
         (whole(), DropAction::CloseLogins),
         (Catalog { twin: role("covenant:7"), ..both.clone() }, DropAction::CloseLogins),
@@ -260,6 +266,7 @@ fn an_import_is_recognized_by_its_oid() {
 #[test]
 fn import_reports_all_errors_at_once() {
     assert!(import_faults("shop", "shop", "admin", &whole()).is_empty());
+
     let found = Catalog {
         role: role("").map(|role| CatalogRole {
             can_login: false,
@@ -276,6 +283,7 @@ fn import_reports_all_errors_at_once() {
         ..Catalog::default()
     };
     assert_eq!(import_faults("shop", "shop", "shop", &found).len(), 7);
+
     assert_eq!(import_faults("shop", "shop", "admin", &Catalog::default()).len(), 2);
 }
 
@@ -289,11 +297,13 @@ fn a_hand_back_creates_nothing() {
         {
             assert!(matches!(next(stored, &found), Err(Blocker::Lost(_))), "{found:?}");
         }
+
         let former_role = Catalog { role: role("covenant:6"), ..Catalog::default() };
         for recorded in [None, Some(&evidence())] {
             assert_eq!(next(Claimant { recorded, ..stored }, &former_role), Ok(Some(Creation::TakeOver)));
         }
     }
+
     let stored = Claimant { has_credential: true, ..wanted };
     assert_eq!(next(stored, &whole()), Ok(None));
 }

@@ -124,6 +124,7 @@ fn a_pod_that_was_restarted_for_the_current_secret_is_not_outdated() {
         secret.is_current = is_current;
         case
     };
+
     assert_eq!(retirement(&with_secret(Some("00:59:00"), true)), closes_twin());
     for (written_at, is_current) in [(Some("00:59:40"), true), (Some("00:59:00"), false), (None, true)] {
         assert_eq!(waiting(&with_secret(written_at, is_current)).reason, RotationReason::PodsOutdated);

@@ -41,10 +41,12 @@ fn revoke_opens_the_owner_only_if_it_has_closed_an_open_login() {
         case.database.requests.revoke = Some("1".to_owned());
         store_next(&mut case);
         assert_eq!(case.next(), Some(Action::CloseLogins { roles: vec!["shop".to_owned()], was_open }));
+
         case.rotation.method = Method::Reset { ends_sessions: true, opens_owner: was_open };
         case.catalog.role = role(false);
         case.results.safeguards.record_access_ended();
         assert_eq!(case.next(), Some(set_password(was_open, false)));
+
         // A second revocation overtakes the first, and keeps its record.
         case.database.requests.revoke = Some("2".to_owned());
         store_next(&mut case);
@@ -80,11 +82,14 @@ fn a_login_that_is_found_open_is_closed_only_if_the_other_one_works_and_is_deliv
         let mut case = Case { username, ..Case::new() };
         case.catalog.twin = role(true);
         assert!(matches!(case.duties().state(Duty::Retire), State::Blocked(_)));
+
         case = case.verified();
         assert_eq!(case.next(), Some(action));
+
         case.results.secret = Some(SecretLogin::default());
         assert!(case.next().is_none());
         assert!(!case.duties().is_done(Duty::Retire));
+
         case.results.secret = Some(SecretLogin { is_other_working: true, ..SecretLogin::default() });
         let duties = case.duties();
         assert!(matches!(
@@ -140,15 +145,19 @@ fn the_last_login_that_max_overlap_closes_can_be_reopened_after_a_crash_at_any_s
         case.database.requests.revoke = None;
         rotation.method == Method::Reset { ends_sessions: true, opens_owner: true }
     };
+
     assert_eq!(case.next(), Some(Action::CloseLastLogin));
     (case.catalog.role, case.rotation.has_closed_last_login) = (role(false), true);
     assert_eq!(case.next(), Some(Action::Retire(Some("shop".to_owned()))));
     assert!(revocation_opens_owner(&mut case));
+
     case.rotation.overlap = None;
     assert_eq!(case.next(), Some(Action::ClearOwnerPassword));
     assert!(revocation_opens_owner(&mut case));
+
     case.catalog.role = role(true);
     let Some(Action::StoreState(settled)) = case.next() else { panic!("{:?}", case.next()) };
+
     // An administrator locks the team out.
     (case.rotation, case.catalog.role) = (settled, role(false));
     assert!(case.next().is_none());
@@ -205,14 +214,17 @@ fn a_drop_records_its_start_and_stops_when_it_is_abandoned() {
     case.database.metadata.is_deleting = true;
     case.database.status.conditions.push(started.clone());
     assert_eq!(case.next(), None, "a status alone drops nothing");
+
     case.database.status.conditions.pop();
     case.database.reclaim_policy = ReclaimPolicy::Delete;
     case.results.safeguards.invalidate_drop_verdict();
     assert_eq!(case.next(), Some(Action::FindDuplicate));
+
     case.results.safeguards.record_drop_verdict(DropVerdict::Allowed);
     assert_eq!(case.next(), Some(Action::StartDrop));
     case.database.status.conditions.push(started);
     assert_eq!(case.next(), Some(Action::Drop(DropAction::CloseLogins)));
+
     (case.catalog.role, case.database.is_abandoned) = (role(false), true);
     let left = r#"Done: logins are disabled. Left: the database "shop", the role "shop"."#;
     assert_eq!(case.duties().cause(Duty::Drop), Some(&Cause::Abandoned(left.to_owned())));

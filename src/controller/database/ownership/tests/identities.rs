@@ -24,6 +24,7 @@ fn only_the_exact_marker_makes_a_role_or_database_ours() {
             database,
             ..catalog("own")
         };
+
         let Ownership { twin, readers, writers, renamed_owner, database, renamed_database, .. } =
             of(orders(), &catalog);
         let is_ours = comment == "covenant:own";

@@ -33,6 +33,7 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
     let owner = "o".repeat(63);
     let tenant = TenantRef { namespace: "a".repeat(63), name: "t".repeat(253), uid: "t1".to_owned() };
     let other = format!("{}/{}", "b".repeat(63), tenant.name);
+
     for (is_free, warning) in
         [(false, "password stays valid until it is revoked"), (true, "revokes both old passwords")]
     {
@@ -41,6 +42,7 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
             let claimant =
                 Claimant { name: &name, owner: &owner, tenant, is_free, has_twin: true, ..orders() };
             let message = offer(claimant, recorded);
+
             // The Database's own message first names the other Tenant, in a sentence of under 64 more bytes.
             assert!(message.len() + short_name(&other).len() + 64 <= MAX_MESSAGE_BYTES, "{message}");
             assert!(message.ends_with(FORMER), "{message}");

@@ -70,6 +70,7 @@ async fn the_holder_of_a_lock_is_ended_only_if_it_leaves_that_database() {
     };
     let bystander = lock("shop2").await;
     let holder = lock("shop").await;
+
     for (leaving, twin, is_ended) in [
         (reader("guest2"), "guest", false),
         (Membership { host: Some(host("shop2")), ..reader("guest") }, "guest", false),
@@ -81,6 +82,7 @@ async fn the_holder_of_a_lock_is_ended_only_if_it_leaves_that_database() {
         server.superuser.end_lock_holder(&host("shop"), &leaving).await.unwrap();
         assert_eq!(runs(&holder, "SELECT").await, !is_ended, "{leaving:?}, {twin}");
     }
+
     assert!(runs(&bystander, "SELECT").await);
 }
 

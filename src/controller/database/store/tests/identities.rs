@@ -36,6 +36,7 @@ fn a_change_of_any_part_of_the_endpoint_is_delivered() {
         ssl_mode: SslMode::Disable,
         authorities: None,
     };
+
     for endpoint in [
         same(),
         Endpoint { host: "other".into(), ..same() },

@@ -167,7 +167,9 @@ fn an_orphaned_role_joins_the_notes_at_its_second_inspection() {
             other => panic!("{other:?}"),
         }
     };
+
     assert_eq!(note_after(server_with(1)), None);
+
     let info = ServerInfo {
         roles: vec![MarkedRole { name: "left".into(), comment: marker("gone"), ..MarkedRole::default() }],
         connect_role: Some(("monitor".to_owned(), ConnectRole::Missing)),

@@ -44,6 +44,7 @@ async fn any_change_of_the_credential_stops_a_change_of_logins() {
     let bench = Bench::new();
     let before = || login("shop", "one");
     let stored = bench.store("d1", &before()).await;
+
     for changed in [
         login("_shop", "one"),
         login("shop", "two"),

@@ -40,19 +40,23 @@ async fn a_guest_that_cannot_be_read_has_not_left() {
 async fn a_new_database_is_dropped_only_if_its_object_and_its_credential_are_known_to_be_gone() {
     let bench = Bench::new();
     let is_dropped = async || matches!(bench.worker().was_dropped_meanwhile().await, Ok(true));
-    assert!(!is_dropped().await);
+    assert!(!is_dropped().await, "the Database exists");
+
     for metadata in [json!({"uid": "recreated"}), json!({"deletionTimestamp": "2026-12-24T18:00:00Z"})] {
         bench.api.put(DATABASE, &merged(&database(), &json!({"metadata": metadata})));
         assert!(is_dropped().await, "{metadata}");
     }
+
     bench.api.remove(DATABASE);
-    assert!(is_dropped().await);
+    assert!(is_dropped().await, "the Database is gone");
+
     for (part, codes) in [(DATABASE, CUSTOM_FAILURES.as_slice()), (CREDENTIAL, FAILURES.as_slice())] {
         for code in codes {
             bench.api.fail(part, *code);
             assert!(!is_dropped().await, "{part}, {code}");
         }
     }
+
     bench.api.fail("nothing", 503);
     bench.store("d1", &login("shop", "one")).await;
     assert!(!is_dropped().await, "a retained database keeps its credential");
@@ -66,6 +70,7 @@ async fn a_drop_waits_for_every_read_about_its_namesakes() {
         bench.worker().advance_duplicate_search(&mut bench.connection().await, &mut state(None)).await
     };
     assert_eq!(verdict().await.unwrap(), Some(DropVerdict::Allowed));
+
     for code in CUSTOM_FAILURES {
         for part in [
             "spec.database",
@@ -88,6 +93,7 @@ async fn a_predecessor_that_cannot_be_read_is_not_gone() {
         if has_credential {
             bench.store("former", &login("shop", "one")).await;
         }
+
         let roles =
             ["former", "gone"].map(|uid| MarkedRole { comment: marker(uid), ..MarkedRole::default() });
         let server = ServerInfo { roles: roles.into(), ..ServerInfo::default() };
@@ -96,12 +102,14 @@ async fn a_predecessor_that_cannot_be_read_is_not_gone() {
             let inquiry = Inquiry { uid: uid.into(), tries_login: false };
             bench.worker().read_predecessor(&mut bench.connection().await, inquiry).await
         };
+
         for code in FAILURES {
             for part in ["postgresqldatabases", "secrets/former"] {
                 bench.api.fail(part, code);
                 assert!(inquire("former").await.is_err(), "{part}, {code}");
             }
         }
+
         bench.api.fail("nothing", 503);
         assert_eq!(inquire("gone").await.unwrap().existing, None);
         assert_eq!(inquire("former").await.unwrap().existing.as_deref(), Some("orders"));

@@ -38,6 +38,7 @@ async fn only_the_recorded_or_the_confirmed_server_is_used() {
     let identifier = bench.backend.inspect(&bench.job.instance).await.result.result.unwrap().server;
     let own = identifier.as_str();
     sql(&server, "CREATE ROLE old ROLE administrator; COMMENT ON ROLE old IS 'covenant:old'");
+
     for (recorded, confirmed, is_used) in
         [("1", None, false), ("1", Some("1"), false), ("1", Some(own), true), (own, None, true)]
     {
@@ -117,6 +118,7 @@ async fn a_session_is_used_again_only_with_the_same_settings() {
         |access| Arc::make_mut(&mut access.endpoint).ssl_mode = SslMode::Require,
         |access| Arc::make_mut(&mut access.endpoint).authorities = Some(String::new()),
     ];
+
     let is_used_again = async |change: fn(&mut Access)| {
         let pool = Pool::default();
         let run = async |access: Access, sql: &str| {
@@ -129,6 +131,7 @@ async fn a_session_is_used_again_only_with_the_same_settings() {
         change(&mut edited);
         run(edited, "EXECUTE known").await.is_ok()
     };
+
     assert!(is_used_again(|_| ()).await);
     for (row, change) in changes.into_iter().enumerate() {
         assert!(!is_used_again(change).await, "row {row}");
@@ -162,6 +165,7 @@ async fn a_login_in_the_secret_counts_only_if_it_is_the_owner_or_acts_as_its_twi
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
     bench.job.tenant = Tenant::of_object(&delivered, &Findings::new());
     let worker = bench.worker();
+
     for (user, change, counts) in [
         ("_shop", "SELECT", true),
         ("member", "SELECT", false),
@@ -169,9 +173,11 @@ async fn a_login_in_the_secret_counts_only_if_it_is_the_owner_or_acts_as_its_twi
     ] {
         sql(&server, change);
         bench.api.put(SECRET, &json!({"stringData": {"username": user, "password": "two"}}));
+
         let failure = Stop::Failed(DatabaseReason::Provisioning, String::new());
         let check = worker.test_secret_after_failure(failure, false).await;
         assert_eq!(check.is_delivered_login_accepted, counts, "{user}, {change}");
+
         let (mut connection, _) = worker.connect_and_read_catalog().await.unwrap();
         let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), true).await;
         assert_eq!(secret.is_other_working, counts, "{user}, {change}");
@@ -185,6 +191,7 @@ async fn the_reading_of_a_namesakes_server_is_void_once_its_instance_has_changed
     bench.backend.inspect(&bench.job.instance).await.result.result.unwrap();
     bench.add_unwanted_namesake(&json!({"spec": {"reclaimPolicy": "Retain"}}));
     let worker = bench.worker();
+
     for (metadata, is_void) in
         [(json!({}), false), (json!({"uid": "recreated"}), true), (json!({"generation": 2}), true)]
     {
@@ -194,6 +201,7 @@ async fn the_reading_of_a_namesakes_server_is_void_once_its_instance_has_changed
                 .advance_duplicate_search(&mut worker.connect_and_read_catalog().await.unwrap().0, &mut state)
                 .await
         };
+
         bench.api.put("postgresqlinstances/alias", &json!({"spec": {}}));
         assert_eq!(half().await.unwrap(), None);
         bench.api.put("postgresqlinstances/alias", &json!({"metadata": metadata, "spec": {}}));
@@ -209,6 +217,7 @@ async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
     let import = json!({"spec": {"source": "Import", "tenantRef": null}});
     bench.job.database = Database::of_object(&merged(&database(), &import), &Findings::new()).unwrap();
     bench.backend.inspect(&bench.job.instance).await.result.result.unwrap();
+
     let outcome = async |name: &str, is_down: bool| {
         let mut instance = bench.job.instance.clone();
         instance.metadata.name = name.into();
@@ -220,11 +229,13 @@ async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
             let down = Unusable::new(InstanceReason::ServerUnreachable, "down".into());
             pool.record_inspection(&instance, None, &Err(down), false);
         }
+
         let database = Database { instance: name.into(), ..original.clone() };
         let namesakes =
             [Namesake { database, instance: Some(instance.clone()), is_unwanted: false, server: None }];
         let worker = bench.worker();
         let mut comparison = Box::pin(worker.refuse_duplicate(&namesakes));
+
         if !is_down {
             let early = tokio::time::timeout(ANSWER_WAIT + Duration::from_secs(2), &mut comparison).await;
             assert!(early.is_err(), "{early:?}");
@@ -232,6 +243,7 @@ async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
         }
         comparison.await
     };
+
     let (of_busy, of_down) = tokio::join!(outcome("busy", false), outcome("down", true));
     assert!(matches!(of_busy, Err(Stop::Failed(DatabaseReason::Conflict, _))), "{of_busy:?}");
     assert!(of_down.is_ok(), "{of_down:?}");

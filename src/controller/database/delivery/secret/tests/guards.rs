@@ -111,11 +111,14 @@ async fn a_restored_secret_is_taken_only_if_its_tenant_is_known_to_be_gone() {
     api.put("postgresqltenants/orders", &json!({"metadata": {"uid": "successor"}}));
     let deleting = json!({"metadata": {"uid": "t-uid", "deletionTimestamp": "2026-12-24T18:00:00Z"}});
     api.put("postgresqltenants/other", &deleting);
+
     assert!(matches!(write_secret(&api, &successor()).await, Err(DeliveryError::NameTaken(_))));
+
     api.remove("postgresqltenants/other");
     write_secret(&api, &successor()).await.unwrap();
     assert_eq!(api.last_body()["metadata"]["uid"], "stored");
     assert_eq!(api.last_body()["metadata"]["resourceVersion"], "1");
+
     for code in CUSTOM_FAILURES {
         api.fail("postgresqltenants", code);
         assert!(write_secret(&api, &successor()).await.is_err(), "{code}");
@@ -147,6 +150,7 @@ async fn a_secret_is_the_tenants_by_its_type_and_its_labels_or_owner() {
     let labelled = merged(&restored_secret().await, &owned_by("other"));
     let unlabelled = label(TENANT_UID_LABEL, None);
     let delivery = Delivery { former_tenant_uid: Some("former"), ..delivery(&LOGIN) };
+
     for (change, is_ours) in [
         (json!({}), true),
         (label(TENANT_UID_LABEL, Some("former")), true),
@@ -230,6 +234,7 @@ async fn only_the_tenants_own_external_secret_is_withdrawn() {
     let tenant = objects::Metadata::of_object(Resource::Tenant, &tenant).unwrap();
     let versions = ["external-secrets.io/v1".to_owned()];
     let external = ExternalSecret { name: "external", delivery: &delivery(&LOGIN) };
+
     // The columns are the deletions after a move of the credential, and with the Tenant.
     for (change, by_move, by_deletion) in [
         (json!({}), 1, 1),
@@ -246,6 +251,7 @@ async fn only_the_tenants_own_external_secret_is_withdrawn() {
             "{change}"
         );
     }
+
     for code in CUSTOM_FAILURES {
         let api = FakeApi::with(EXTERNAL, &restored);
         api.fail("externalsecrets", code);
