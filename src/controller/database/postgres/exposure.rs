@@ -26,15 +26,14 @@ impl Session {
             let mut roles = RelatedRoles::default();
             for row in client.query_typed(statements::EXPOSURE, &parameters).await? {
                 let role = RelatedRole {
-                    name: Lossy::text(&row, 0)?,
-                    is_admin_role: row.try_get(2)?,
-                    is_superuser: row.try_get(3)?,
-                    has_replication_or_bypassrls: row.try_get(4)?,
-                    can_join_any_role: row.try_get(5)?,
-                    owns_another_database: row.try_get(6)?,
+                    name: Lossy::text(&row, "name")?,
+                    is_admin_role: row.try_get("is_admin_role")?,
+                    is_superuser: row.try_get("rolsuper")?,
+                    has_replication_or_bypassrls: row.try_get("has_replication_or_bypassrls")?,
+                    can_join_any_role: row.try_get("can_join_any_role")?,
+                    owns_another_database: row.try_get("owns_another_database")?,
                 };
-                let is_reached: bool = row.try_get(1)?;
-                if is_reached {
+                if row.try_get("is_reached")? {
                     roles.reached.push(role);
                 } else {
                     roles.admitted.push(role);

@@ -44,7 +44,7 @@ impl Session {
         let work = async {
             let rows = client.query_typed(statements::PREPARED_ROLE_CHANGE, &parameters).await?;
             let Some(row) = rows.first() else { return Ok(None) };
-            Ok(Some(PreparedTransaction { database: row.try_get(0)?, gid: row.try_get(1)? }))
+            Ok(Some(PreparedTransaction { database: row.try_get("database")?, gid: row.try_get("gid")? }))
         };
         self.within(SHORT, "cannot read the prepared transactions", work).await
     }
@@ -57,9 +57,9 @@ impl Session {
                 client.query_typed(statements::OPEN_ROLE_CHANGE, &[(&roles, Type::TEXT_ARRAY)]).await?;
             let Some(row) = rows.first() else { return Ok(None) };
             Ok(Some(OpenTransaction {
-                pid: row.try_get(0)?,
-                user: Lossy::optional(row, 1)?,
-                is_admin_role: row.try_get(2)?,
+                pid: row.try_get("pid")?,
+                user: Lossy::optional(row, "visible_user")?,
+                is_admin_role: row.try_get("is_admin")?,
             }))
         };
         self.within(SHORT, "cannot read the open transactions", work).await

@@ -83,11 +83,9 @@ async fn lost_memberships(client: &Client, roles: &[&str]) -> Result<Vec<LostMem
         [(&roles, Type::TEXT_ARRAY), (&comment_prefix, Type::TEXT)];
     let mut lost = Vec::new();
     for row in client.query_typed(closing::LOST_MEMBERSHIPS, &parameters).await? {
-        let role: &str = row.try_get(0)?;
-        let admin_role: &str = row.try_get(1)?;
         let with_admin_option = true;
-        let grant = statements::grant_role(role, admin_role, with_admin_option);
-        lost.push(LostMembership { grant, has_foreign_group: row.try_get(2)? });
+        let grant = statements::grant_role(row.try_get("role")?, row.try_get("grantee")?, with_admin_option);
+        lost.push(LostMembership { grant, has_foreign_group: row.try_get("has_foreign_group")? });
     }
     Ok(lost)
 }

@@ -97,7 +97,7 @@ impl Session {
         let client = self.client.lock().await;
         let work = async {
             let rows = client.query_typed(grants::WRITING_TRANSACTIONS, &[]).await?;
-            rows.iter().map(|row| Ok((row.try_get(0)?, row.try_get(1)?))).collect()
+            rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("pid")?))).collect()
         };
         self.within(SHORT, "cannot read the transactions", work).await
     }
@@ -156,20 +156,20 @@ impl Session {
 
 fn relation(row: &Row) -> Result<Relation, tokio_postgres::Error> {
     Ok(Relation {
-        schema: row.try_get(0)?,
-        name: row.try_get(1)?,
-        is_sequence: row.try_get(2)?,
-        is_schema_shared: row.try_get(3)?,
+        schema: row.try_get("nspname")?,
+        name: row.try_get("relname")?,
+        is_sequence: row.try_get("is_sequence")?,
+        is_schema_shared: row.try_get("is_schema_shared")?,
     })
 }
 
 /// Builds the GRANT statement for the schema or relation in a row of the query `UNSHARED_OBJECTS`.
 fn grant_on(owner: &str, object: &Row) -> Result<String, PgError> {
-    let schema = object.try_get(0)?;
-    Ok(match object.try_get(1)? {
+    let schema = object.try_get("nspname")?;
+    Ok(match object.try_get("relation")? {
         Some(relation) => {
-            let is_sequence = object.try_get(2)?;
-            let can_be_locked = object.try_get(3)?;
+            let is_sequence = object.try_get("is_sequence")?;
+            let can_be_locked = object.try_get("can_be_locked")?;
             grants::grant_on_relation(owner, schema, relation, is_sequence, can_be_locked)
         }
         None => grants::grant_on_schema(owner, schema),

@@ -87,11 +87,10 @@ impl Session {
         let work = async {
             let rows = client.query_typed(statements::grants::CONNECT_ROLE, &parameters).await?;
             let Some(row) = rows.first() else { return Ok(ConnectRole::Missing) };
-            let is_own: bool = row.try_get(0)?;
-            if is_own {
+            if row.try_get("is_own")? {
                 return Ok(ConnectRole::Own);
             }
-            Ok(ConnectRole::Usable { databases: Lossy::list(row, 1)?.into_iter().collect() })
+            Ok(ConnectRole::Usable { databases: Lossy::list(row, "databases")?.into_iter().collect() })
         };
         self.within(SHORT, &format!("cannot inspect role \"{role}\""), work).await
     }
@@ -117,9 +116,7 @@ impl Session {
         let client = self.client.lock().await;
         let work = async {
             let row = client.query_typed_one(statements::GRANTEE, &[]).await?;
-            let connected_role: &str = row.try_get(0)?;
-            let is_before_16: bool = row.try_get(1)?;
-            Ok(statements::grant_role(role, connected_role, is_before_16))
+            Ok(statements::grant_role(role, row.try_get("name")?, row.try_get("is_before_16")?))
         };
         self.within(SHORT, "cannot read the server's version", work).await
     }

@@ -46,9 +46,9 @@ impl Session {
             let mut logins = Vec::new();
             for row in client.query_typed(closing::UNFINISHED_LOGINS, &[(&roles, Type::TEXT_ARRAY)]).await? {
                 logins.push(UnfinishedLogin {
-                    pid: row.try_get(0)?,
-                    virtual_transaction: row.try_get(1)?,
-                    has_database: row.try_get(2)?,
+                    pid: row.try_get("pid")?,
+                    virtual_transaction: row.try_get("virtualtransaction")?,
+                    has_database: row.try_get("has_database")?,
                 });
             }
             Ok(logins)

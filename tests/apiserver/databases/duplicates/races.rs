@@ -9,7 +9,7 @@ use harness::world::{World, instance_spec};
 use super::{create_original, duplicate, import, until_spared};
 
 /// A reading needs a new login, and then asks when the server started.
-const READING: [&str; 2] = ["user\0administrator\0", "::bool, pg_backend_pid()"];
+const READING: [&str; 2] = ["user\0administrator\0", "AS is_writable"];
 
 #[test]
 #[ignore = "slow"]

@@ -1,12 +1,12 @@
 //! The queries that find out what blocks a drop.
 
-/// Lists what prevents the connected role from disabling the roles `$2` or dropping the database `$1`. Each row has a kind,
-/// a name and a detail. A session is listed only if [`END_SESSIONS`](super::END_SESSIONS) cannot terminate it.
+/// Lists what prevents the connected role from disabling the roles `$2` or dropping the database `$1`. A session is
+/// listed only if [`END_SESSIONS`](super::END_SESSIONS) cannot terminate it.
 pub const DROP_BLOCKERS: &str = "
 WITH me AS (SELECT rolsuper AS is_superuser, current_setting('server_version_num')::int4 < 160000 AS is_old
               FROM pg_roles WHERE rolname = current_user),
      ours AS (SELECT pg_roles.*, is_old FROM pg_roles, me WHERE rolname = ANY ($2) AND NOT is_superuser)
-SELECT 'membership', rolname::text, NULL FROM ours
+SELECT 'membership' AS kind, rolname::text AS name, NULL AS detail FROM ours
  WHERE NOT pg_has_role(oid, 'USAGE') OR NOT (is_old OR pg_has_role(oid, 'USAGE WITH ADMIN OPTION'))
 UNION SELECT 'privileged', rolname, NULL FROM ours WHERE rolsuper OR (is_old AND rolreplication)
 UNION SELECT 'prepared', database, gid FROM pg_prepared_xacts WHERE database = $1 OR owner = ANY ($2)
@@ -34,7 +34,7 @@ WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2)),
      privileged AS (SELECT oid FROM pg_roles
                      WHERE rolsuper OR rolcreaterole OR rolreplication OR rolbypassrls OR starts_with(rolname, $1)
                         OR (rolname ~ '^pg_' AND rolname <> 'pg_database_owner'))
-SELECT 'database', datname::text, NULL FROM pg_database WHERE datdba IN (TABLE ours)
+SELECT 'database' AS kind, datname::text AS name, NULL AS detail FROM pg_database WHERE datdba IN (TABLE ours)
 UNION ALL
 SELECT 'dependency', datname, CASE WHEN NOT bool_or(deptype = 'o') THEN NULL
                                    WHEN datdba IN (TABLE ours)

@@ -7,7 +7,7 @@ use postgres_protocol::escape::escape_identifier as name;
 ///
 /// Other types of lock are left out, because those of a serializable transaction outlive its process.
 pub const UNFINISHED_LOGINS: &str = "
-SELECT pid, virtualtransaction, database IS NOT NULL
+SELECT pid, virtualtransaction, database IS NOT NULL AS has_database
   FROM (SELECT pid, virtualtransaction, max(objid) FILTER (WHERE classid = 'pg_database'::regclass) AS database
           FROM pg_locks l
          WHERE pid IS NOT NULL AND locktype IN ('virtualxid', 'object')
@@ -35,11 +35,11 @@ pub const ARE_CLOSED: &str =
     "SELECT NOT EXISTS (SELECT FROM pg_roles WHERE rolname = ANY ($1) AND rolcanlogin)";
 
 /// Lists those of the roles `$1` whose comment starts with `$2`, and whose membership the current user has lost and may take
-/// back. The other columns are the current user, and whether the role is a member of one without such a comment.
+/// back. `has_foreign_group` says whether the role is a member of one without such a comment.
 pub const LOST_MEMBERSHIPS: &str = "
-SELECT rolname::text, current_user::text,
+SELECT rolname::text AS role, current_user::text AS grantee,
        EXISTS (SELECT FROM pg_roles g WHERE pg_has_role(r.oid, g.oid, 'MEMBER')
-                  AND starts_with(shobj_description(g.oid, 'pg_authid'), $2) IS NOT TRUE)
+                  AND starts_with(shobj_description(g.oid, 'pg_authid'), $2) IS NOT TRUE) AS has_foreign_group
   FROM pg_roles r
  WHERE rolname = ANY ($1) AND starts_with(shobj_description(oid, 'pg_authid'), $2) AND NOT pg_has_role(oid, 'MEMBER')
    AND current_setting('server_version_num')::int4 < 160000";

@@ -21,8 +21,7 @@ SELECT x.database::text, x.gid
    AND (x.owner = ANY ($2) OR r.rolsuper OR r.rolcreaterole OR x.owner = 'pg_database_owner' AND x.database = $1)
  ORDER BY r.rolsuper OR r.rolcreaterole, x.prepared LIMIT 1";
 
-/// Finds the session whose open transaction has most likely changed one of the roles `$1`. The columns are its process, its
-/// user if a team may see that name, and whether that user is the admin role.
+/// Finds the session whose open transaction has most likely changed one of the roles `$1`.
 ///
 /// The locks show only that a transaction has changed some role, so sessions that cannot change these roles are left out, and
 /// so are Covenant's own. A session that waits for a lock is probably blocked too, and comes last.
@@ -32,7 +31,7 @@ SELECT x.database::text, x.gid
 pub const OPEN_ROLE_CHANGE: &str = concat!("
 WITH locks AS MATERIALIZED (
     SELECT pid, granted FROM pg_locks WHERE NOT granted OR relation = 'pg_authid'::regclass AND mode = 'RowExclusiveLock')
-SELECT a.pid, CASE WHEN is_own OR r.oid = 10 AND NOT is_admin THEN ", bytes!("r.rolname"), " END, is_admin
+SELECT a.pid, CASE WHEN is_own OR r.oid = 10 AND NOT is_admin THEN ", bytes!("r.rolname"), " END AS visible_user, is_admin
   FROM pg_stat_activity a JOIN pg_roles r ON r.oid = a.usesysid,
        LATERAL (SELECT r.rolname = ANY ($1) AS is_own, r.rolname = current_user AS is_admin,
                        EXISTS (SELECT FROM pg_roles own
