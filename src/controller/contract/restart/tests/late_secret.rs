@@ -196,6 +196,8 @@ fn an_optional_secret_changes_at_its_creation() {
         (Case::of(vec![variable("token")]), "a variable"),
         (Case::of(vec![mount("token", true)]), "a subPath"),
         (Case::of(vec![mount("", true), env_from(true)]), "beside an optional volume"),
+        (Case::of(vec![env_from(true), variable("other")]), "only the first workload gains a value"),
+        (Case::of(vec![variable("other"), env_from(true)]), "only the last workload gains a value"),
         (Case::of(vec![Lookup::Absent, env_from(true)]), "beside a missing workload"),
     ] {
         let content = case.record();

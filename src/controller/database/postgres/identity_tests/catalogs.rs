@@ -90,6 +90,18 @@ async fn a_lookup_takes_nothing_from_a_neighbour() {
     ] {
         assert_eq!(admin.connect_role(role, "administrator", None).await.unwrap(), expected, "{role}");
     }
+
+    for (attributes, expected) in [
+        ("SUPERUSER", (true, false)),
+        ("NOSUPERUSER REPLICATION", (false, true)),
+        ("NOREPLICATION BYPASSRLS", (false, true)),
+        ("NOBYPASSRLS", (false, false)),
+    ] {
+        server.sql(&format!("ALTER ROLE monitor {attributes}")).await;
+        let admitted = admin.related_roles("shop", &[], false).await.unwrap().admitted;
+        let monitor = admitted.iter().find(|role| role.name == "monitor").unwrap();
+        assert_eq!((monitor.is_superuser, monitor.has_replication_or_bypassrls), expected, "{attributes}");
+    }
 }
 
 #[tokio::test]

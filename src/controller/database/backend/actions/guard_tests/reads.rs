@@ -1,6 +1,7 @@
 //! A read that fails never counts as "not found".
 
 use super::*;
+use crate::controller::database::delivery;
 use crate::controller::database::duties::DropVerdict;
 use crate::controller::database::ownership::Inquiry;
 use crate::controller::database::server::{MarkedRole, marker};
@@ -160,4 +161,40 @@ async fn a_delivery_calls_neither_an_unread_credential_lost_nor_an_unread_secret
         bench.api.fail(CREDENTIAL, code);
         assert!(format!("{:?}", deliver().await).contains("read its stored copy of the password"), "{code}");
     }
+}
+
+/// The Instance's admin Secret is missing, so its endpoint is not known.
+#[tokio::test]
+async fn a_delivered_secret_is_compared_with_the_spec_while_the_endpoint_is_unknown() {
+    let bench = Bench::new();
+    let credential = login("shop", "one");
+    bench.store("d1", &credential).await;
+    let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
+    let deliver = async |change: Value| {
+        let tenant = Tenant::of_object(&merged(&delivered, &change), &Findings::new()).unwrap();
+        bench.backend.deliver(&tenant, &bench.job, true).await.result.unwrap()
+    };
+
+    let gone = format!("{:?}", deliver(json!({})).await);
+    assert!(gone.contains("is gone, and the endpoint"), "{gone}");
+
+    let secret = delivery::Delivery {
+        namespace: "team",
+        tenant: "shop",
+        tenant_uid: "t1",
+        former_tenant_uid: None,
+        secret: "main-shop-postgresql",
+        database_uid: "d1",
+        endpoint: &access().endpoint,
+        database: "shop",
+        login_role: "shop",
+        credential: &credential,
+        spec: &bench.job.tenant.as_ref().unwrap().delivery,
+    };
+    delivery::sync(&bench.api.client(), &secret, true).await.unwrap();
+    bench.api.put(SECRET, &bench.api.last_body());
+    assert_eq!(deliver(json!({})).await, None, "the Secret fits the spec");
+
+    let edited = format!("{:?}", deliver(json!({"spec": {"delivery": {"keys": {"URL": "${uri}"}}}})).await);
+    assert!(edited.contains("differs from what the spec asks for, and the endpoint"), "{edited}");
 }
