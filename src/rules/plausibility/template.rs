@@ -29,7 +29,8 @@ const MISSING_PASSWORDS: [&str; 4] = ["<nil>", "%3Cnil%3E", "%3Cno+value%3E", "%
 /// A script or a template may mention these texts, and a file may have one in a setting that nothing reads. So several lines,
 /// or a line with `{{`, are not reported.
 pub(super) fn has_error(text: &str) -> bool {
-    let lacks_password = || url::password(text).is_some_and(|password| MISSING_PASSWORDS.contains(&password));
+    let is_missing = |(_, password)| MISSING_PASSWORDS.contains(&password);
+    let lacks_password = || url::has_scheme(text) && url::user_info(text).is_some_and(is_missing);
     !text.contains('\n')
         && (text.contains("<no value>") || text.split('%').skip(1).any(is_printf_error) || lacks_password())
         && !text.contains("{{")

@@ -74,13 +74,12 @@ pub(crate) fn has_scheme(text: &str) -> bool {
     text.split_once("://").is_some_and(|(scheme, _)| is_scheme(scheme))
 }
 
-/// The password as it is written in the URL. `None` if the text is no URL, or has no password.
-pub(super) fn password(text: &str) -> Option<&str> {
-    let (scheme, rest) = text.split_once("://")?;
+/// The user and the password as they are written in the URL, if it has a password. The caller checks the scheme.
+pub(crate) fn user_info(text: &str) -> Option<(&str, &str)> {
+    let (_, rest) = text.split_once("://")?;
     let (authority, _) = split_authority(rest);
     let (login, _) = authority.rsplit_once('@')?;
-    let (_, password) = login.split_once(':')?;
-    is_scheme(scheme).then_some(password)
+    login.split_once(':')
 }
 
 /// Whether the text is a URL scheme, including those like `postgresql+asyncpg`, `jdbc:postgresql` and `SASL_SSL`.

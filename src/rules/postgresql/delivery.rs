@@ -13,6 +13,7 @@ use crate::format::{qualified_name, secret_key};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
+use crate::rules::plausibility::url;
 use crate::rules::suggestion;
 
 const RULE: RuleId = RuleId::TenantDelivery;
@@ -94,14 +95,12 @@ fn is_url_with_fixed_user(template: &str) -> bool {
 
 /// The user and the password of a template that is a URL. Its scheme may be like `jdbc:postgresql`, or a placeholder.
 fn user_info(template: &str) -> Option<(&str, &str)> {
-    let (scheme, rest) = template.trim_start().split_once("://")?;
+    let first_word = template.trim_start().split([' ', '\n']).next()?;
+    let (scheme, _) = first_word.split_once("://")?;
     if scheme.is_empty() || !scheme.chars().all(|it| it.is_ascii_alphanumeric() || "+-._:${}".contains(it)) {
         return None;
     }
-
-    let authority = rest.split(['/', '?', '#', ' ', '\n']).next()?;
-    let (user_info, _host) = authority.rsplit_once('@')?;
-    user_info.split_once(':')
+    url::user_info(first_word)
 }
 
 fn entries<'a>(
