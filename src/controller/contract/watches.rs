@@ -243,7 +243,7 @@ impl EventHandler {
     fn follow(&mut self, event: &Event<Metadata>) -> Vec<ObjectName> {
         match event {
             Event::Apply(object) | Event::Delete(object) => {
-                self.changed(object, matches!(event, Event::Delete(_)))
+                self.contracts_to_requeue(object, matches!(event, Event::Delete(_)))
             }
             // After a relist, enqueue every contract that refers to this kind. Changes while the watch was down produce no
             // events.
@@ -255,13 +255,14 @@ impl EventHandler {
         }
     }
 
-    fn changed(&mut self, object: &Metadata, gone: bool) -> Vec<ObjectName> {
+    /// Records the version of a changed `object`, and returns the contracts that the change concerns.
+    fn contracts_to_requeue(&mut self, object: &Metadata, is_gone: bool) -> Vec<ObjectName> {
         let key = key(object);
         let mut contracts =
             self.references.contracts(&key.namespace, Referent::new(self.watched.kind, &key.name));
 
         if self.watched.by_generation {
-            if gone || contracts.is_empty() {
+            if is_gone || contracts.is_empty() {
                 self.versions.remove(&key);
             } else {
                 let version = version(object);

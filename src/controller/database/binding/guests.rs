@@ -12,7 +12,7 @@ use crate::controller::database::objects::{Database, ObjectKey, Tenant};
 /// What other objects say about the grants from and to a Database. It is checked again when this changes.
 #[cfg(feature = "controller")]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Sharing {
+pub(crate) struct GrantFacts {
     pub(crate) guests: GuestList,
     /// The states of the grants to the Database's Tenant.
     received: Vec<String>,
@@ -24,7 +24,7 @@ impl Graph {
     /// Collects what other objects say about the grants that `database` gives and receives. When the result changes, the
     /// Database must be checked on its server again.
     #[cfg(feature = "controller")]
-    pub(crate) fn sharing(&self, database: &Database) -> Sharing {
+    pub(crate) fn grant_facts(&self, database: &Database) -> GrantFacts {
         let role = &database.login_role;
         // The Tenants that share their database with this Database's Tenant, their guest.
         let owners = self
@@ -34,7 +34,7 @@ impl Graph {
         let received =
             owners.flat_map(|owner| &owner.status.grants).filter(|entry| entry.role.as_ref() == Some(role));
 
-        Sharing {
+        GrantFacts {
             guests: self.guest_list(database),
             received: received.map(|entry| entry.state.clone()).collect(),
             // Whether the shared Database that this Tenant asks for (the host) lists its role as having access.

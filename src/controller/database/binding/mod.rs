@@ -68,7 +68,7 @@ pub(crate) use evidence::{LoginResult, ReadyEvidence};
 pub(crate) use graph::Version;
 pub use graph::{Graph, Object};
 #[cfg(feature = "controller")]
-pub(crate) use guests::Sharing;
+pub(crate) use guests::GrantFacts;
 pub use live::{LiveReads, Read};
 pub use observation::{
     Crds, Delivery, InstanceObservation, Observation, SecretName, SharedDatabase, Verification, WantedSecret,

@@ -14,7 +14,7 @@ use crate::cluster::events::{self, Importance};
 use crate::cluster::request::RequestError;
 use crate::controller::database::backend::{CacheView, Change, Check, Job, Report};
 use crate::controller::database::binding::{
-    Act, Delivery, Observation, SecretName, Sharing, Step, StepName, WantedSecret,
+    Act, Delivery, GrantFacts, Observation, SecretName, Step, StepName, WantedSecret,
 };
 use crate::controller::database::duties::{Namesake, Scope};
 use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
@@ -46,10 +46,10 @@ impl Reconcile<'_> {
             }
             (
                 Act::Provision | Act::Drop,
-                Some(Snapshot::Database { job, sharing, scope, epoch, namesakes }),
+                Some(Snapshot::Database { job, grant_facts, scope, epoch, namesakes }),
             ) => {
                 let Some(job) = job else { return Break(()) };
-                self.check_database(&job, sharing, scope, epoch, namesakes).await;
+                self.check_database(&job, grant_facts, scope, epoch, namesakes).await;
             }
             (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
                 let Some(job) = job else { return Break(()) };
@@ -90,21 +90,21 @@ impl Reconcile<'_> {
     /// Lets the backend do the work that is due for a Database, as far as `scope` allows, and records the result in the store.
     /// If the job becomes outdated meanwhile, the store cancels `superseded`, and the backend may return early.
     ///
-    /// `sharing` has the grants from and to the Database. `namesakes` are the Databases that a new import may duplicate.
+    /// `grant_facts` has the grants from and to the Database. `namesakes` are the Databases that a new import may duplicate.
     async fn check_database(
         &mut self,
         job: &Job,
-        sharing: Sharing,
+        grant_facts: GrantFacts,
         scope: Scope,
         epoch: u64,
         namesakes: Vec<Namesake>,
     ) {
         let shared = self.shared;
         let backend = &shared.controller.backend;
-        let superseded = shared.store.lock().begin_check(job, sharing.clone());
+        let superseded = shared.store.lock().begin_check(job, grant_facts.clone());
         let (listener, changes) = unbounded_channel();
         let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
-        let call = backend.fulfil_until(job, sharing.guests.clone(), scope, cache);
+        let call = backend.fulfil_until(job, grant_facts.guests.clone(), scope, cache);
         let check = Check { scope, ..self.publish_changes_during(call, &job.database, changes).await };
 
         // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
@@ -115,7 +115,7 @@ impl Reconcile<'_> {
         if let Some(warning) = &check.unconfirmed {
             self.warn_of_unconfirmed(&job.database, warning);
         }
-        shared.update(|store| store.record_check(job, sharing, epoch, check, Instant::now()));
+        shared.update(|store| store.record_check(job, grant_facts, epoch, check, Instant::now()));
     }
 
     /// Lets the backend write the Tenant's Secret, and records the result in the store. The Tenant's status is kept up to date

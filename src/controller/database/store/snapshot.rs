@@ -3,7 +3,7 @@
 
 use super::Store;
 use crate::controller::database::backend::Job;
-use crate::controller::database::binding::{Object, Observation, Sharing, WantedSecret};
+use crate::controller::database::binding::{GrantFacts, Object, Observation, WantedSecret};
 use crate::controller::database::duties::{Namesake, Scope};
 use crate::controller::database::objects::{Database, Instance, Tenant};
 
@@ -14,7 +14,7 @@ pub(crate) enum Snapshot {
     Instance(Instance),
     Database {
         job: Option<Job>,
-        sharing: Sharing,
+        grant_facts: GrantFacts,
         scope: Scope,
         namesakes: Vec<Namesake>,
         /// See [`Schedule`](super::schedule::Schedule).
@@ -41,7 +41,7 @@ impl Store {
             Object::Instance(instance) => Snapshot::Instance(Instance::clone(instance)),
             Object::Database(database) => Snapshot::Database {
                 job: self.job(database),
-                sharing: self.graph.sharing(database),
+                grant_facts: self.graph.grant_facts(database),
                 scope,
                 namesakes: self.namesakes_of_import(database),
                 epoch: self.check_epoch(database),

@@ -15,7 +15,7 @@ use crate::api::postgresql_instance::effective::SslMode;
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::controller::ObjectName;
 use crate::controller::database::backend::{Check, Inspection, Job, Unusable};
-use crate::controller::database::binding::{LoginResult, Observation, Sharing, Verification};
+use crate::controller::database::binding::{GrantFacts, LoginResult, Observation, Verification};
 use crate::controller::database::objects::Tenant;
 use crate::controller::database::server::{Endpoint, MarkedRole, ServerInfo};
 use crate::rules::Installation;
@@ -111,7 +111,7 @@ impl Fixture {
     }
 
     fn record(&mut self, epoch: u64, check: Check) -> Affected {
-        self.store.record_check(&self.job, Sharing::default(), epoch, check, self.now)
+        self.store.record_check(&self.job, GrantFacts::default(), epoch, check, self.now)
     }
 
     fn check_epoch(&self) -> u64 {
@@ -194,12 +194,12 @@ fn routine_checks_take_turns_and_wait_for_a_slow_one() {
     let now = now + interval;
     assert_eq!(store.start_routine_checks(interval, now), [Resource::Database.key("orders")].into());
     assert_eq!(store.observation(&first.database, now), Observation::Due);
-    store.begin_check(&first, Sharing::default());
+    store.begin_check(&first, GrantFacts::default());
     assert!(store.start_routine_checks(interval, now).is_empty());
 
     store.record_check(
         &first,
-        Sharing::default(),
+        GrantFacts::default(),
         store.check_epoch(&first.database),
         verified().into(),
         now,

@@ -3,7 +3,7 @@
 //! `parts` tests which part of a database is created or dropped next.
 
 mod compat;
-mod namesakes;
+mod duplicates;
 #[cfg(feature = "controller")]
 mod objects;
 mod parts;

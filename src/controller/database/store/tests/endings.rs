@@ -17,9 +17,9 @@ fn a_call_that_returns_early_stays_due_and_keeps_the_last_result() {
 #[test]
 fn a_check_is_outdated_if_its_inputs_have_changed_since_the_plan() {
     let Fixture { mut store, mut job, .. } = Fixture::ready();
-    assert!(!store.begin_check(&job, Sharing::default()).is_cancelled());
+    assert!(!store.begin_check(&job, GrantFacts::default()).is_cancelled());
     job.database.requests.rotate = Some("withdrawn".into());
-    assert!(store.begin_check(&job, Sharing::default()).is_cancelled());
+    assert!(store.begin_check(&job, GrantFacts::default()).is_cancelled());
 }
 
 #[test]
