@@ -180,6 +180,7 @@ mod tests {
             assert!(kind.schema().properties.as_ref().unwrap().contains_key("spec"), "{kind}");
             assert_eq!(Kind::of(&kind.api_version(), kind.as_str()), Some(kind));
         }
+
         assert_eq!(Kind::of("hostk8s.io/v1", "SecretContract"), None);
         assert_eq!(Kind::of("secrets.codepop.tech/v2", "SecretContract"), None);
         assert_eq!(Kind::of("v1", "Secret"), None);

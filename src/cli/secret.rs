@@ -255,6 +255,7 @@ data: {plain: aGVsbG8=, both: eA==, bits: aGVsbG9=, lines: \"aGVs\\nbG8=\\n\", n
 stringData: {both: new, empty: null}",
         )
         .unwrap();
+
         assert_eq!((secret.name.as_str(), secret.type_.as_str()), ("s", "Opaque"));
         for (key, value) in [
             ("plain", "hello"),
@@ -266,6 +267,7 @@ stringData: {both: new, empty: null}",
         ] {
             assert_eq!(secret.value(key), Some(value.as_bytes()), "{key}");
         }
+
         assert_eq!(secret.annotations.keys().collect::<Vec<_>>(), ["a"]);
         assert!(!secret.terminating);
         assert!(!secret.immutable);
@@ -283,6 +285,7 @@ data:
 stringData:
   nested: [canary]
 ";
+
         let Err(errors) = read(text) else { panic!("it is a Secret") };
         let reported: Vec<_> = errors
             .iter()
@@ -290,6 +293,7 @@ stringData:
                 (found.parts[0].line.unwrap(), found.key.as_deref(), found.parts[0].message.as_str())
             })
             .collect();
+
         assert_eq!(
             reported,
             [
@@ -300,6 +304,7 @@ stringData:
                 (9, Some("nested"), "the value of \"nested\" in stringData is not a string"),
             ]
         );
+
         for map_name in ["data", "stringData"] {
             let Err(errors) = read(&format!("{map_name}: canary")) else { panic!("it is a Secret") };
             assert_eq!(errors[0].parts[0].message, format!("{map_name} is not a map"));

@@ -190,16 +190,19 @@ mod tests {
                     - {name: one, context: {cluster: c, user: u, namespace: first}}\n\
                     - {name: two, context: {cluster: c, user: u, namespace: second}}\n";
         std::fs::write(&path, text).unwrap();
+
         let namespace = async |context| {
             let client = of_person(Some(&path), context, "covenant-test").await;
             client.map(|client| client.default_namespace().to_owned()).map_err(|error| error.to_string())
         };
+
         assert_eq!(namespace(None).await.as_deref(), Ok("first"));
         assert_eq!(namespace(Some("two")).await.as_deref(), Ok("second"));
         assert_eq!(
             namespace(Some("three")).await.unwrap_err(),
             "--context three: the kubeconfig has no context of this name; kubectl config get-contexts lists them"
         );
+
         std::fs::remove_file(path).unwrap();
     }
 

@@ -131,6 +131,7 @@ mod tests {
         let installation = Installation::default();
         let api = FakeApi::default();
         let client = api.client();
+
         for answer in FAILURES {
             api.fail("/", answer);
             let facts = read(&client, "team", &EffectiveContract::of_spec(Some(&spec)), &installation).await;
@@ -140,6 +141,7 @@ mod tests {
                 code(&injection::contract(&client, "team", "other", &installation).await),
                 code(&injection::coverage(&client, "team").await),
             ];
+
             assert_eq!(codes, [Some(answer); 4]);
         }
     }

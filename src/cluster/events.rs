@@ -249,6 +249,7 @@ mod tests {
             }
         });
         let events = Events::new(Client::new(service, "n"), "c", "i");
+
         let mut names = HashMap::new();
         for (version, note, expected, count) in [
             ("1", "one", Method::POST, Value::Null),
@@ -261,11 +262,13 @@ mod tests {
             let (method, name, counted) = requests.recv().await.unwrap();
             assert_eq!((method, counted), (expected, count), "{version}");
             assert_eq!(names.entry(note).or_insert(name.clone()), &name, "{version}");
+
             // Yield, so that the spawned task can cache the Event after the response.
             for _ in 0..100 {
                 tokio::task::yield_now().await;
             }
         }
+
         assert_ne!(names["one"], names["another"]);
     }
 }

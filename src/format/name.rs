@@ -210,6 +210,7 @@ mod tests {
         for value in ["a", "A_b.c-d", "example.com/a", "secrets.codepop.tech/rotated-at"] {
             assert_eq!(qualified_name(value), Vec::<String>::new(), "{value}");
         }
+
         let part = format!("name part {NAME_PART_MESSAGE}");
         assert_eq!(qualified_name("_a"), [part.as_str()]);
         assert_eq!(qualified_name(""), ["name part must be non-empty", &part]);

@@ -51,6 +51,7 @@ fn serving_leaf_has_the_requested_names_usage_and_validity() {
                 .ip_address(std::net::Ipv6Addr::LOCALHOST),
         )
         .unwrap();
+
     assert!(pair.key_pem.pem().starts_with("-----BEGIN PRIVATE KEY-----"));
     with_certificate(&authority.cert_pem(), |root| {
         assert!(root.is_ca());
@@ -59,8 +60,10 @@ fn serving_leaf_has_the_requested_names_usage_and_validity() {
             let usage = leaf.extended_key_usage().unwrap().unwrap().value;
             assert!(usage.server_auth);
             assert!(!usage.client_auth);
+
             assert_eq!(leaf.validity().not_before.timestamp(), noon().as_second());
             assert_eq!(leaf.validity().not_after.timestamp(), later().as_second());
+
             let names = &leaf.subject_alternative_name().unwrap().unwrap().value.general_names;
             let localhost6 = std::net::Ipv6Addr::LOCALHOST.octets();
             assert_eq!(
@@ -83,11 +86,14 @@ fn clients_accept_a_leaf_for_its_names_and_its_time_only() {
     let request =
         LeafRequest::serving("server", noon(), end).dns_name("localhost").ip_address([127, 0, 0, 1]);
     let pair = authority.issue(request).unwrap();
+
     verify(&authority, &pair, "localhost", noon()).unwrap();
     verify(&authority, &pair, "127.0.0.1", end).unwrap();
+
     assert!(verify(&authority, &pair, "server", noon()).is_err(), "the common name is no name to a client");
-    assert!(verify(&authority, &pair, "localhost", noon() - SignedDuration::from_secs(1)).is_err());
-    assert!(verify(&authority, &pair, "localhost", end + SignedDuration::from_secs(1)).is_err());
+    assert!(verify(&authority, &pair, "localhost", noon() - SignedDuration::from_secs(1)).is_err(), "early");
+    assert!(verify(&authority, &pair, "localhost", end + SignedDuration::from_secs(1)).is_err(), "late");
+
     let other = Authority::new("test-authority", noon(), later()).unwrap();
     assert!(
         verify(&other, &pair, "localhost", noon()).is_err(),
@@ -163,9 +169,11 @@ fn each_ca_in_a_bundle_verifies_only_its_own_leaves() {
     let (one, two) =
         (Authority::new("same", noon(), later()).unwrap(), Authority::new("same", noon(), later()).unwrap());
     let text = format!("notes\n{}garbage\n{}", one.cert_pem(), two.cert_pem().replace('\n', "\r\n"));
+
     let bundle = Certificate::all_in(text.as_bytes());
     let texts: Vec<String> = bundle.iter().map(Certificate::pem).collect();
     assert_eq!(texts, [one.cert_pem(), two.cert_pem()], "one text for one certificate");
+
     let request = LeafRequest::serving("server", noon(), later()).dns_name("localhost");
     let pair = two.issue(request).unwrap();
     let places = Places { certificate: "crt".to_owned(), key: "key".to_owned() };
@@ -174,12 +182,15 @@ fn each_ca_in_a_bundle_verifies_only_its_own_leaves() {
     let vouch = |name: &str, at| -> Vec<bool> {
         bundle.iter().map(|one| one.vouches_for(pair.chain(), name, at)).collect()
     };
+
     assert_eq!(vouch("localhost", noon()), [false, true]);
     assert_eq!(vouch("elsewhere", noon()), [false, false]);
     assert_eq!(vouch("localhost", later() + SignedDuration::from_secs(1)), [false, false]);
+
     assert_eq!((bundle[0].not_before, bundle[0].not_after), (noon(), later()));
     assert!(bundle[0].may_sign);
     assert!(!format!("{pair:?}{bundle:?}").contains("PRIVATE"));
+
     assert!(pair.check("localhost", noon()).is_ok());
     let elsewhere = pair.check("elsewhere", noon()).unwrap_err();
     assert_eq!(elsewhere.to_string(), "the certificate in crt does not name elsewhere (subjectAltName)");

@@ -208,14 +208,17 @@ mod tests {
     async fn readiness_names_what_is_missing() {
         let readiness = Checks::new();
         assert_eq!(ask(&readiness, "/readyz").await, (200, "ok".to_owned()));
+
         let contracts = readiness.register("contracts", "not listed yet");
         let leader = readiness.register("leader", "not elected yet");
         leader.pass();
+
         let failed = "[-]contracts failed: not listed yet\n[+]leader ok\nreadyz check failed\n".to_owned();
         assert_eq!(ask(&readiness, "/readyz").await, (503, failed));
         assert_eq!(ask(&readiness, "/readyz/leader").await, (200, "ok".to_owned()));
         assert_eq!(ask(&readiness, "/readyz/contracts").await, (503, "not listed yet".to_owned()));
         assert_eq!(ask(&readiness, "/readyz/other").await.0, 404);
+
         contracts.pass();
         assert_eq!(ask(&readiness, "/readyz").await, (200, "ok".to_owned()));
         let verbose = "[+]contracts ok\n[+]leader ok\nreadyz check passed\n".to_owned();

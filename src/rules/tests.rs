@@ -32,6 +32,7 @@ fn findings_use_bounded_memory() {
     let containers: Vec<String> = (0..MANY).map(|number| format!("_{number}")).collect();
     let workload =
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "w", "containers": containers});
+
     let objects = [
         contract("requiredKeys", json!(vec![1; MANY])),
         contract("requiredKeys", json!(vec![json!({}); MANY])),
@@ -43,6 +44,7 @@ fn findings_use_bounded_memory() {
         (Kind::PostgreSQLTenant, json!({"databaseRef": {"name": "a"}, "extensions": containers})),
     ];
     let full = Kind::ALL.iter().map(|kind| (*kind, Value::Object(unknown(MANY))));
+
     for (kind, spec) in objects.into_iter().chain(full) {
         let findings = validate(kind, &spec);
         let size = format!("{findings:?}").len();

@@ -142,16 +142,20 @@ mod tests {
         };
         let role = |role: &str| Key::LoginRole("main".to_owned(), role.to_owned());
         let main = Key::Instance("main".to_owned());
+
         world.insert(kind, database("b", "one"));
         world.insert(kind, database("a", "one"));
         assert_eq!(names(&world, &role("one")), ["a", "b"]);
+
         world.insert(kind, database("a", "two"));
         assert_eq!(names(&world, &role("one")), ["b"]);
         assert_eq!(names(&world, &role("two")), ["a"]);
         assert_eq!(names(&world, &main), ["a", "b"]);
+
         world.remove(kind, &database("a", "whatever"));
         assert!(names(&world, &role("two")).is_empty());
         assert_eq!(names(&world, &Key::Uid("uid-b".to_owned())), ["b"]);
+
         world.replace(kind, vec![database("c", "one")]);
         assert_eq!(names(&world, &main), ["c"]);
         assert!(names(&world, &Key::Uid("uid-b".to_owned())).is_empty());

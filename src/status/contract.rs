@@ -150,6 +150,7 @@ mod tests {
     fn first_status_is_complete_and_the_second_is_unchanged() {
         let found = report(ConditionStatus::True, ContractReason::RulesSatisfied);
         let first = of_report(&found, &SecretContractStatus::default(), 3, at(FIRST));
+
         let json = serde_json::to_value(&first).unwrap();
         assert_eq!(json["observedGeneration"], 3);
         assert_eq!(json["lastCheckedTime"], "2026-10-10T08:30:00Z");
@@ -159,12 +160,14 @@ mod tests {
         for zero in ["missingKeyCount", "violationCount", "workloadFindingCount"] {
             assert_eq!(json[zero], 0, "{zero}");
         }
+
         assert_eq!(json["truncated"], false);
         assert_eq!(json["conditions"].as_array().unwrap().len(), 6);
         for condition in &first.conditions {
             assert_eq!(condition.observed_generation, Some(3));
             assert_eq!(condition.last_transition_time, "2026-10-10T08:30:00Z");
         }
+
         let second = of_report(&found, &first, 3, at(LATER));
         assert!(same(&first, &second));
         assert_eq!(ready(&second), ConditionStatus::True);
@@ -178,6 +181,7 @@ mod tests {
             1,
             at(FIRST),
         );
+
         for (status, reason, generation, moved) in [
             (ConditionStatus::False, ContractReason::SecretNotFound, 1, false),
             (ConditionStatus::False, ContractReason::KeysInvalid, 1, false),
@@ -204,6 +208,7 @@ mod tests {
             violation("a", ViolationRule::MaxLength),
             violation("B", ViolationRule::NonEmpty),
         ];
+
         let finding =
             |container: &str, key: Option<&str>, reason: WorkloadFindingReason| state::WorkloadFinding {
                 kind: "Deployment".into(),
@@ -220,13 +225,16 @@ mod tests {
             finding("a", Some("z"), WorkloadFindingReason::ReferenceMissing),
         ];
         found.workload_finding_count = 70_000;
+
         let status = of_report(&found, &SecretContractStatus::default(), 1, at(FIRST));
         assert_eq!((status.missing_keys.len(), status.missing_key_count), (64, 100));
         assert_eq!(status.missing_keys[0], "k000");
         assert!(status.truncated);
+
         let order: Vec<_> = status.violations.iter().map(|v| (v.key.as_str(), v.rule.as_str())).collect();
         assert_eq!(order, [("B", "nonEmpty"), ("a", "maxLength"), ("a", "pattern"), ("b", "format")]);
         assert_eq!(status.violations[0].reason, "Empty");
+
         let order: Vec<_> =
             status.workload_findings.iter().map(|f| (f.container.as_str(), f.key.as_deref())).collect();
         assert_eq!(order, [("a", Some("z")), ("b", None), ("b", Some("a"))]);

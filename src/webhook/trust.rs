@@ -122,6 +122,7 @@ mod tests {
         let places = Places { certificate: String::new(), key: String::new() };
         let pair =
             ServingPair::from_pem(pair.cert_pem.as_bytes(), pair.key_pem.pem().as_bytes(), &places).unwrap();
+
         let state = |bundles: [&str; 3], url: Option<&str>, now| {
             let entries = names::WEBHOOK_ENTRIES.into_iter().zip(bundles);
             let webhooks: Vec<Value> = entries
@@ -131,6 +132,7 @@ mod tests {
                 .collect();
             trust(&json!({"webhooks": webhooks}), &pair, name, now).0
         };
+
         let (ours, other) = (ours.cert_pem(), other.cert_pem());
         let both = format!("{other}{ours}");
         assert_eq!(state([&ours, &both, &ours], None, now), "trusted");
@@ -138,6 +140,7 @@ mod tests {
         assert_eq!(state([&ours, "", &ours], None, now), "untrusted");
         assert_eq!(state([&ours; 3], None, now + hour * 2), "untrusted", "it has expired");
         assert_eq!(state([""; 3], Some("https://covenant.example.com/validate"), now), "trusted");
+
         let foreign = json!({"webhooks": [{"name": "other.example.com"}]});
         assert_eq!(trust(&foreign, &pair, name, now).0, "unregistered");
     }

@@ -308,17 +308,21 @@ mod tests {
             "requiredKeys": [{"name": "token"}],
             "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
         }});
+
         let contract = EffectiveContract::of_object(&object);
         assert_eq!(contract.secret_name, Some("web"));
+
         let key = &contract.keys[0];
         assert!(key.required);
         assert!(key.non_empty);
         assert_eq!((key.min_length, key.max_length, key.pattern, key.env_name), (None, None, None, None));
         assert_eq!(key.format, Format::None);
+
         let workload = &contract.workloads[0];
         assert_eq!(workload.consumption, Consumption::Any);
         assert!(!workload.include_init_containers);
         assert!(workload.containers.is_empty());
+
         assert_eq!(contract.injection_mode, InjectionMode::Disabled);
         assert_eq!(contract.rotated_at(), "secrets.codepop.tech/rotated-at");
         assert_eq!(contract.policy, EffectivePolicy::default());

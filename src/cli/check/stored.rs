@@ -72,18 +72,23 @@ mod tests {
         let mut stored = json!({"metadata": {"generation": 2}, "spec": {"a": {"b": 1, "added": true}},
             "status": {"conditions": [{"type": "Ready", "status": "False", "reason": "Conflict", "observedGeneration": 2,
                 "lastTransitionTime": "2026-10-10T08:30:00Z", "message": "taken."}]}});
+
         let quoted = "in the cluster Ready is False since 2026-10-10T08:30:00Z: taken.";
         assert_eq!(message(&given, Some(&stored)), (quoted.to_owned(), "Conflict"));
+
         stored["metadata"]["generation"] = json!(3);
         assert!(
             message(&given, Some(&stored))
                 .0
                 .starts_with(&format!("{quoted}; that status describes an older spec"))
         );
+
         stored["spec"]["a"]["b"] = json!(2);
         assert!(message(&given, Some(&stored)).0.ends_with("which differs from this manifest"));
+
         stored["status"]["conditions"][0]["reason"] = json!("OfALaterVersion");
         assert_eq!(message(&given, Some(&stored)).1, "ReadyNotJudged");
+
         stored["status"] = json!({});
         assert!(message(&given, Some(&stored)).0.contains("has not evaluated"));
         assert!(message(&given, None).0.contains("cannot be known in advance"));

@@ -215,8 +215,10 @@ mod tests {
         assert!(text.contains("Each name once."), "{text}");
         assert!(text.contains("\n    name  string, required\n"), "{text}");
         assert!(text.contains("\n    minLength  integer\n"), "{text}");
+
         let format = explain(Kind::SecretContract, "spec.requiredKeys.format").unwrap();
         assert!(format.contains("One of: \"None\", \"JSON\", \"URI\", \"PEM\"."), "{format}");
+
         let error = explain(Kind::SecretContract, "spec.requiredKey").unwrap_err().to_string();
         assert_eq!(
             error,

@@ -182,6 +182,7 @@ mod tests {
             let text = explain(Some(topic)).unwrap();
             assert!(text.contains(expected), "{topic}: {text}");
         }
+
         assert!(explain(Some("")).is_err());
     }
 

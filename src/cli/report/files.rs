@@ -59,6 +59,7 @@ mod tests {
             root: PathBuf::from("/checkout/app/"),
             in_workflow: true,
         };
+
         for (given, named) in [
             ("web.yaml", "deploy/web.yaml"),
             ("./a/./b.yaml", "deploy/a/b.yaml"),

@@ -62,10 +62,12 @@ fn a_mutated_kubeconfig_is_parsed_or_refused_without_its_credential() {
                 return false;
             }
         };
+
         // `of_context` would open this path.
         for cluster in parsed.clusters.iter_mut().filter_map(|named| named.cluster.as_mut()) {
             cluster.certificate_authority = None;
         }
+
         let Ok((config, cluster)) = of_context(&parsed, None) else { return false };
         check_user(&config.auth_info).is_ok()
             && proxy::choose(&config.cluster_url, cluster.proxy_url.as_deref(), |_| None).is_ok()

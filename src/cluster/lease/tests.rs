@@ -88,15 +88,19 @@ fn age(election: &mut Election, seconds: u64) {
 async fn lease_is_taken_over_only_after_it_expires() {
     let server = Server::default();
     let (mut first, mut second) = (server.candidate("first"), server.candidate("second"));
+
     assert_eq!(first.attempt().await.unwrap(), Attempt::Acquired);
     assert_eq!(second.attempt().await.unwrap(), Attempt::HeldBy("first".into()));
+
     age(&mut second, 14);
     assert_eq!(second.attempt().await.unwrap(), Attempt::HeldBy("first".into()));
+
     age(&mut second, 14);
     // A renewal resets the expiry timer, regardless of wall clocks.
     first.renew().await.unwrap();
     assert_eq!(second.attempt().await.unwrap(), Attempt::HeldBy("first".into()));
     assert!(!second.fence.is_open());
+
     age(&mut second, 16);
     assert_eq!(second.attempt().await.unwrap(), Attempt::Acquired);
     assert_eq!(first.renew().await, Err(Some("second".into())));

@@ -15,8 +15,10 @@ fn facts_omit_the_last_applied_annotation() {
         "managedFields":[{"time":"2026-01-03T00:00:00Z","fieldsV1":{}},{"manager":"m"},{"time":"2026-01-02T00:00:00Z"}],
         "ownerReferences":[{"apiVersion":"v1","kind":"K","name":"o","uid":"p","controller":true}]},
         "data":{"A":"aGVsbG8=","empty":"","none":null},"immutable":true}"#;
+
     let secret = StoredSecret::of_json(body.as_bytes(), "n", "s").unwrap();
     assert_eq!(secret.last_write(), "2026-01-03T00:00:00Z".parse().ok());
+
     let secret = secret.into_facts();
     assert_eq!((secret.uid.as_str(), secret.resource_version.as_str()), ("u", "7"));
     assert_eq!((secret.value("A"), secret.type_.as_str()), (Some(&b"hello"[..]), "Opaque"));
@@ -37,11 +39,13 @@ async fn error_responses_map_to_lookups() {
         });
         read(&Client::new(service, "n"), "n", "s").await
     };
+
     assert!(matches!(of(404, "{}").await, Lookup::Absent));
     assert!(matches!(of(403, "{}").await, Lookup::Forbidden));
     assert!(matches!(of(503, "{}").await, Lookup::Failed(ReadFailure::Status(503))));
     assert!(matches!(of(429, "{}").await, Lookup::Failed(ReadFailure::Status(429))));
     assert!(matches!(of(200, "[]").await, Lookup::Failed(ReadFailure::Malformed)));
+
     let wrong = r#"{"metadata":{"name":"s","uid":"u","resourceVersion":"7"},"data":{"A":"%%%"}}"#;
     assert!(matches!(of(200, wrong).await, Lookup::Failed(ReadFailure::Malformed)));
 }
@@ -100,9 +104,11 @@ fn empty_secret_parses_and_debug_hides_metadata() {
     let empty = r#"{"metadata":{"uid":"u","resourceVersion":"1","labels":{"a":"canary"}},"type":"Opaque"}"#;
     let secret = StoredSecret::of_json(empty.as_bytes(), "n", "s").unwrap();
     assert_eq!(secret.value("tls.key"), None);
+
     let body = encode("{}", "", &replaced(&secret, &[("tls.key", Some(b"canary"))])).unwrap();
     assert_eq!(serde_json::from_slice::<Value>(&body).unwrap()["data"]["tls.key"], json!("Y2FuYXJ5"));
     assert!(!format!("{secret:?}").contains("canary"));
+
     assert!(StoredSecret::of_json(b"[]", "n", "s").is_none());
     assert!(
         StoredSecret::of_json(

@@ -253,14 +253,17 @@ async fn secret_watch_requests_only_metadata() {
         let _ = observed.send((request.uri().to_string(), accept));
         async { Ok::<_, Infallible>(http::Response::builder().status(500).body(Body::empty()).unwrap()) }
     });
+
     let secrets: Api<PartialObjectMeta<Secret>> = Api::namespaced(Client::new(service, "n"), "n");
     let config = watcher::Config::default().fields("metadata.name=one");
     let check = Checks::new().register("secrets", "not listed yet");
+
     let events = events(secrets, config, "secrets", check);
     let (uri, accept) = tokio::select! {
         () = events.for_each(|_| std::future::ready(())) => panic!("it ended"),
         asked = asked.recv() => asked.unwrap(),
     };
+
     assert!(uri.contains("fieldSelector=metadata.name%3Done"), "{uri}");
     let accept = accept.unwrap();
     assert!(accept.to_str().unwrap().contains("as=PartialObjectMetadataList"), "{accept:?}");

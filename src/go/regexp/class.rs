@@ -180,6 +180,7 @@ mod tests {
             set.case_fold_simple();
             let expected: Ranges =
                 set.iter().map(|range| (range.start().into(), range.end().into())).collect();
+
             // `ClassUnicode` skips the surrogates, so add them back.
             assert_eq!(
                 folded(ranges),

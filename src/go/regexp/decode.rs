@@ -51,6 +51,7 @@ mod tests {
         for bytes in broken {
             assert_eq!(all(bytes), vec![REPLACEMENT; bytes.len()], "{bytes:x?}");
         }
+
         assert_eq!(all(b"\xC2a"), [REPLACEMENT, 0x61]);
         assert_eq!(all(b"\xE2\x82\xC3\xA9"), [REPLACEMENT, REPLACEMENT, 0xE9]);
     }

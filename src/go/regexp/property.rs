@@ -195,6 +195,7 @@ mod tests {
         {
             assert!(find(name, false).is_some(), "{name}");
         }
+
         let unknown =
             ["", "^", "Grek", "IsGreek", "gc=Lu", "sc=Greek", "Alphabetic", "Emoji", "Unknown", "Zzzz", "é"];
         for name in unknown {

@@ -172,6 +172,7 @@ mod tests {
                 "syncedResourceVersion": "3-abc",
             },
         });
+
         let some = |text: &str| Some(text.to_owned());
         let expected = ExternalSecretFacts {
             uid: some("u"),
@@ -188,6 +189,7 @@ mod tests {
             refresh_time: some("2026-10-10T08:00:00Z"),
             synced_resource_version: some("3-abc"),
         };
+
         assert_eq!(ExternalSecretFacts::of_object(&object), expected);
     }
 
@@ -199,6 +201,7 @@ mod tests {
             template.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
             json!({"data": data(), "dataFrom": [{"extract": {"key": "x"}}], "target": {"template": template}})
         };
+
         for (spec, expected) in [
             (json!({"data": data()}), Some(&["a", "b"][..])),
             (
@@ -238,6 +241,7 @@ mod tests {
         ] {
             assert_eq!(ExternalSecretFacts::of_object(&object), ExternalSecretFacts::default(), "{object}");
         }
+
         let empty =
             json!({"spec": {"refreshInterval": ""}, "status": {"conditions": [1, {"type": "Ready"}]}});
         let facts = ExternalSecretFacts::of_object(&empty);

@@ -89,6 +89,7 @@ mod tests {
             owner_references: Vec::new(),
             data: BTreeMap::from([("canary".into(), SecretBytes::new(b"canary".to_vec()))]),
         };
+
         assert_eq!(
             format!("{secret:?}"),
             "SecretFacts { name: \"s\", uid: \"u\", resource_version: \"7\", .. }"

@@ -137,7 +137,9 @@ fn all_errors_are_reported_together() {
     let disabled = with(payments(), "/spec/injection/mode", json!("Disabled"));
     let invalid = with(payments(), "/spec/requiredKeys/0/envName", json!("9"));
     let containers = contract(json!([{"name": "A"}]), &[("Deployment", "api", &["ap", "migrate"])]);
+
     let errors = injected(&pod("a,b,c,shop/d"), &[disabled, invalid, containers]).unwrap_err();
+
     let starts = [
         "names SecretContract \"a\", which does not exist or does not have injection turned on",
         "names SecretContract \"b\", which is invalid (spec.requiredKeys[0].envName: Invalid value: \"9\"",
@@ -180,6 +182,7 @@ fn the_workload_is_found_from_the_owner() {
         ("Job", "report-1", &["proxy"]),
     ];
     let contracts = [contract(json!([{"name": "A"}]), &listed)];
+
     let shortened = format!("{}-5d8f", "n".repeat(248));
     for (kind, name) in [
         ("ReplicaSet", shortened.as_str()),
@@ -190,6 +193,7 @@ fn the_workload_is_found_from_the_owner() {
         assert_eq!(injected(&owned_by(kind, name), &contracts).unwrap(), "app:A=db/A app:OWN", "{name}");
     }
     assert_eq!(injected(&owned_by("Job", "report-1"), &contracts).unwrap(), "proxy:A=db/A app:OWN");
+
     for (kind, name) in [
         ("ReplicaSet", "api-v2-5d8f"),
         ("ReplicaSet", "nnn-5d8f"),
@@ -201,6 +205,7 @@ fn the_workload_is_found_from_the_owner() {
         let errors = injected(&owned_by(kind, name), &contracts).unwrap_err();
         assert!(matches!(errors[..], [Error::NotListed { .. }]), "{name}: {errors:?}");
     }
+
     let no_controller = with(pod("a"), "/metadata/ownerReferences/0/controller", json!(false));
     assert_eq!(injected(&no_controller, &contracts), Err(vec![Error::NoOwner("a".into())]));
 }

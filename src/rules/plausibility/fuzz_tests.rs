@@ -34,12 +34,15 @@ fn a_mutated_certificate_has_the_same_expiry_for_each_reader() {
     let blocks = pem::parse_many(files.concat()).unwrap();
     let certificates: Vec<_> = blocks.into_iter().map(Pem::into_contents).collect();
     let now: Timestamp = "2033-01-01T00:00:00Z".parse().unwrap();
+
     check(1_000, &certificates, |der| {
         let secret = tls_secret(der);
         let text = secret.value("tls.crt").unwrap();
         let expiry = tls::earliest_expiry(text);
+
         assert!(Certificate::all_in(text).iter().all(|certificate| Some(certificate.not_after) == expiry));
         assert!(tls::dns_names(&secret).is_none() || expiry.is_some());
+
         // The key contains the certificate's public key, so only the expiry can be implausible.
         let is_expired = expiry.is_some_and(|expiry| expiry < now);
         assert_eq!(tls::evaluate(&secret, now).implausible.len(), usize::from(is_expired));

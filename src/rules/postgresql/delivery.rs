@@ -237,11 +237,13 @@ mod tests {
         ] {
             let mut findings = Findings::new();
             validate(Some(&json!({"keys": {"a": value}})), &mut findings);
+
             let line = findings.warnings().next().expect(value).line();
             assert!(line.ends_with(&format!("did you mean ${{{name}}}?")), "{line}");
             assert!(!line.contains("canary"), "{line}");
             assert_eq!(findings.errors().count(), 0);
         }
+
         for value in ["database", "$hostname", "$(PORT)", "{{ .other }}", "$"] {
             assert_eq!(lines(json!({"keys": {"a": value}})), [""; 0]);
         }

@@ -59,8 +59,10 @@ mod tests {
             ] {
                 let object = json!({"apiVersion": kind.api_version(), "kind": kind.as_str(), "spec": spec,
                     "metadata": {"name": "shop", "annotations": {annotation: value}}});
+
                 let findings = shape(kind, &object, &Installation::default());
                 let warnings: Vec<String> = findings.warnings().map(crate::rules::Finding::line).collect();
+
                 assert!(!findings.has_errors());
                 assert_eq!(warnings.len(), usize::from(expected.is_some()), "{warnings:?}");
                 assert!(expected.is_none_or(|part| warnings[0].contains(part)), "{warnings:?}");

@@ -69,6 +69,7 @@ mod tests {
         ] {
             let mut findings = Findings::new();
             validate(&json!({"spec": {"rotation": rotation}}), &mut findings);
+
             let lines: Vec<String> = findings.errors().map(Finding::line).collect();
             assert_eq!(lines.len(), usize::from(expected.is_some()), "{lines:?}");
             assert!(lines.iter().zip(expected).all(|(line, part)| line.contains(part)), "{lines:?}");

@@ -123,6 +123,7 @@ fn databases() {
     let import = |mount: &str, path: &str| {
         spec(json!({"source": "Import", "credentialRef": {"mount": mount, "path": path}}))
     };
+
     check(
         Kind::PostgreSQLDatabase,
         &[
@@ -198,6 +199,7 @@ fn credential_path_must_be_permitted() {
             "credentialRef": {"mount": mount, "path": path}});
         lines(Kind::PostgreSQLDatabase, "d", spec, &installation)
     };
+
     assert!(found("secret", "teams/orders").is_empty());
     assert!(found("secret", "teams").is_empty());
     assert_eq!(found("secret", "teams-b/orders").len(), 1);
@@ -224,16 +226,19 @@ fn instances() {
             "{host} {address}"
         );
     }
+
     for host in ["DB.example.com", "db.", "db_1", "::1", "-a", &"a".repeat(64)] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec(host, "::1"), &Installation::default());
         assert_eq!(found.len(), 1, "{host}: {found:?}");
         assert!(found[0].starts_with("spec.endpoint.host: Invalid value: "), "{host}: {found:?}");
     }
+
     for host in ["192.0.2.1", "1.2.3"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec(host, "::1"), &Installation::default());
         assert_eq!(found.len(), 1, "{host}: {found:?}");
         assert!(found[0].contains("put an IP address in hostaddr"), "{host}: {found:?}");
     }
+
     for address in ["010.0.0.1", "10.0.0.256", "fe80::1%eth0", "[::1]", "10.0.0.1:5432", "db"] {
         let found = lines(Kind::PostgreSQLInstance, "main", spec("db", address), &Installation::default());
         assert_eq!(found.len(), 1, "{address}: {found:?}");

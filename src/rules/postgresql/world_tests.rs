@@ -83,6 +83,7 @@ fn found(kind: Kind, object: &Value, old: Option<&Value>, objects: &[Value]) -> 
 fn names_on_a_server_are_taken_once() {
     let others = [instance("postgres"), dynamic("orders"), database("legacy", "old", "old_owner")];
     assert!(found(TENANT, &dynamic("billing"), None, &others).is_empty());
+
     let same = with(
         dynamic("other"),
         json!({"spec": {"provision": {"database": "orders", "loginRole": "old_owner"}}}),
@@ -92,18 +93,22 @@ fn names_on_a_server_are_taken_once() {
         ["error spec.provision.database: Duplicate value", "error spec.provision.loginRole: Duplicate value"],
         "the effective names of an unbound Tenant count"
     );
+
     let elsewhere = with(same.clone(), json!({"spec": {"provision": {"instanceRef": {"name": "second"}}}}));
     assert_eq!(
         found(TENANT, &elsewhere, None, &others),
         ["warning spec.provision.instanceRef.name: Not found"]
     );
+
     assert_eq!(
         found(DATABASE, &database("new", "orders", "free"), None, &others),
         ["error spec.database: Duplicate value"]
     );
+
     let update = with(same.clone(), json!({"spec": {"secretName": "x"}}));
     let ratcheted = found(TENANT, &update, Some(&same), &others);
     assert!(ratcheted.iter().all(|line| line.starts_with("warning")), "{ratcheted:?}");
+
     let findings = beside(TENANT, &same, None, &world(&others));
     assert!(findings.iter().all(|finding| !finding.body().contains("legacy")), "no other object is named");
 }
@@ -121,11 +126,13 @@ fn terminating_holders_and_restored_bindings_only_warn() {
         assert_eq!(lines.len(), 2, "{lines:?}");
         assert!(lines.iter().all(|line| line.starts_with("warning")), "{lines:?}");
     }
+
     let others = [instance("postgres"), dynamic("orders"), holder.clone()];
     let restored = bound_to(database("restored", "orders", "orders"), "dead");
     let lines = found(DATABASE, &restored, None, &others);
     assert!(!lines.is_empty(), "{lines:?}");
     assert!(lines.iter().all(|line| line.starts_with("warning")), "{lines:?}");
+
     let own = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
     assert!(found(DATABASE, &own, None, &[instance("postgres"), dynamic("orders")]).is_empty());
     assert!(found(TENANT, &dynamic("orders"), None, &[instance("postgres"), own]).is_empty());
@@ -158,13 +165,16 @@ fn endpoint_database_must_not_be_used_by_a_tenant_or_database() {
         let update = found(INSTANCE, &instance(name), Some(&instance("free")), &others);
         assert_eq!(update, lines, "an update is judged like a creation");
     }
+
     let unchanged = found(INSTANCE, &instance("old"), Some(&instance("old")), &others);
     assert_eq!(unchanged, ["warning spec.endpoint.database: Duplicate value"]);
+
     let released = with(database("legacy", "old", "old"), json!({"status": {"phase": "Released"}}));
     assert_eq!(
         found(INSTANCE, &instance("old"), None, &[released]),
         ["warning spec.endpoint.database: Duplicate value"]
     );
+
     let bound = with(dynamic("orders"), json!({"status": {"databaseRef": {"uid": "d"}}}));
     assert!(found(INSTANCE, &instance("orders"), None, &[bound]).is_empty(), "its Database speaks for it");
 }
@@ -193,20 +203,24 @@ fn credential_paths_and_delivered_names_are_unique() {
         let spec = json!({"source": "Import", "credentialRef": {"mount": "kv", "path": path}});
         with(database(name, name, name), json!({"spec": spec}))
     };
+
     let others = [instance("admin"), import("one", "a/b")];
     assert!(found(DATABASE, &import("two", "a/c"), None, &others).is_empty());
     let same = found(DATABASE, &import("two", "a/b"), None, &others);
     assert_eq!(same, ["error spec.credentialRef.path: Duplicate value"]);
+
     assert_eq!(
         found(DATABASE, &database("two", "admin", "two"), None, &others),
         ["error spec.database: Invalid value"],
         "the Instance's own database"
     );
+
     let named = |name: &str, secret: &str| with(dynamic(name), json!({"spec": {"secretName": secret}}));
     let others = [instance("postgres"), named("one", "db")];
     assert_eq!(found(TENANT, &named("two", "db"), None, &others), ["error spec.secretName: Duplicate value"]);
     let away = with(named("two", "db"), json!({"metadata": {"namespace": "other"}}));
     assert!(found(TENANT, &away, None, &others).is_empty());
+
     let derived =
         found(TENANT, &named("two", "main-one-postgresql"), None, &[instance("postgres"), dynamic("one")]);
     assert_eq!(derived, ["error spec.secretName: Duplicate value"]);
@@ -219,16 +233,19 @@ fn a_database_that_cannot_be_bound_has_one_warning_whatever_the_reason() {
         let findings = beside(TENANT, &existing("shop", "legacy"), None, &world(objects));
         findings.iter().map(|finding| (finding.severity, finding.body())).collect::<Vec<_>>()
     };
+
     assert!(text(std::slice::from_ref(&available)).is_empty());
     let missing = text(&[]);
     assert_eq!(missing.len(), 1);
     assert_eq!(missing[0].0, Severity::Warning);
     assert!(missing[0].1.starts_with("\"legacy\": cannot be bound now"), "{missing:?}");
+
     assert_eq!(missing, text(&[database("legacy", "a", "a")]));
     assert_eq!(missing, text(&[bound_to(available.clone(), "other")]));
     assert_eq!(missing, text(&[with(available.clone(), json!({"status": {"phase": "Released"}}))]));
     let mark = json!({crate::api::names::DROP_REQUESTED_ANNOTATION: ""});
     assert_eq!(missing, text(&[with(available.clone(), json!({"metadata": {"annotations": mark}}))]));
+
     let long = with(available, json!({"spec": {"instanceRef": {"name": "i".repeat(240)}}}));
     assert_eq!(
         found(TENANT, &existing("shop", "legacy"), None, &[long]),
@@ -243,6 +260,7 @@ fn provision_and_secret_name_are_immutable_once_binding_has_begun() {
         (json!({"provision": {"database": "orders"}}), "spec.provision"),
         (json!({"secretName": "main-orders-postgresql"}), "spec.secretName"),
     ];
+
     for (edit, field) in edits {
         let new = with(dynamic("orders"), json!({"spec": edit}));
         for (phase, expected) in [("", 0), ("Pending", 0), ("Binding", 1), ("Bound", 1), ("Later", 1)] {
@@ -252,6 +270,7 @@ fn provision_and_secret_name_are_immutable_once_binding_has_begun() {
             assert!(lines.iter().all(|line| *line == format!("error {field}: Forbidden")), "{lines:?}");
         }
     }
+
     // The Tenant lost its status, but a Database is still bound to it. `spec.provision` may only change to match that
     // Database.
     let bound_database = bound_to(database("tenant-uid-orders", "orders", "orders"), "orders");
@@ -285,17 +304,20 @@ fn an_observed_database_is_immutable() {
     let free = database("d", "a", "a");
     let observed = with(free.clone(), json!({"status": {"instanceUID": "i"}}));
     let objects = [instance("postgres")];
+
     for (field, value) in [("database", json!("b")), ("loginRole", json!("b")), ("source", json!("Import"))] {
         let new = with(free.clone(), json!({"spec": {field: value}}));
         assert!(found(DATABASE, &new, Some(&free), &objects).is_empty());
         let expected = format!("error spec.{field}: Forbidden");
         assert_eq!(found(DATABASE, &new, Some(&observed), &objects), [expected]);
     }
+
     let moved = with(free.clone(), json!({"spec": {"instanceRef": {"name": "other"}}}));
     assert!(
         found(DATABASE, &moved, Some(&free), &objects)
             .contains(&"error spec.instanceRef: Forbidden".to_owned())
     );
+
     let delete = |object: &Value| with(object.clone(), json!({"spec": {"reclaimPolicy": "Delete"}}));
     assert!(found(DATABASE, &delete(&free), Some(&free), &objects).is_empty());
     for old in [
@@ -317,10 +339,12 @@ fn objects_in_use_cannot_be_deleted() {
     };
     let held = bound_to(database("legacy", "a", "a"), "shop");
     let user = with(existing("shop", "legacy"), json!({"status": {"databaseRef": {"uid": "uid-legacy"}}}));
+
     let message = refused(DATABASE, &held, std::slice::from_ref(&user)).unwrap();
     assert!(message.starts_with("PostgreSQLDatabase \"legacy\" is bound"), "{message}");
     assert!(!message.contains("shop"), "{message}");
     assert!(message.contains("the PostgreSQLTenant that spec.tenantRef names"), "{message}");
+
     // Here `spec.tenantRef` does not name the Tenant that uses the Database. The message must give a command that finds that
     // Tenant.
     for object in [database("legacy", "a", "a"), bound_to(database("legacy", "a", "a"), "other")] {
@@ -328,12 +352,14 @@ fn objects_in_use_cannot_be_deleted() {
         assert!(message.contains("-A --field-selector status.databaseRef.uid=uid-legacy)"), "{message}");
         assert!(!message.contains("spec.tenantRef"), "{message}");
     }
+
     assert_eq!(refused(DATABASE, &held, &[existing("shop", "legacy")]), None);
     let leaving = with(user.clone(), json!({"metadata": {"deletionTimestamp": "set"}}));
     assert_eq!(refused(DATABASE, &held, &[leaving]), None);
     let released = with(held.clone(), json!({"status": {"release": {}}}));
     assert_eq!(refused(DATABASE, &released, std::slice::from_ref(&user)), None);
     assert_eq!(refused(TENANT, &user, &[held]), None);
+
     let message = |objects: &[Value]| refused(INSTANCE, &instance("postgres"), objects);
     assert_eq!(message(&[]), None);
     assert_eq!(message(&[existing("shop", "legacy")]), None);
@@ -342,6 +368,7 @@ fn objects_in_use_cannot_be_deleted() {
         "PostgreSQLInstance \"main\" is still referred to by 2 PostgreSQLDatabases (\"one\", \"two\") and 1 PostgreSQLTenant \
          without a database yet. Check reclaimPolicy first: Retain keeps the data, and Delete drops it. Then delete them"
     );
+
     let lost = with(dynamic("orders"), json!({"status": {"phase": "Lost"}}));
     assert_eq!(message(&[lost]), None);
 }

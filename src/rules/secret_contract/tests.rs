@@ -42,6 +42,7 @@ fn a_typical_contract_is_valid() {
             "rotatedAtAnnotation": "secrets.codepop.tech/rotated-at"},
         "policy": {"requireExternalSecretReady": true, "requireWorkloadReference": true,
             "requireRotationPolicy": false}}));
+
     assert!(findings.is_empty(), "{findings:?}");
 }
 
@@ -54,6 +55,7 @@ fn errors_beyond_the_schema_are_reported_together() {
             {"name": "b", "envName": "TOKEN", "pattern": "(unclosed"},
             {"name": "c", "envName": "TOKEN"}],
         "policy": {"requireRotationPolicy": true}}));
+
     let lines = lines(&findings);
     assert_eq!(lines.len(), 5, "{lines:#?}");
     assert!(lines[0].starts_with(
@@ -78,6 +80,7 @@ fn a_wrong_type_does_not_hide_sibling_errors() {
             {"name": "a", "minLenght": 3},
             "b"],
         "workloadRefs": {}}));
+
     let lines = lines(&findings);
     assert_eq!(
         lines[1..],
@@ -196,6 +199,7 @@ fn each_rule_refuses_and_accepts() {
             ],
         ),
     ];
+
     for (spec, expected) in table {
         let found = lines(&validate(spec.clone()));
         assert_eq!(found.len(), expected.len(), "{spec}: {found:#?}");

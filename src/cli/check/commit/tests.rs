@@ -52,6 +52,7 @@ fn only_a_tenant_or_a_cluster_external_secret_may_create_the_external_secret() {
 fn only_the_contracts_unchanged_external_secret_is_taken_from_the_cluster() {
     let spec = json!({"dataFrom": [{"extract": {"key": "web"}}]});
     let maker = manifest("external-secrets.io/v1", "ExternalSecret", spec);
+
     for (effect, external, is_taken) in [
         (Effect::Unchanged, "web", true),
         (Effect::Unchanged, "other", false),
@@ -62,6 +63,7 @@ fn only_the_contracts_unchanged_external_secret_is_taken_from_the_cluster() {
         commit.compared.insert(ObjectRef::new(&maker.value, "shop", 0), compared);
         let mut stored = ContractFacts::of_secret(Lookup::Forbidden);
         stored.external_secret = Some(Lookup::Forbidden);
+
         let facts = apply(&commit, &maker, external, &mut stored);
         assert_eq!(facts.external_secret.is_some(), is_taken);
         assert_eq!(stored.external_secret.is_none(), is_taken);

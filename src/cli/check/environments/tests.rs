@@ -66,6 +66,7 @@ fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
         ("chart/Chart.yaml", "apiVersion: v2\nname: chart\n"),
         ("chart/templates/sample.yaml", sample.as_str()),
     ];
+
     let seen = RefCell::new(Vec::new());
     let report = read("alternatives", &files).evaluate(None, |inventory, _| {
         assert_eq!(inventory.objects.len(), 1);
@@ -74,6 +75,7 @@ fn each_alternative_gets_the_shared_objects_without_counting_them_again() {
         seen.borrow_mut().push((has_secret, inventory.skipped > 0));
         Ok(list(inventory))
     });
+
     assert!(report.is_ok());
     assert_eq!(seen.into_inner(), [(false, true), (true, false), (true, false)]);
 }

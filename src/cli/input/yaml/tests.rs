@@ -51,11 +51,13 @@ fn scalars_mean_what_they_mean_to_kubectl() {
         let (text, expected) = line.split_once('\t').unwrap();
         let text: String = serde_json::from_str(text).unwrap();
         let expected = (expected != "!").then(|| as_decoded(serde_json::from_str(expected).unwrap()));
+
         let got = one(&text).ok();
         if got != expected {
             wrong.push(format!("{text:?}: {got:?} instead of {expected:?}"));
         }
     }
+
     assert!(rows > 150, "{rows}");
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
@@ -122,17 +124,21 @@ fn alias_expansion_and_depth_are_limited() {
         laughs.push_str(&line);
     }
     assert_eq!(one(&laughs), Err(problem::ALIASES));
+
     assert_eq!(one("a: &a [*a]"), Err(problem::ALIAS));
     assert_eq!(one("a: &a web\n*a : 1"), one("{a: web, web: 1}"));
     assert_eq!(one("a: &a [web]\n*a : 1"), Err(problem::KEY));
-    assert!(one(&format!("a: {}{}", "[".repeat(240), "]".repeat(240))).is_err());
-    assert!(one(&format!("{}x", "- ".repeat(10_000))).is_err());
+
+    assert!(one(&format!("a: {}{}", "[".repeat(240), "]".repeat(240))).is_err(), "flow style");
+    assert!(one(&format!("{}x", "- ".repeat(10_000))).is_err(), "block style");
+
     let mut deep = String::from("a0: &a0 [x]\n");
     for level in 1..40 {
         let line = format!("a{level}: &a{level} {}*a{}{}\n", "[".repeat(20), level - 1, "]".repeat(20));
         deep.push_str(&line);
     }
     assert_eq!(one(&deep), Err(problem::DEPTH));
+
     assert_eq!(
         one("a: &x {b: 1}\nc: *x\nd: {<<: *x, e: 2}"),
         Ok(json!({"a": {"b": 1}, "c": {"b": 1}, "d": {"b": 1, "e": 2}}))
@@ -162,6 +168,7 @@ fn an_alias_is_a_key_also_without_a_space_before_its_colon() {
             "{text:?}"
         );
     }
+
     for text in ["a: &app shop\n*other: x", "a: b\n*app: x\nc: &app shop", "a:\n  *app: x"] {
         assert_eq!(read(text), [(1, Err((2, problem::ALIAS)))], "{text:?}");
     }
@@ -190,6 +197,7 @@ fn duplicate_keys_are_reported_and_the_last_wins() {
 fn the_cause_is_named_where_something_is_mistyped() {
     let space = problem::lookalike('\u{a0}').unwrap();
     let quote = problem::lookalike('“').unwrap();
+
     for (text, line, problem) in [
         ("apiVersion: v1\nkind:Secret\nmetadata: {name: a}\n", 2, problem::MISSING_SPACE),
         ("kind:Secret\napiVersion: v1\n", 1, problem::MISSING_SPACE),

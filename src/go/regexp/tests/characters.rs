@@ -41,6 +41,7 @@ fn octal_escapes_are_code_points() {
     check(r"^\777$", &["\u{1ff}"], &[]);
     check(r"^\08$", &["\u{0}8"], &[]);
     assert!(!matches(r"\377", b"\xff"));
+
     refuse(
         "invalid escape sequence",
         &[
@@ -59,6 +60,7 @@ fn hexadecimal_escapes() {
     check(r"^\x41$", &["A"], &["x41"]);
     check(r"^\x{41}\x{000000041}\x{10FFFF}$", &["AA\u{10FFFF}"], &[]);
     check(r"^[\x41-\x{43}]$", &["B"], &["D"]);
+
     refuse(
         "invalid escape sequence",
         &[
@@ -168,6 +170,7 @@ fn brackets_and_hyphens_at_the_edges() {
     check("^[a^]$", &["a", "^"], &["b"]);
     check("^[^^]$", &["a"], &["^"]);
     check("^[]-a]$", &["]", "^", "_", "`", "a"], &["-", "b"]);
+
     refuse(
         "missing closing ]",
         &[
@@ -205,6 +208,7 @@ fn property_names() {
     check(r"^\p{old italic}$", &["\u{10300}"], &["a"]);
     check(r"^\p{Letter}\p{lowercase-letter}\p{cntrl}\p{digit}\p{punct}$", &["Aa\u{1}5!"], &[]);
     check(r"^\p{Any}\p{ASCII}\p{Assigned}\p{Cn}\p{LC}$", &["éaa\u{378}a"], &[]);
+
     refuse(
         "invalid character class range",
         &[

@@ -113,6 +113,7 @@ fn repeats_do_not_stack() {
             ("é?+", "?+"),
         ],
     );
+
     check("^(?:a*)*$", &["", "aa"], &["b"]);
     check("^*$", &[""], &[]);
     check(r"\b*a", &["a"], &["b"]);
@@ -166,6 +167,7 @@ fn repeat_counts_are_bounded_alone_and_multiplied() {
             ("(a{34}){30}", "{30}"),
         ],
     );
+
     for pattern in [
         "(a{2,}){500}",
         "((a{10}){10}){10}",
@@ -186,6 +188,7 @@ fn named_groups() {
     for pattern in ["^(?P<n>a)$", "^(?<n>a)$", "^(?P<1n>a)$", "^(?<_>a)(?<_>)$", "^(?P<A_9>a)$"] {
         check(pattern, &["a"], &["b"]);
     }
+
     refuse(
         "invalid named capture",
         &[
@@ -199,6 +202,7 @@ fn named_groups() {
             ("(?P<=n)>", "(?P<=n)>"),
         ],
     );
+
     refuse(
         "invalid or unsupported Perl syntax",
         &[

@@ -166,25 +166,31 @@ mod tests {
             ],
         });
         let object = json!({"metadata": {"deletionTimestamp": "2026-10-10T08:30:00Z"}, "spec": {"template": {"spec": template}}});
+
         let facts = WorkloadFacts::of_object(&object);
         assert!(facts.terminating);
         assert!(!format!("{facts:?}").contains("canary"));
         assert_eq!(facts.pod.init_containers[0].name, "proxy");
+
         let app = &facts.pod.containers[0];
         let secret = EnvFromSource::Secret("s".into());
         assert_eq!(app.env_from[0], EnvFrom { source: secret, prefix: "P_".into(), optional: true });
         assert_eq!(app.env_from.len(), 2, "a source of nothing is none");
+
         let key = |optional| EnvSource::SecretKey { name: "s".into(), key: "k".into(), optional };
         let other = |optional| EnvSource::Other { optional };
         let sources: Vec<_> = app.env.iter().map(|variable| variable.source.clone()).collect();
         assert_eq!(sources, [other(false), key(true), other(true), other(false), other(false), key(false)]);
+
         let mount = &app.volume_mounts[0];
         assert_eq!((mount.sub_path.as_deref(), mount.sub_path_expr.as_deref()), (Some("a"), None));
+
         let item = |key: &str, path: &str| KeyToPath { key: key.into(), path: path.into(), mode: None };
         let source =
             |name: &str, items, optional| SecretSource { name: name.into(), items, optional, mode: None };
         let volume = |name: &str| facts.pod.volume(name).map(|volume| volume.source.clone());
         assert_eq!(volume("v"), Some(VolumeSource::Secret(source("s", vec![item("k", "a")], true))));
+
         let sources = vec![
             ProjectedSource::Secret(source("s", vec![], false)),
             ProjectedSource::Other { paths: vec!["y".into()], open: false },
@@ -228,9 +234,11 @@ mod tests {
             let object = json!({"metadata": {"deletionTimestamp": 5}, "spec": {"template": {"spec": pod}}});
             assert_eq!(WorkloadFacts::of_object(&object), WorkloadFacts::default());
         }
+
         let odd = json!({"name": 5, "env": [{"value": "x"}, {"name": "A", "valueFrom": []}], "volumeMounts": [{}],
             "envFrom": [{"secretRef": "s"}, {"secretRef": {"name": 5, "optional": "yes"}}]});
         let object = json!({"spec": {"template": {"spec": {"containers": [odd]}}}});
+
         let facts = WorkloadFacts::of_object(&object);
         let container = &facts.pod.containers[0];
         assert_eq!((container.name.as_str(), container.env.len()), ("", 1), "a nameless variable is none");

@@ -138,6 +138,7 @@ mod tests {
         ] {
             assert_parts(mount, json!({"secret": {"secretName": "db"}}), &[expected]);
         }
+
         let projected = json!({"projected": {"sources": [{"secret": {"name": "db"}}, {"configMap": {}}]}});
         assert_parts(json!({"subPath": "password"}), projected, &[file(false)]);
     }

@@ -13,28 +13,34 @@ fn setting_tenant_ref_is_validated() {
         objects.push(instance("postgres"));
         found(DATABASE, &bound_to(old.clone(), "shop"), Some(old), &objects)
     };
+
     let asks = existing("shop", "legacy");
     assert!(of(&free, std::slice::from_ref(&asks)).is_empty());
+
     let not_found = ["error spec.tenantRef.uid: Not found"];
     assert_eq!(of(&free, &[]), not_found);
     assert_eq!(of(&free, &[existing("shop", "other")]), not_found);
     assert_eq!(of(&free, &[with(asks.clone(), json!({"metadata": {"uid": "new"}}))]), not_found);
+
     let forbidden = ["error spec.tenantRef: Forbidden"];
     assert_eq!(
         of(&free, &[with(asks.clone(), json!({"metadata": {"deletionTimestamp": "set"}}))]),
         forbidden
     );
+
     let record = |uid: &str| {
         let record = json!({"namespace": "shop", "name": "shop", "uid": uid});
         with(free.clone(), json!({"status": {"phase": "Bound", "tenantRef": record}}))
     };
     assert!(of(&record("uid-shop"), &[]).is_empty(), "what was tampered with may be put back");
     assert_eq!(of(&record("uid-other"), std::slice::from_ref(&asks)), forbidden);
+
     let released = json!({"namespace": "shop", "name": "shop", "uid": "uid-shop"});
     let opened = with(record("uid-other"), json!({"status": {"release": {"tenantRef": released}}}));
     assert!(of(&opened, &[]).is_empty(), "and what was re-opened too early");
     let going = with(asks.clone(), json!({"metadata": {"deletionTimestamp": "set"}}));
     assert!(of(&opened, &[going]).is_empty());
+
     let other = bound_to(free, "other");
     let elsewhere = bound_to(opened.clone(), "other");
     assert_eq!(found(DATABASE, &elsewhere, Some(&opened), &[instance("postgres")]), not_found);
@@ -48,6 +54,7 @@ fn only_a_change_to_delete_on_a_bound_database_gets_a_warning() {
     let bound = bound_to(free.clone(), "shop");
     let warning = "warning spec.reclaimPolicy: with Delete, deleting the tenant \"shop/shop\" will drop the database \"a\" with \
                    all its data; if you did not mean that, set Retain again";
+
     for (object, from, to, expected) in [
         (&bound, "Retain", "Delete", &[warning][..]),
         (&bound, "Delete", "Delete", &[]),
@@ -70,16 +77,19 @@ fn reopening_needs_a_release_and_no_other_change() {
         new
     };
     let objects = [instance("postgres")];
+
     let kept_access = [
         "warning spec.tenantRef: removing this field is allowed, but keeps the password, so the former \
         tenant may still log in; before another tenant binds, use covenant revoke to replace the password, unless you \
         already have",
     ];
     assert_eq!(found(DATABASE, &open(&old), Some(&old), &objects), kept_access);
+
     for status in [json!({"twinRole": "_a"}), json!({"handBackPending": true})] {
         let old = with(old.clone(), json!({"status": status}));
         assert!(found(DATABASE, &open(&old), Some(&old), &objects).is_empty());
     }
+
     let names = json!({"provision": {"instanceRef": {"name": "main"}, "database": "a", "loginRole": "a"}});
     let waiting = [instance("postgres"), old.clone(), tenant("next", names)];
     assert_eq!(
@@ -87,6 +97,7 @@ fn reopening_needs_a_release_and_no_other_change() {
         kept_access,
         "it keeps the name that it had"
     );
+
     let forbidden = ["error spec.tenantRef: Forbidden"];
     let unreleased = with(old.clone(), json!({"status": {"release": null}}));
     assert_eq!(found(DATABASE, &open(&unreleased), Some(&unreleased), &objects), forbidden);
@@ -118,19 +129,23 @@ fn a_tenant_ref_that_bypassed_admission_can_be_removed() {
     let has_it = |name: &str| {
         with(existing(name, "legacy"), json!({"status": {"databaseRef": {"uid": "uid-legacy"}}}))
     };
+
     let moved = moved_from("uid-other");
     assert!(of(&moved, &[]).is_empty());
     assert!(of(&moved, &[existing("shop", "legacy")]).is_empty(), "it lives, and has not the Database");
     assert_eq!(of(&moved, &[has_it("shop")]), forbidden, "two records agree");
     assert_eq!(of(&moved_from("uid-shop"), &[]), forbidden);
+
     let unrecorded = bound_to(database("legacy", "a", "a"), "shop");
     assert!(of(&unrecorded, &[existing("shop", "legacy"), has_it("other")]).is_empty(), "another one has it");
     assert_eq!(of(&unrecorded, &[has_it("shop"), has_it("other")]), forbidden);
     assert_eq!(of(&unrecorded, &[existing("shop", "legacy"), existing("other", "legacy")]), forbidden);
+
     let deleting = with(moved.clone(), json!({"metadata": {"deletionTimestamp": "set"}}));
     assert_eq!(of(&deleting, &[]), forbidden);
     let more = with(open(&moved), json!({"spec": {"note": 1}}));
     assert_eq!(found(DATABASE, &more, Some(&moved), &[instance("postgres")]), forbidden);
+
     // After the removal, `spec.tenantRef` may only be set to the Tenant that `status.tenantRef` records.
     let left = open(&moved);
     let put_back = |uid: &str| {

@@ -24,6 +24,7 @@ fn a_deletion_that_keeps_the_data_gets_a_warning() {
     let to_drop = json!({"tenantRef": null, "reclaimPolicy": "Delete"});
     let revoked = |changes| with(json!({"status": {"formerPassword": "Revoked"}}), changes);
     let next = json!({"uid": "next"});
+
     for (changes, expected) in [
         (json!({}), Some(PASSWORD)),
         (json!({"status": {"formerPassword": "Inherited"}}), Some(PASSWORD)),
@@ -52,6 +53,7 @@ fn a_deletion_that_keeps_the_data_gets_a_warning() {
         (json!({"status": {"release": 3}}), None),
     ] {
         let warning = kept_data_warning(&with(released(), changes.clone()));
+
         assert!(warning.iter().all(|warning| warning.severity == Severity::Warning), "{changes}");
         let opening = "spec.database: deleting this object does not drop the database \"orders\"";
         let expected = expected.map(|rest| format!("{opening}{rest}"));
@@ -85,6 +87,7 @@ fn the_refusal_for_a_bound_database_says_what_its_policy_does() {
     ] {
         let changes = json!({"spec": {"reclaimPolicy": policy}, "status": status});
         let bound = with(bound_to(database("legacy", "a", "a"), "shop"), changes);
+
         let message = protect(DATABASE, &bound, &world(std::slice::from_ref(&user))).unwrap().message;
         assert!(message.contains(expected), "{message}");
         assert!(message.len() <= 300, "{message}");

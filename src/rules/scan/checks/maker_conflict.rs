@@ -148,6 +148,7 @@ mod tests {
             "spec": {"secretKeyRef": {"name": "db", "key": "b"}}});
         let mut extracting = writer("three", "Owner", "c");
         extracting["spec"]["dataFrom"] = json!([{"extract": {"key": "db"}}]);
+
         for (what, more, expected) in [
             ("one owner has the key", vec![], Severity::Warning),
             ("each owner has one of two keys", vec![needs_b()], Severity::Error),

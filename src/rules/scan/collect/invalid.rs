@@ -119,6 +119,7 @@ mod tests {
         ] {
             assert!(!is_invalid_name(name), "{name}");
         }
+
         for name in ["Mail", "mail_login", "mail login", "pa$$word", "aHVudGVyMg==", "xKQ9zTw", "p@ssword!"] {
             assert!(is_invalid_name(name), "{name}");
         }

@@ -49,6 +49,7 @@ fn each_kind_makes_its_secret() {
     let generated = annotated("secret-generator.v1.mittwald.de/autogenerate", "b");
     let stores = json!({"secretName": "tls", "keystores": {"pkcs12": {"create": true}},
         "additionalOutputFormats": [{"type": "DER"}]});
+
     for (object, name, expected) in [
         (secret(json!({"data": {"a": "ENC[x]"}, "stringData": {"b": ""}, "sops": {}})), "web", "a b"),
         (secret(json!({})), "web", "?"),
@@ -82,6 +83,7 @@ fn operators_make_the_secrets_that_their_specs_ask_for() {
     let cnpg = ("postgresql.cnpg.io/v1", "Cluster");
     let crunchy = ("postgres-operator.crunchydata.com/v1beta1", "PostgresCluster");
     let vault = ("ricoberger.de/v1alpha1", "VaultSecret");
+
     for ((api_version, kind), spec, name, expected) in [
         (cnpg, json!({}), "web-superuser", "-"),
         (cnpg, json!({"enableSuperuserAccess": true}), "web-superuser", "?"),
@@ -109,6 +111,7 @@ fn operators_make_the_secrets_that_their_specs_ask_for() {
 fn cert_manager_skips_the_listeners_that_it_is_told_to_ignore() {
     let listener = |name: &str, secret: &str| json!({"name": name, "hostname": "a.example.com", "tls": {"certificateRefs": [{"name": secret}]}});
     let listeners = [listener("own", "own"), listener("public", "shared"), listener("second", "shared")];
+
     for (ignored, expected) in [
         ("", ["?", "?"]),
         ("own", ["-", "?"]),
@@ -119,6 +122,7 @@ fn cert_manager_skips_the_listeners_that_it_is_told_to_ignore() {
         let annotations =
             json!({"cert-manager.io/issuer": "acme", "cert-manager.io/ignore-tls-listeners": ignored});
         let fields = json!({"metadata": {"annotations": annotations}, "spec": {"listeners": listeners}});
+
         for kind in ["Gateway", "ListenerSet"] {
             let objects = [object("gateway.networking.k8s.io/v1", kind, fields.clone())];
             assert_eq!(

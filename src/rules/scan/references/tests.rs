@@ -80,6 +80,7 @@ fn similar_fields_are_not_references() {
         (json!({"patches": [reference], "podLabels": {"secretName": "a"}}), ""),
         (json!({"restic": {"repository": "a"}}), ""),
     ]);
+
     assert_eq!(mentions("kyverno.io/v1", "Policy", reference), "");
     let backup = json!({"restic": {"repository": "a"}});
     assert_eq!(mentions("volsync.backube/v1alpha1", "ReplicationSource", backup), "Sure shop/a");
@@ -150,6 +151,7 @@ fn a_schema_tells_whether_a_kind_can_refer_to_a_secret() {
         let schema = json!({"x-kubernetes-group-version-kind": [{"kind": "App"}],
             "properties": {"spec": spec, "status": status}});
         let components = serde_json::from_value(json!({"App": schema})).unwrap();
+
         assert_eq!(Schema::can_refer(&components, "App"), expected, "{spec}");
         assert!(Schema::can_refer(&components, "Other"));
     }

@@ -92,14 +92,17 @@ fn key_rules_against_values() {
         (json!({"format": "PEM"}), b"no pem", &["format"]),
         (json!({"format": "None"}), &[0xff, 0x00], &[]),
     ];
+
     for (rule, value, broken) in cases {
         let mut key = rule.clone();
         key["name"] = json!("K");
         let report = evaluated(json!({"requiredKeys": [key]}), Lookup::Found(secret(&[("K", value)])));
+
         let mut found: Vec<&str> =
             report.violations.iter().map(|violation| violation.rule.as_str()).collect();
         found.sort_unstable();
         assert_eq!(&found, broken, "{rule} {value:?}");
+
         let expected =
             if broken.is_empty() { (True, Why::RulesSatisfied) } else { (False, Why::KeysInvalid) };
         assert_eq!(reported(&report, Is::KeysValid), expected);
@@ -141,6 +144,7 @@ fn missing_unreadable_or_terminating_secret() {
         assert_eq!(reported(&report, Is::Ready), (ready, exists.1));
         assert_eq!((&report.observed_secret, report.missing_keys.len()), (&None, 0));
     }
+
     let mut terminating = secret(&[("K", b"x")]);
     terminating.terminating = true;
     let report = evaluated(spec, Lookup::Found(terminating));
@@ -203,6 +207,7 @@ fn rotation() {
             Lookup::Found(secret),
         )
     };
+
     let cases = [
         (None, (False, Why::RotationTimeMissing), None),
         (Some(""), (False, Why::RotationTimeInvalid), None),
@@ -222,15 +227,18 @@ fn rotation() {
         ),
         (Some("9999-12-30T00:00:00Z"), (False, Why::RotationTimeInFuture), Some("9999-12-29T23:55:00Z")),
     ];
+
     for (declared, expected, next) in cases {
         let report = evaluated_at(declared, "24h");
         assert_eq!(reported(&report, Is::RotationPolicySatisfied), expected, "{declared:?}");
         assert_eq!(reported(&report, Is::Ready).0, expected.0);
         assert_eq!(report.next_change.map(|next| next.to_string()).as_deref(), next, "{declared:?}");
+
         let message = &report.verdict(Is::RotationPolicySatisfied).unwrap().message();
         assert!(message.contains("declare"), "{message}");
         assert!(declared.is_none_or(|declared| declared.is_empty() || !message.contains(declared)));
     }
+
     let unconfigured = evaluated(json!({}), Lookup::Absent);
     assert_eq!(reported(&unconfigured, Is::RotationPolicySatisfied), (True, Why::NotConfigured));
 }
@@ -278,6 +286,7 @@ fn a_zero_byte_is_a_violation_where_a_workload_takes_it_as_a_variable() {
     };
     let variables = || pod(json!({"name": "app", "envFrom": [{"secretRef": {"name": "web"}}]}));
     let files = || pod(json!({"name": "app", "volumeMounts": [{"name": "v", "mountPath": "/v"}]}));
+
     for (workload, value, broken) in [
         (Lookup::Found(variables()), &b"a\0b"[..], &["representation"][..]),
         (Lookup::Found(variables()), b"ab", &[]),
@@ -291,6 +300,7 @@ fn a_zero_byte_is_a_violation_where_a_workload_takes_it_as_a_variable() {
         let object = object(json!({"requiredKeys": [{"name": "K"}], "workloadRefs": [reference]}));
         let mut facts = ContractFacts::of_secret(Lookup::Found(secret(&[("K", value)])));
         facts.workloads.push(workload);
+
         let contract = EffectiveContract::of_object(&object);
         let report = Report::judge(&contract, &facts, &Settings::default(), NOW.parse().unwrap());
         let found: Vec<&str> = report.violations.iter().map(|violation| violation.rule.as_str()).collect();
@@ -344,8 +354,10 @@ fn ready_names_every_failing_check_despite_long_messages() {
     let long = |letter: &str| letter.repeat(250);
     let keys: Vec<Value> = ["a", "b", "c", "d"].iter().map(|letter| json!({"name": long(letter)})).collect();
     let spec = json!({"requiredKeys": keys, "rotation": {"maxAge": "24h"}, "policy": {"requireRotationPolicy": true}});
+
     let report = evaluated(spec, Lookup::Found(secret(&[])));
     assert_eq!(reported(&report, Is::Ready), (False, Why::KeysInvalid));
+
     let message = &report.verdict(Is::Ready).unwrap().message();
     let rotation = &report.verdict(Is::RotationPolicySatisfied).unwrap().message();
     assert!(
@@ -375,6 +387,7 @@ fn ordinary_patterns_fit_in_a_tenth_of_the_step_budget() {
         (r"(?s)^-----BEGIN CERTIFICATE-----\n.+-----END CERTIFICATE-----\n$", &certificate),
         (r"^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|=)?[A-Za-z0-9+/=]*$", &blob),
     ];
+
     let names: Vec<String> = (0..cases.len()).map(|number| format!("KEY_{number}")).collect();
     let keys: Vec<Value> = cases
         .iter()
@@ -385,6 +398,7 @@ fn ordinary_patterns_fit_in_a_tenth_of_the_step_budget() {
         cases.iter().zip(&names).map(|((_, value), name)| (name.as_str(), value.as_bytes())).collect();
     let object = object(json!({"requiredKeys": keys}));
     let facts = ContractFacts::of_secret(Lookup::Found(secret(&data)));
+
     let evaluation_steps = Settings::EVALUATION_STEPS / 10;
     let evaluator = Evaluator::new(Settings { evaluation_steps, ..Settings::default() });
     let report = evaluator.judge(&EffectiveContract::of_object(&object), &facts, NOW.parse().unwrap());

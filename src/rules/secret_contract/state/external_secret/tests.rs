@@ -143,6 +143,7 @@ fn missing_or_unreadable_external_secret() {
         assert_eq!((reported(&producer), producer.next_change), (expected, None));
         assert!(producer.verdict.message().contains(word), "{}", producer.verdict.message());
     }
+
     let unconfigured = evaluate(
         &EffectiveContract::of_spec(Some(&json!({"secretRef": {"name": "web"}}))),
         &ContractFacts::of_secret(owned()),
@@ -197,12 +198,14 @@ fn target_must_be_the_contracts_secret() {
         ),
         ("a manifest of the wrong type is none", json!({"spec": {"target": {"manifest": "x"}}}), READY),
     ]);
+
     let named = evaluated(&with(json!({"status": {"binding": {"name": "other"}}})), owned());
     assert!(
         named.verdict.message().contains("Secret \"other\", not Secret \"web\""),
         "{}",
         named.verdict.message()
     );
+
     let odd = evaluated(&with(json!({"status": {"binding": {"name": "canary\u{1b}[2J"}}})), owned());
     assert_eq!(reported(&odd), MISMATCH);
     assert!(odd.verdict.message().contains("another Secret"), "what is no name is not repeated");
@@ -228,6 +231,7 @@ fn ready_condition_of_the_external_secret() {
         ("no reason", json!({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}), READY),
         ("being deleted", json!({"metadata": {"deletionTimestamp": NOW}}), TERMINATING),
     ]);
+
     let manifest = evaluated(
         &with(json!({"metadata": {"uid": null, "generation": null}, "status": null})),
         Lookup::NotInInput,
@@ -245,6 +249,7 @@ fn secret_ownership() {
     let foreign_owned = || secret(&[("ExternalSecret", "web", "another-uid"), ("Deployment", "web", "d")]);
     let policy = |word: Option<&str>| with(json!({"spec": {"target": {"creationPolicy": word}}}));
     let no_uid = || with(json!({"metadata": {"uid": null}}));
+
     for (what, object, secret, expected) in [
         ("owned", policy(Some("Owner")), owned(), READY),
         (
@@ -265,6 +270,7 @@ fn secret_ownership() {
     ] {
         assert_eq!(reported(&evaluated(&object, secret)), expected, "{what}");
     }
+
     let Lookup::Found(mut terminating) = owned() else { unreachable!() };
     terminating.terminating = true;
     assert_eq!(
@@ -279,6 +285,7 @@ fn missing_or_unreadable_secret() {
     let orphan = || with(json!({"spec": {"target": {"creationPolicy": "Orphan"}}}));
     let not_synced = || with(ready("False", "SecretSyncedError"));
     let unread = || Lookup::Failed(ReadFailure::Connection);
+
     for (what, object, secret, expected) in [
         ("ready, and no Secret", synced(), Lookup::Absent, MISSING),
         ("the same for Orphan", orphan(), Lookup::Absent, MISSING),
@@ -312,6 +319,7 @@ fn problems_have_a_fixed_precedence() {
         (json!({"spec": {"target": {"name": "other"}}}), None, MISMATCH),
         (json!({"metadata": {"deletionTimestamp": NOW}}), None, TERMINATING),
     ];
+
     for (change, which, expected) in steps {
         merged(&mut object, change);
         let secret = match which {

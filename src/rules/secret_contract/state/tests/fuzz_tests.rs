@@ -15,6 +15,7 @@ fn no_message_has_a_part_of_a_mutated_value() {
     ];
     let spec = json!({"requiredKeys": [{"name": "any"}, {"name": "uri", "format": "URI"}],
         "policy": {"requirePlausibleValues": true}});
+
     check(2_000, &samples.map(Vec::from), |value| {
         let report = evaluated(spec.clone(), Lookup::Found(secret(&[("any", value), ("uri", value)])));
         assert!(!format!("{report:?}").contains("CANA"));

@@ -89,6 +89,7 @@ fn a_pair_that_no_program_could_load_is_a_violation() {
         (&without_line(certificate, 2), key, &[("tls.crt", CutOff)]),
         (certificate, &Pair::new().key, &[("tls.key", Mismatched)]),
     ];
+
     for (number, (certificate, key, violations)) in cases.iter().enumerate() {
         for type_ in [TLS, "Opaque"] {
             assert_reports(&of_pair(type_, certificate, key), violations, &[], &format!("{number}, {type_}"));
@@ -124,6 +125,7 @@ fn a_pair_that_some_program_might_load_passes() {
         (certificate, &format!("{}{key}", first_lines(&other.key, 4))),
         (&format!("{}{certificate}", first_lines(&other.certificate, 3)), key),
     ];
+
     let der = |text: &str| pem::parse(text).unwrap().into_contents();
     for type_ in [TLS, "Opaque"] {
         for (number, (certificate, key)) in cases.iter().enumerate() {
@@ -139,12 +141,15 @@ fn only_a_tls_secret_must_have_plain_pem_and_its_leaf_first() {
     let leaf_last = format!("{}{certificate}", Pair::new().certificate);
     let twice = [("tls.crt", EncodedTwice), ("tls.key", EncodedTwice)];
     let encoded = |type_| of_pair(type_, STANDARD.encode(certificate), STANDARD.encode(key));
+
     assert_reports(&encoded(TLS), &twice, &[], "base64");
     assert_reports(&encoded("Opaque"), &[], &[], "base64");
+
     assert_reports(&of_pair(TLS, &leaf_last, key), &[("tls.key", Mismatched)], &[], "leaf last");
     assert_reports(&of_pair("Opaque", &leaf_last, key), &[], &[], "leaf last");
     assert_reports(&of_pair("Opaque", leaf_last.replace("-\n-", "--"), key), &[], &[], "joined");
     assert_reports(&of_pair("Opaque", &leaf_last, Pair::new().key), &[("tls.key", Mismatched)], &[], "chain");
+
     for separator in [" ", "\\n"] {
         let one_line = key.replace('\n', separator);
         assert_reports(&of_pair(TLS, certificate, &one_line), &[], &[("tls.key", OneLinePem)], separator);
@@ -212,6 +217,7 @@ fn the_error_of_a_go_template_is_a_violation() {
     ] {
         assert_reports(&of_value(json!({"name": "a"}), value), &[("a", TemplateError)], &[], value);
     }
+
     for value in [
         "x7%!kQ",
         "x7%!s(kQ=1)",
@@ -280,6 +286,7 @@ fn quotes_and_spaces_around_a_token_or_a_url_get_only_a_note() {
         assert_reports(&of_value(json!({"name": "a"}), value), &[], &[("a", problem)], value);
         assert_reports(&of_value(json!({"name": "a.yaml"}), value), &[], &[], value);
     }
+
     for value in [
         "\"x7$k(Q\"",
         " x7$k(Q",

@@ -9,6 +9,7 @@ use super::*;
 fn status_is_stale_unless_the_current_generation_was_synced() {
     let version = |version: Value| json!({"metadata": {"generation": 12}, "status": {"syncedResourceVersion": version}});
     let of_policy = |policy: &str, version: Value| json!({"spec": {"refreshPolicy": policy}, "status": {"syncedResourceVersion": version}});
+
     check(vec![
         ("this one", version(json!("12-abc")), READY),
         ("with more dashes", version(json!("12-a-b")), READY),
@@ -42,6 +43,7 @@ fn status_is_stale_if_a_refresh_is_overdue() {
         merged(&mut object, change);
         object
     };
+
     check(vec![
         ("an hour and six minutes ago", at(json!("2026-10-10T07:24:00Z")), READY),
         ("a second more", at(json!("2026-10-10T07:23:59Z")), STALE),
@@ -120,6 +122,7 @@ fn next_change_is_the_instant_a_refresh_becomes_overdue() {
         let object = with(json!({"spec": {"refreshInterval": interval}}));
         let facts = || Lookup::Found(ExternalSecretFacts::of_object(&object));
         let overdue = latest.parse::<Timestamp>().unwrap() + SignedDuration::from_nanos(1);
+
         for now in [NOW, latest] {
             let producer = evaluated_at(facts(), owned(), now);
             assert_eq!(
@@ -128,10 +131,12 @@ fn next_change_is_the_instant_a_refresh_becomes_overdue() {
                 "{interval} at {now}"
             );
         }
+
         let producer = evaluated_at(facts(), owned(), &overdue.to_string());
         assert_eq!((reported(&producer), producer.next_change), (STALE, None), "{interval}");
         assert!(producer.verdict.message().contains("refreshInterval"), "{}", producer.verdict.message());
     }
+
     for never in [
         json!({"spec": {"refreshInterval": "0"}}),
         json!({"spec": {"refreshPolicy": "OnChange"}}),

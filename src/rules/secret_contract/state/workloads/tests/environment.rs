@@ -31,6 +31,7 @@ fn keys_delivered_by_secret_key_ref() {
     let other = json!({"name": "V", "valueFrom": {"secretKeyRef": {"name": "other", "key": "K"}}});
     let both = json!({"name": "V", "value": "x", "valueFrom": {"secretKeyRef": {"name": "web", "key": "K"}}});
     let empty = json!({"name": "V", "value": "", "valueFrom": {"secretKeyRef": {"name": "web", "key": "K"}}});
+
     run(
         "EnvVars",
         vec![
@@ -144,6 +145,7 @@ fn keys_delivered_by_env_from() {
 fn optional_references() {
     let maybe = json!({"secretRef": {"name": "web", "optional": true}});
     let optional = || json!([{"name": "K", "required": false}]);
+
     run(
         "EnvVars",
         vec![
@@ -219,6 +221,7 @@ fn optional_references() {
             ("an optional key that is lost", optional(), json!([literal("K", "x")]), json!([all()]), &[]),
         ],
     );
+
     run(
         "Volume",
         vec![(

@@ -47,6 +47,7 @@ fn part(field: &str, part: &str) -> Value {
 fn volumes_of_the_secret() {
     let other = json!({"secret": {"secretName": "other"}});
     let csi = json!({"csi": {"driver": "secrets-store.csi.k8s.io", "nodePublishSecretRef": {"name": "web"}}});
+
     run(
         &k(),
         "Volume",
@@ -86,15 +87,18 @@ fn volumes_of_the_secret() {
             ("another path is left", items(&[("K", "a"), ("L", "a"), ("K", "b")]), mounted(), &[]),
         ],
     );
+
     run(&k(), "EnvVars", vec![("a file is no variable", whole(), mounted(), &["ReferenceMissing"])]);
     run(
         &k(),
         "Any",
         vec![("either way", whole(), mounted(), &[]), ("neither", whole(), json!([]), &["ReferenceMissing"])],
     );
+
     let named = json!([{"name": "K", "envName": "V"}]);
     run(&named, "Volume", vec![("a file needs no variable", whole(), mounted(), &[])]);
     run(&named, "Any", vec![("a file needs no variable", whole(), mounted(), &[])]);
+
     let pulled = json!({"imagePullSecrets": [{"name": "web"}], "containers": [{"name": "app"}]});
     assert_eq!(summarize(&evaluated(&k(), json!({}), &pulled)), ["app K ReferenceMissing"]);
 }
@@ -105,6 +109,7 @@ fn projected_volumes() {
     let listed = |path: &str| json!({"secret": {"name": "web", "items": [{"key": "K", "path": path}]}});
     let maybe = json!({"secret": {"name": "web", "optional": true}});
     let named_otherwise = json!({"secret": {"secretName": "web"}});
+
     run(
         &k(),
         "Volume",
@@ -146,6 +151,7 @@ fn projected_sources_collide_on_one_path() {
     let own = || json!({"secret": {"name": "web"}});
     let listed = |path: &str| json!({"secret": {"name": "web", "items": [{"key": "K", "path": path}]}});
     let token = |path: &str| json!({"serviceAccountToken": {"path": path}});
+
     run(
         &k(),
         "Volume",
@@ -208,6 +214,7 @@ fn projected_sources_collide_on_one_path() {
             ("the same Secret again", projected(&json!([own(), own()])), mounted(), &[]),
         ],
     );
+
     let two = json!([{"name": "K"}, {"name": "L", "required": false}]);
     run(
         &two,
@@ -274,6 +281,7 @@ fn sub_path_mounts() {
             ),
         ],
     );
+
     run(
         &k(),
         "EnvVars",
@@ -320,12 +328,14 @@ fn optional_volumes() {
             ),
         ],
     );
+
     let optional = json!([{"name": "K", "required": false}]);
     let source = |optional: bool| {
         projected(
             &json!([{"secret": {"name": "web", "optional": optional, "items": [{"key": "K", "path": "k"}]}}]),
         )
     };
+
     for consumption in ["Volume", "EnvVars", "Any"] {
         run(
             &optional,
@@ -341,6 +351,7 @@ fn optional_volumes() {
             ],
         );
     }
+
     // With `consumption: Any`, an optional volume is accepted if a non-optional variable also delivers the key.
     let pod = json!({
         "containers": [{"name": "app", "env": [from_key("V", "K")], "volumeMounts": mounted()}],

@@ -8,6 +8,7 @@ fn later_entries_win() {
     let other = json!({"name": "K", "valueFrom": {"secretKeyRef": {"name": "other", "key": "K"}}});
     let field = json!({"name": "K", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}});
     let two = || json!([{"name": "K"}, {"name": "L"}]);
+
     run(
         "EnvVars",
         vec![
@@ -149,6 +150,7 @@ fn keys_of_the_same_secret_collide_in_one_variable() {
     required[0]["envName"] = json!("P_K");
     let mut optional = keys(false);
     optional[0]["envName"] = json!("P_K");
+
     run(
         "EnvVars",
         vec![

@@ -9,6 +9,7 @@ fn containers_are_selected() {
     let sidecar = json!({"name": "proxy", "restartPolicy": "Always"});
     let pod = json!({"containers": [app, bare("log")], "initContainers": [bare("migrate"), sidecar]});
     let lost = |container: &str| format!("{container} K ReferenceMissing");
+
     for (what, reference, expected) in [
         ("every regular one", json!({}), vec![lost("log")]),
         ("every regular one, said so", json!({"includeInitContainers": false}), vec![lost("log")]),
@@ -66,6 +67,7 @@ fn containers_are_selected() {
         let evaluated = evaluated(&json!([{"name": "K"}]), reference, &pod);
         assert_eq!(summarize(&evaluated), expected, "{what}");
     }
+
     let none = evaluated(&json!([]), json!({"containers": ["nginx"]}), &pod);
     assert_eq!(summarize(&none), ["nginx - ContainerNotFound"], "also where no key is required");
     assert_eq!(
@@ -73,6 +75,7 @@ fn containers_are_selected() {
         "Deployment \"web\" has no container \"nginx\": it has \"app\", \"log\"; correct \
          spec.workloadRefs[].containers, or the pod template."
     );
+
     let empty = evaluated(&json!([{"name": "K"}]), json!({}), &json!({}));
     assert_eq!(
         summarize(&empty),

@@ -55,6 +55,7 @@ fn keys_that_the_secret_does_not_have() {
         container["name"] = json!("app");
         assert_eq!(found(json!([container]), volumes), expected, "{what}");
     }
+
     let unselected = json!([{"name": "app"}, {"name": "proxy", "env": [from_key("V", "X")]}]);
     assert_eq!(found(unselected, json!([])), ABSENT, "the pod needs each container");
 }
@@ -85,6 +86,7 @@ fn mounts_nested_in_a_read_only_volume() {
     };
     let mount =
         |name: &str, path: &str, part: &str| json!({"name": name, "mountPath": path, "subPath": part});
+
     for (what, outer, inner, expected) in [
         ("a file of a ConfigMap", mount("v", "/m", ""), mount("c", "/m/new", "file"), FAILS),
         ("deeper", mount("v", "/m", ""), mount("c", "/m/a/b", "file"), FAILS),
@@ -137,9 +139,11 @@ fn the_message_of_a_blocked_mount_names_its_path_and_the_volume_around_it() {
         {"name": "v", "secret": {"secretName": "web"}},
     ]);
     let pod = json!({"containers": [{"name": "app", "volumeMounts": mounts}], "volumes": volumes});
+
     let there = present(&["K"]);
     let message = evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message();
     let (fault, _about_sub_path) = message.split_once(" Note: ").unwrap();
+
     assert_eq!(
         fault,
         "Deployment \"web\" has a container \"app\" that cannot start: the mount at \"/m/new\" is inside volume \"c\", \
@@ -186,11 +190,13 @@ fn messages_name_the_container_and_the_place() {
         let pod = json!({"containers": [container], "volumes": [{"name": "e", "emptyDir": {}}]});
         evaluated_with(&json!([]), json!({}), &pod, Some(&there)).verdict.message()
     };
+
     assert_eq!(
         message(json!({"name": "app", "env": [from_key("TOKEN", "VALUE")]})),
         "Deployment \"web\", container \"app\": key \"VALUE\" is not in Secret \"web\", and environment variable \"TOKEN\" \
          needs it, so the container cannot start; add the key to the Secret, correct the reference, or mark it as optional."
     );
+
     let mounts = json!([{"name": "e", "mountPath": "/m", "subPathExpr": "$(A)"}]);
     assert_eq!(
         message(json!({"name": "app", "volumeMounts": mounts})),

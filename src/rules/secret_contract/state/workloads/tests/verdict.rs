@@ -53,6 +53,7 @@ fn the_worst_workload_decides_the_verdict() {
     use ConditionStatus::{False, True, Unknown};
     use ContractReason as Why;
     let failed = || Lookup::Failed(ReadFailure::Timeout);
+
     for (workloads, status, reason) in [
         (vec![good()], True, Why::WorkloadsReferenceSecret),
         (vec![good(), good()], True, Why::WorkloadsReferenceSecret),
@@ -81,6 +82,7 @@ fn the_worst_workload_decides_the_verdict() {
         let evaluated = together(workloads);
         assert_eq!((evaluated.verdict.status, evaluated.verdict.reason), (status, reason), "{what}");
     }
+
     let spec = json!({"workloadRefs": [{"kind": "Deployment", "name": "web"}]});
     let unread =
         evaluate(&EffectiveContract::of_spec(Some(&spec)), None, None, None, &[], &InjectionFacts::NONE);
@@ -113,6 +115,7 @@ fn messages_say_what_and_where_and_what_to_do() {
         app["name"] = json!("app");
         container(&json!([app]))
     };
+
     for (keys, reference, pod, expected) in [
         (
             k(),
@@ -196,6 +199,7 @@ fn near_misses_are_named() {
     let volume = |items: Value| json!({"name": "v", "secret": {"secretName": "web", "items": items}});
     let mount = |field: &str, part: &str| json!({"name": "v", "mountPath": "/m", field: part});
     let twice = json!([{"key": "K", "path": "a"}, {"key": "L", "path": "a"}]);
+
     for (message, expected) in [
         (near(volume(json!([])), json!({})), "volume \"v\" is not mounted"),
         (
@@ -262,10 +266,12 @@ fn an_expensive_template_is_not_evaluated() {
         json!({"containers": (0..containers).map(app).collect::<Vec<_>>(), "volumes": [volume]})
     };
     let keys = Value::from(keys);
+
     let costly = evaluated(&keys, json!({}), &pod(2_000, &items));
     assert_eq!(costly.verdict.status, ConditionStatus::Unknown);
     assert_eq!(costly.verdict.reason, ContractReason::EvaluationLimitExceeded);
     assert!(costly.variables.is_empty());
+
     let nothing: Vec<Value> = (0..2_000).map(|name| json!({"name": format!("c{name}")})).collect();
     let many_findings = evaluated(&keys, json!({}), &container(&nothing.into()));
     assert_eq!(
@@ -273,6 +279,7 @@ fn an_expensive_template_is_not_evaluated() {
         ContractReason::EvaluationLimitExceeded,
         "half a million findings"
     );
+
     let narrowed = evaluated(&keys, json!({"containers": ["c7"]}), &pod(2_000, &items[..2_000]));
     assert_eq!(narrowed.verdict.reason, ContractReason::WorkloadsReferenceSecret);
     let large = evaluated(&keys, json!({}), &pod(50, &items[..256]));
@@ -318,10 +325,12 @@ proptest! {
             let lookups: Vec<_> = pairs.iter().map(|(_, kind)| lookup(*kind)).collect();
             named(&names, &lookups)
         };
+
         let before = of(&pairs);
         let length = pairs.len();
         pairs.rotate_left(turn % length);
         let after = of(&pairs);
+
         prop_assert_eq!(before.verdict, after.verdict);
         prop_assert_eq!(before.findings, after.findings);
         prop_assert_eq!(before.variables, after.variables);
