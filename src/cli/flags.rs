@@ -46,7 +46,7 @@ pub fn input_paths(files: &[PathBuf], paths: &[PathBuf], command: &str) -> Resul
 
 /// Parses the value of `--namespace`.
 pub fn namespace(text: &str) -> Result<String, &'static str> {
-    if format::dns_label(text).is_empty() {
+    if format::is_dns_label(text) {
         Ok(text.to_owned())
     } else {
         Err("must be the name of a namespace: at most 63 lower-case letters, digits and '-'")

@@ -18,3 +18,4 @@ pub(crate) mod text;
 pub mod uri;
 
 pub use name::{dns_label, dns_subdomain, qualified_name, secret_key};
+pub(crate) use name::{is_dns_label, is_dns_subdomain, is_secret_key};

@@ -1,5 +1,5 @@
 //! Validates Kubernetes names with the exact messages of `k8s.io/apimachinery` (1.37), so that users see the
-//! same text as for built-in kinds. Each function returns the errors, if any.
+//! same text as for built-in kinds. Each validator returns the errors, if any.
 
 /// The maximum length of a DNS subdomain and of a Secret key, in bytes.
 pub const MAX_NAME_BYTES: usize = 253;
@@ -66,6 +66,18 @@ pub fn secret_key(value: &str) -> Vec<String> {
         messages.push("must not start with '..'".to_owned());
     }
     messages
+}
+
+pub(crate) fn is_dns_subdomain(value: &str) -> bool {
+    dns_subdomain(value).is_empty()
+}
+
+pub(crate) fn is_dns_label(value: &str) -> bool {
+    dns_label(value).is_empty()
+}
+
+pub(crate) fn is_secret_key(value: &str) -> bool {
+    secret_key(value).is_empty()
 }
 
 /// Validates a qualified name, such as a label or annotation key. The form is `name` or `prefix/name`, where the prefix is a

@@ -39,12 +39,12 @@ pub fn check(kind: Kind, object: &Value) -> Findings {
     let path = FieldPath::root("metadata");
     match object.get("metadata") {
         Some(Value::Object(metadata)) => {
-            name(metadata, &path, &mut findings);
+            check_name(metadata, &path, &mut findings);
             if kind.namespaced() {
-                namespace(metadata, &path, &mut findings);
+                check_namespace(metadata, &path, &mut findings);
             }
-            labels(metadata, &path, &mut findings);
-            annotations(metadata, &path, &mut findings);
+            check_labels(metadata, &path, &mut findings);
+            check_annotations(metadata, &path, &mut findings);
             for field in metadata.keys().filter(|field| !FIELDS.contains(&field.as_str())) {
                 findings.push(unknown(&path, field));
             }
@@ -55,7 +55,7 @@ pub fn check(kind: Kind, object: &Value) -> Findings {
     findings
 }
 
-fn name(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
+fn check_name(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
     let generated = matches!(metadata.get("generateName"), Some(Value::String(prefix)) if !prefix.is_empty());
     let path_of_name = path.child("name");
     match metadata.get("name") {
@@ -72,7 +72,7 @@ fn missing_name(path: &FieldPath) -> Finding {
     Finding::required(RuleId::ObjectName, path.child("name"), "name or generateName is required")
 }
 
-fn namespace(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
+fn check_namespace(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
     let path = path.child("namespace");
     match metadata.get("namespace") {
         None | Some(Value::Null) => {}
@@ -84,7 +84,7 @@ fn namespace(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Fin
     }
 }
 
-fn labels(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
+fn check_labels(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
     let path = path.child("labels");
     for (key, value) in texts(metadata.get("labels"), &path, findings) {
         let path = path.unsaid_entry(key);
@@ -93,7 +93,7 @@ fn labels(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findin
     }
 }
 
-fn annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
+fn check_annotations(metadata: &Map<String, Value>, path: &FieldPath, findings: &mut Findings) {
     let path = path.child("annotations");
     let mut bytes = 0;
     for (key, value) in texts(metadata.get("annotations"), &path, findings) {

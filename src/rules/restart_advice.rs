@@ -2,7 +2,7 @@
 
 use crate::api::conditions::PodsReason;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::format::shell::quote;
 
 /// What a person must know before restarting an Argo Rollout.
@@ -17,7 +17,7 @@ pub(crate) fn command(namespace: &str, kind: &str, name: &str) -> String {
 /// The command that restarts an Argo Rollout. `kubectl` accepts no flag before the name of a plugin.
 pub(crate) fn argo_command(namespace: &str, rollout: &str) -> String {
     // The name comes from an owner reference, which can hold any text, even a flag.
-    let name = if dns_subdomain(rollout).is_empty() { rollout } else { "ROLLOUT" };
+    let name = if is_dns_subdomain(rollout) { rollout } else { "ROLLOUT" };
     format!("kubectl argo rollouts restart {name} --namespace {}", quote(namespace))
 }
 

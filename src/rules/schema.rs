@@ -26,7 +26,7 @@ const SUGGESTED: usize = 100;
 pub fn check(kind: Kind, object: &Value, most: usize) -> Findings {
     let mut findings = Findings::at_most(most);
     if let Value::Object(fields) = object {
-        fields_of(kind.schema(), fields, None, &mut findings);
+        check_fields(kind.schema(), fields, None, &mut findings);
     }
     findings
 }
@@ -94,16 +94,16 @@ impl Place<'_> {
     }
 }
 
-fn value_of(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings: &mut Findings) {
+fn check_value(schema: &JSONSchemaProps, value: &Value, place: Place<'_>, findings: &mut Findings) {
     match (schema.type_.as_deref(), value) {
         (Some("object"), Value::Object(fields)) => match &schema.additional_properties {
-            Some(JSONSchemaPropsOrBool::Schema(entry)) => map_of(schema, entry, fields, &place, findings),
-            _ => fields_of(schema, fields, Some(&place), findings),
+            Some(JSONSchemaPropsOrBool::Schema(entry)) => check_map(schema, entry, fields, &place, findings),
+            _ => check_fields(schema, fields, Some(&place), findings),
         },
-        (Some("array"), Value::Array(items)) => array_of(schema, items, &place, findings),
-        (Some("string"), Value::String(text)) => text_of(schema, text, &place, findings),
+        (Some("array"), Value::Array(items)) => check_array(schema, items, &place, findings),
+        (Some("string"), Value::String(text)) => check_text(schema, text, &place, findings),
         (Some("integer"), Value::Number(number)) if is_integer(number) => {
-            number_of(schema, number, &place, findings);
+            check_number(schema, number, &place, findings);
         }
         (Some("boolean"), Value::Bool(_)) => {}
         (wanted, _) => {
@@ -137,7 +137,7 @@ pub(super) fn type_name(value: &Value) -> &'static str {
 }
 
 /// Validates an object's fields. `place` is `None` at the root, where apiVersion, kind and metadata are skipped.
-fn fields_of(
+fn check_fields(
     schema: &JSONSchemaProps,
     object: &Map<String, Value>,
     place: Option<&Place<'_>>,
@@ -153,7 +153,7 @@ fn fields_of(
         match object.get(name).filter(|value| !value.is_null()) {
             Some(value) => {
                 checked += 1;
-                value_of(schema_of_field, value, below(name), findings);
+                check_value(schema_of_field, value, below(name), findings);
             }
             None if schema_of_field.default.is_none() && is_required() => {
                 // The API server gives no detail here, which leaves the reader to guess the values.
@@ -183,7 +183,7 @@ fn fields_of(
 }
 
 /// Validates a map with user-defined keys. Null entries are skipped, because the API server drops them.
-fn map_of(
+fn check_map(
     schema: &JSONSchemaProps,
     schema_of_entry: &JSONSchemaProps,
     entries: &Map<String, Value>,
@@ -197,11 +197,11 @@ fn map_of(
         return;
     }
     for (key, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
-        value_of(schema_of_entry, value, Place { above: Some(place), step: Step::Field(key) }, findings);
+        check_value(schema_of_entry, value, Place { above: Some(place), step: Step::Field(key) }, findings);
     }
 }
 
-fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, findings: &mut Findings) {
+fn check_array(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, findings: &mut Findings) {
     if let Some(limit) = limit(schema.max_items)
         && items.len() as u64 > limit
     {
@@ -225,7 +225,7 @@ fn array_of(schema: &JSONSchemaProps, mut items: &[Value], place: &Place<'_>, fi
         if is_duplicate && let Some(shown) = item.shown() {
             findings.push(Finding::duplicate(RuleId::ListItemUnique, place.path(), Shown::json(&shown)));
         }
-        value_of(schema_of_item, value, place, findings);
+        check_value(schema_of_item, value, place, findings);
     }
 }
 
@@ -233,7 +233,7 @@ fn enum_values(schema: &JSONSchemaProps) -> Vec<&str> {
     schema.enum_.iter().flatten().filter_map(|value| value.0.as_str()).collect()
 }
 
-fn text_of(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &mut Findings) {
+fn check_text(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &mut Findings) {
     if schema.enum_.is_some() {
         let supported = enum_values(schema);
         if !supported.contains(&text) {
@@ -259,7 +259,7 @@ fn text_of(schema: &JSONSchemaProps, text: &str, place: &Place<'_>, findings: &m
     }
 }
 
-fn number_of(schema: &JSONSchemaProps, number: &Number, place: &Place<'_>, findings: &mut Findings) {
+fn check_number(schema: &JSONSchemaProps, number: &Number, place: &Place<'_>, findings: &mut Findings) {
     let Some(value) = number.as_f64() else { return };
     let detail = match (schema.minimum, schema.maximum) {
         (Some(minimum), _) if value < minimum => format!("should be greater than or equal to {minimum}"),
@@ -300,7 +300,7 @@ mod tests {
     fn a_missing_enum_lists_its_values() {
         let tenant = serde_json::json!({"spec": {"grants": [{"tenantRef": {}}]}});
         let mut findings = Findings::default();
-        fields_of(Kind::PostgreSQLTenant.schema(), tenant.as_object().unwrap(), None, &mut findings);
+        check_fields(Kind::PostgreSQLTenant.schema(), tenant.as_object().unwrap(), None, &mut findings);
         assert_eq!(
             findings.errors().map(Finding::line).collect::<Vec<_>>(),
             [

@@ -88,9 +88,9 @@ struct SecretName {
 }
 
 fn secret_name(text: &str) -> Result<SecretName, String> {
-    let parts = text.split_once('/').filter(|(namespace, name)| {
-        format::dns_label(namespace).is_empty() && format::dns_subdomain(name).is_empty()
-    });
+    let parts = text
+        .split_once('/')
+        .filter(|(namespace, name)| format::is_dns_label(namespace) && format::is_dns_subdomain(name));
     let (namespace, name) =
         parts.ok_or("must be NAMESPACE/NAME, such as covenant-system/covenant-webhook-tls")?;
     Ok(SecretName { namespace: namespace.to_owned(), name: name.to_owned() })

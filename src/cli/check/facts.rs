@@ -10,7 +10,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
 use crate::cli::secret;
-use crate::format::dns_label;
+use crate::format::is_dns_label;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
 use crate::rules::scan::makers::{self, Maker, Makers};
 use crate::rules::scan::unknown::is_unknown;
@@ -103,7 +103,7 @@ impl InputFacts {
         facts
             .chain(&self.other_makers)
             .map(|((.., namespace), object)| (ObjectRef::new(&object.value, namespace, 0), object))
-            .filter(|(reference, _)| is_compared(reference) && dns_label(&reference.namespace).is_empty())
+            .filter(|(reference, _)| is_compared(reference) && is_dns_label(&reference.namespace))
     }
 
     /// Looks up the objects that a contract refers to.
@@ -189,9 +189,7 @@ impl InputFacts {
     /// The namespaces of the indexed objects. Invalid namespace names are skipped.
     pub fn namespaces(&self) -> BTreeSet<&str> {
         let keys = self.facts.keys().chain(self.other_makers.keys());
-        keys.map(|(.., namespace)| namespace.as_str())
-            .filter(|namespace| dns_label(namespace).is_empty())
-            .collect()
+        keys.map(|(.., namespace)| namespace.as_str()).filter(|namespace| is_dns_label(namespace)).collect()
     }
 
     /// Looks up an object by kind, namespace and name. Also returns malformed objects; see `Fact::is_readable`.

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::cli::exit::Failure;
-use crate::format::dns_label;
+use crate::format::is_dns_label;
 
 /// How long the server has to accept a TCP connection, including the lookup of its name.
 const PROBE_LIMIT: Duration = Duration::from_secs(5);
@@ -20,7 +20,7 @@ pub(super) struct Address {
 
 /// Whether `text` is one DNS name or IP address. libpq would also take a list of hosts, or the path of a socket.
 pub(super) fn is_host(text: &str) -> bool {
-    text.parse::<IpAddr>().is_ok() || text.split('.').all(|label| dns_label(label).is_empty())
+    text.parse::<IpAddr>().is_ok() || text.split('.').all(is_dns_label)
 }
 
 pub(super) fn parse_port(text: &str) -> Option<u16> {

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use super::workspace::{StoredChart, Workspace, digest};
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 
 pub const MAX_RELEASE_NAME: usize = 53;
 
@@ -62,5 +62,5 @@ impl Job {
 
 /// Whether Helm accepts `name` for a release.
 pub fn is_release_name(name: &str) -> bool {
-    name.len() <= MAX_RELEASE_NAME && dns_subdomain(name).is_empty()
+    name.len() <= MAX_RELEASE_NAME && is_dns_subdomain(name)
 }

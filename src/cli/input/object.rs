@@ -10,7 +10,7 @@ use super::yaml::{
 };
 use crate::api::Message;
 use crate::cli::json::text_at;
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 
 /// A position in the input.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -124,7 +124,7 @@ pub(crate) fn malformed_keys(object: &Node) -> impl Iterator<Item = (&'static st
     entries.filter(|(_, key, value)| {
         // Allow keys with `${…}` or `{{…}}`, which a tool will substitute, and kustomize directives such as `$patch`.
         let is_replaced = key.starts_with('$') || key.contains("${") || key.contains("{{");
-        value.lacks_colon() || !is_replaced && !secret_key(key).is_empty()
+        value.lacks_colon() || !is_replaced && !is_secret_key(key)
     })
 }
 

@@ -43,7 +43,7 @@ pub fn log(entries: &[Entry], files: &FileNames) -> Value {
 
     let results: Vec<_> = located
         .into_iter()
-        .map(|(entry, finding)| result(entry, finding, files, &ids, &mut fingerprints))
+        .map(|(entry, finding)| result_object(entry, finding, files, &ids, &mut fingerprints))
         .collect();
 
     json!({
@@ -84,7 +84,7 @@ fn rules() -> Vec<(String, Value)> {
     rules.into_iter().map(describe).collect()
 }
 
-fn result(
+fn result_object(
     entry: &Entry,
     finding: &Finding,
     files: &FileNames,

@@ -7,7 +7,7 @@ use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::flags::{ClusterFlags, namespace};
 use crate::cli::kinds::parse_object;
-use crate::format::{dns_label, dns_subdomain};
+use crate::format::{is_dns_label, is_dns_subdomain};
 use crate::process::flags::duration_between;
 
 /// Flags of `covenant rotate` and `covenant revoke`.
@@ -107,7 +107,7 @@ pub(super) struct CommonFlags {
 /// Parses `NAMESPACE/NAME`. The namespace has no default, because it decides who gets the data.
 fn tenant(text: &str) -> Result<Target, &'static str> {
     match text.split_once('/') {
-        Some((namespace, name)) if dns_label(namespace).is_empty() && dns_subdomain(name).is_empty() => {
+        Some((namespace, name)) if is_dns_label(namespace) && is_dns_subdomain(name) => {
             Ok(Target::new(Kind::PostgreSQLTenant, namespace, name))
         }
         _ => Err("must be the namespace and the name of a Tenant, in lower case, such as sales/orders"),

@@ -7,7 +7,7 @@ use super::report::{JsonObject, Outcome, ScanReport, ScanSummary, Secret, positi
 use crate::cli::exit::printable;
 use crate::cli::layout::{Paint, Style, fault, remedy, wrapped};
 use crate::cli::report::painted;
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
 use crate::rules::scan::{SecretName, Tally};
@@ -138,7 +138,7 @@ fn cells(secret: &Secret, most: usize) -> [String; 5] {
 
 /// Formats a name for the table, quoting it if it is not a valid Kubernetes name.
 fn name(name: &str) -> String {
-    if dns_subdomain(name).is_empty() { name.to_owned() } else { quote_bounded(name) }
+    if is_dns_subdomain(name) { name.to_owned() } else { quote_bounded(name) }
 }
 
 /// The line below the table that counts the Secrets without errors or warnings. The table lists them only with `--all`.

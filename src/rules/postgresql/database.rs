@@ -3,14 +3,14 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{hooks, invalid, locale, reference};
+use super::{check_locale, check_ref, hooks, invalid};
 use crate::api::postgresql_database::effective::{EffectiveDatabase, Source};
 use crate::api::texts;
 use crate::format::dns_label;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
-use crate::rules::{Installation, grammar, limits};
+use crate::rules::{Installation, limits, syntax_errors};
 
 /// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
@@ -41,7 +41,7 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
     let mut findings = Findings::new();
 
     let rule = RuleId::DatabaseReferenceName;
-    reference(rule, database.instance, "PostgreSQLInstance", "spec.instanceRef.name", &mut findings);
+    check_ref(rule, database.instance, "PostgreSQLInstance", "spec.instanceRef.name", &mut findings);
     for (purpose, name, field) in [
         (Purpose::Database, database.database, "spec.database"),
         (Purpose::Role, database.login_role, "spec.loginRole"),
@@ -49,17 +49,17 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
         identifier::check(RuleId::DatabaseReservedName, purpose, name, field, &mut findings);
     }
 
-    credential(object, &database, &mut findings);
-    credential_location(&database, installation, &mut findings);
-    settings(&database, &mut findings);
-    tenant(&database, &mut findings);
+    check_credential(object, &database, &mut findings);
+    check_credential_location(&database, installation, &mut findings);
+    check_settings(&database, &mut findings);
+    check_tenant_ref(&database, &mut findings);
     hooks::validate(RuleId::DatabaseHook, object, &mut findings);
     findings
 }
 
-fn settings(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
+fn check_settings(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
     let rule = RuleId::DatabaseSettings;
-    locale(rule, database.locale, "spec.locale", findings);
+    check_locale(rule, database.locale, "spec.locale", findings);
     for (is_set, field) in [
         (database.locale.is_some(), "spec.locale"),
         (database.encoding.is_some(), "spec.encoding"),
@@ -71,7 +71,7 @@ fn settings(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
     }
 }
 
-fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut Findings) {
+fn check_credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut Findings) {
     let is_declared = object.pointer("/spec/credentialRef").is_some_and(|value| !value.is_null());
     let field = FieldPath::dotted("spec.credentialRef");
     let rule = RuleId::DatabaseCredential;
@@ -87,7 +87,7 @@ fn credential(object: &Value, database: &EffectiveDatabase<'_>, findings: &mut F
 }
 
 /// Validates the credential's mount and path: no URL metacharacters, no path traversal, and an allowed location.
-fn credential_location(
+fn check_credential_location(
     database: &EffectiveDatabase<'_>,
     installation: &Installation,
     findings: &mut Findings,
@@ -137,13 +137,13 @@ fn is_permitted(place: &str, permitted: &[String]) -> bool {
         })
 }
 
-fn tenant(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
+fn check_tenant_ref(database: &EffectiveDatabase<'_>, findings: &mut Findings) {
     let Some(tenant) = database.tenant else { return };
     let rule = RuleId::DatabaseTenantRef;
     if let Some(namespace) = tenant.namespace
-        && !grammar(namespace, limits::LABEL_CHARACTERS, dns_label).is_empty()
+        && !syntax_errors(namespace, limits::LABEL_CHARACTERS, dns_label).is_empty()
     {
         findings.push(invalid(rule, "spec.tenantRef.namespace", namespace, texts::NAMESPACE_NAME));
     }
-    reference(rule, tenant.name, "PostgreSQLTenant", "spec.tenantRef.name", findings);
+    check_ref(rule, tenant.name, "PostgreSQLTenant", "spec.tenantRef.name", findings);
 }

@@ -9,7 +9,7 @@ use crate::api::postgresql_tenant::delivery::{
 };
 use crate::api::{Message, names, raw, texts};
 use crate::format::name::label_value;
-use crate::format::{qualified_name, secret_key};
+use crate::format::{is_secret_key, qualified_name};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -33,11 +33,11 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
         findings,
     );
     if let Some(path) = raw::text(delivery, "caPath").filter(|path| !path.is_empty()) {
-        findings.extend(ca_path(path).into_iter().collect());
+        findings.extend(check_ca_path(path).into_iter().collect());
     }
 
     for (field, key, value) in entries(delivery, "keys") {
-        if !secret_key(key).is_empty() {
+        if !is_secret_key(key) {
             findings.push(Finding::invalid(RULE, field.clone(), Shown::text(key), texts::SECRET_KEY));
         } else if STANDARD_KEYS.contains(&key) {
             let detail = Message::new("is a standard key of the Secret", "choose another name");
@@ -54,13 +54,13 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
     }
 
     for (field, key, value) in entries(delivery, "labels") {
-        metadata_key(&field, key, findings);
+        check_metadata_key(&field, key, findings);
         for detail in label_value(value) {
             findings.push(Finding::invalid(RULE, field.clone(), Shown::text(value), detail));
         }
     }
     for (field, key, _) in entries(delivery, "annotations") {
-        metadata_key(&field, key, findings);
+        check_metadata_key(&field, key, findings);
     }
 }
 
@@ -113,7 +113,7 @@ fn entries<'a>(
     })
 }
 
-fn ca_path(path: &str) -> Option<Finding> {
+fn check_ca_path(path: &str) -> Option<Finding> {
     let finding = |detail: &str| invalid(RULE, "spec.delivery.caPath", path, detail);
     let file = path.rsplit('/').next().unwrap_or_default();
     if !path.starts_with('/') || file.is_empty() || path.contains(char::is_control) {
@@ -155,7 +155,7 @@ fn placeholder_in_other_syntax(value: &str) -> Option<&'static str> {
     words.find_map(|word| placeholders().find(|name| *name == word))
 }
 
-fn metadata_key(field: &FieldPath, key: &str, findings: &mut Findings) {
+fn check_metadata_key(field: &FieldPath, key: &str, findings: &mut Findings) {
     let mut errors = qualified_name(key);
     if is_reserved(key) {
         errors.push("is reserved for Kubernetes or Covenant; use another prefix".to_owned());

@@ -13,7 +13,7 @@ use crate::format::{dns_label, dns_subdomain};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
-use crate::rules::{grammar, limits};
+use crate::rules::{limits, syntax_errors};
 
 const RULE: RuleId = RuleId::TenantGrants;
 
@@ -27,7 +27,7 @@ pub(super) fn validate(object: &Value, owner: &EffectiveTenant<'_>, findings: &m
         let namespace = declared_namespace.or(owner.namespace);
         let guest = namespace.map_or_else(|| name.to_owned(), |namespace| format!("{namespace}/{name}"));
         let field = FieldPath::dotted("spec.grants").keyed_item(grant.index, &guest).child("tenantRef");
-        names(&field, declared_namespace, name, findings);
+        check_names(&field, declared_namespace, name, findings);
 
         let detail = if namespace == owner.namespace && Some(name) == owner.name {
             Message::new("is this Tenant, which owns the database", "name another Tenant")
@@ -40,14 +40,14 @@ pub(super) fn validate(object: &Value, owner: &EffectiveTenant<'_>, findings: &m
     }
 }
 
-fn names(reference: &FieldPath, namespace: Option<&str>, name: &str, findings: &mut Findings) {
+fn check_names(reference: &FieldPath, namespace: Option<&str>, name: &str, findings: &mut Findings) {
     if let Some(namespace) = namespace
-        && !grammar(namespace, limits::LABEL_CHARACTERS, dns_label).is_empty()
+        && !syntax_errors(namespace, limits::LABEL_CHARACTERS, dns_label).is_empty()
     {
         let field = reference.child("namespace");
         findings.push(Finding::invalid(RULE, field, Shown::text(namespace), texts::NAMESPACE_NAME));
     }
-    if !grammar(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
+    if !syntax_errors(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
         let detail: Message = if name.contains('/') {
             Message::new("must not contain a namespace", "put that in tenantRef.namespace")
         } else {

@@ -4,14 +4,14 @@ use std::net::IpAddr;
 
 use serde_json::Value;
 
-use super::{invalid, reference};
+use super::{check_ref, invalid};
 use crate::api::postgresql_instance::effective::{AddressPolicy, EffectiveInstance, SslMode};
 use crate::api::{Message, texts};
-use crate::format::{dns_label, secret_key};
+use crate::format::{is_dns_label, secret_key};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
-use crate::rules::{grammar, limits};
+use crate::rules::{limits, syntax_errors};
 
 /// The kind's fields, in the order in which findings are reported.
 pub const ORDER: &[&str] = &[
@@ -40,19 +40,19 @@ pub const ORDER: &[&str] = &[
 pub fn shape(object: &Value) -> Findings {
     let instance = EffectiveInstance::of_object(object);
     let mut findings = Findings::new();
-    endpoint(&instance, &mut findings);
-    findings.extend(address_policy(object, &instance).into_iter().collect());
-    transport(&instance, &mut findings);
+    check_endpoint(&instance, &mut findings);
+    findings.extend(check_address_policy(object, &instance).into_iter().collect());
+    check_transport(&instance, &mut findings);
 
     let rule = RuleId::InstanceAdminCredential;
-    reference(rule, instance.credential_name, "Secret", "spec.adminCredentialRef.name", &mut findings);
+    check_ref(rule, instance.credential_name, "Secret", "spec.adminCredentialRef.name", &mut findings);
     for (key, field) in [
         (Some(instance.username_key), "spec.adminCredentialRef.usernameKey"),
         (Some(instance.password_key), "spec.adminCredentialRef.passwordKey"),
         (instance.declared_ca_key, "spec.adminCredentialRef.caKey"),
     ] {
         let Some(key) = key else { continue };
-        if !grammar(key, limits::NAME_CHARACTERS, secret_key).is_empty() {
+        if !syntax_errors(key, limits::NAME_CHARACTERS, secret_key).is_empty() {
             findings.push(invalid(rule, field, key, texts::SECRET_KEY));
         }
     }
@@ -67,7 +67,7 @@ pub fn shape(object: &Value) -> Findings {
 
 /// Checks that `hostaddr` is set for `addressPolicy: Pinned`, and unset for `Resolve`. A missing `endpoint` is skipped here,
 /// because the schema check reports it.
-fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
+fn check_address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Finding> {
     let endpoint = object.pointer("/spec/endpoint")?.as_object()?;
     let has_address = endpoint.get("hostaddr").is_some_and(|address| !address.is_null());
     let rule = RuleId::InstanceHostAddress;
@@ -81,7 +81,7 @@ fn address_policy(object: &Value, instance: &EffectiveInstance<'_>) -> Option<Fi
     }
 }
 
-fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
+fn check_endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     let mut refuse =
         |rule, field, text: &str, detail: &str| findings.push(invalid(rule, field, text, detail));
 
@@ -90,7 +90,7 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_NOT_AN_ADDRESS);
         }
     } else if let Some(host) = instance.host.filter(|host| !host.is_empty()) {
-        if !host.split('.').all(|label| dns_label(label).is_empty()) {
+        if !host.split('.').all(is_dns_label) {
             refuse(RuleId::InstanceHost, "spec.endpoint.host", host, texts::HOST_IS_A_DNS_NAME);
         }
         let last = host.rsplit('.').next().unwrap_or(host);
@@ -110,7 +110,7 @@ fn endpoint(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
 }
 
 /// Warns about SSL modes that allow a man-in-the-middle attack.
-fn transport(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
+fn check_transport(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
     let detail = match instance.ssl_mode {
         SslMode::Disable => {
             Message::new("sends passwords and data without encryption", "verify-full protects both")

@@ -3,7 +3,7 @@
 //! They repeat the CRDs' CEL rules with the same messages, so that the CLI and already stored objects get those checks too.
 //! They also add checks that CEL cannot express.
 
-mod among;
+mod cross_object;
 pub mod database;
 mod delivery;
 mod grants;
@@ -20,7 +20,7 @@ mod transition;
 #[cfg(test)]
 mod world_tests;
 
-pub use among::reserved_by;
+pub use cross_object::reserved_by;
 pub(crate) use identifier::fits as is_identifier;
 
 use serde_json::Value;
@@ -29,16 +29,16 @@ use super::field::FieldPath;
 use super::finding::{Finding, Findings, Shown};
 use super::id::RuleId;
 use super::world::World;
-use super::{grammar, limits};
+use super::{limits, syntax_errors};
 use crate::api::{Kind, Message, texts};
 use crate::format::dns_subdomain;
 
 /// Validates an object against the other objects in `world`: unique names, and references that resolve.
-pub(super) fn among(kind: Kind, object: &Value, world: &dyn World) -> Findings {
+pub(super) fn cross_object(kind: Kind, object: &Value, world: &dyn World) -> Findings {
     match kind {
-        Kind::PostgreSQLDatabase => among::database(object, world),
-        Kind::PostgreSQLTenant => among::tenant(object, world),
-        Kind::PostgreSQLInstance => among::instance(object, world),
+        Kind::PostgreSQLDatabase => cross_object::database(object, world),
+        Kind::PostgreSQLTenant => cross_object::tenant(object, world),
+        Kind::PostgreSQLInstance => cross_object::instance(object, world),
         Kind::SecretContract => Findings::new(),
     }
 }
@@ -67,15 +67,15 @@ fn invalid(rule: RuleId, field: &'static str, value: &str, detail: impl Into<Mes
 }
 
 /// Validates the name in a reference to an object of `kind`.
-fn reference(rule: RuleId, name: Option<&str>, kind: &str, field: &'static str, findings: &mut Findings) {
+fn check_ref(rule: RuleId, name: Option<&str>, kind: &str, field: &'static str, findings: &mut Findings) {
     let Some(name) = name else { return };
-    if !grammar(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
+    if !syntax_errors(name, limits::NAME_CHARACTERS, dns_subdomain).is_empty() {
         findings.push(invalid(rule, field, name, texts::dns_subdomain(kind)));
     }
 }
 
 /// Validates the name of a locale.
-fn locale(rule: RuleId, name: Option<&str>, field: &'static str, findings: &mut Findings) {
+fn check_locale(rule: RuleId, name: Option<&str>, field: &'static str, findings: &mut Findings) {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._@".contains(&byte);
     if let Some(name) = name.filter(|name| !name.bytes().all(is_allowed)) {
         findings.push(invalid(rule, field, name, texts::LOCALE_NAME));

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::identifier::{self, Purpose};
-use super::{delivery, grants, hooks, locale, reference, rotation};
+use super::{check_locale, check_ref, delivery, grants, hooks, rotation};
 use crate::api::postgresql_tenant::effective::{EffectiveTenant, TenantSource};
 use crate::api::{raw, texts};
 use crate::rules::field::FieldPath;
@@ -48,18 +48,18 @@ pub const ORDER: &[&str] = &[
 pub fn shape(object: &Value) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
-    source(object, &tenant, &mut findings);
-    names(&tenant, &mut findings);
+    check_source(object, &tenant, &mut findings);
+    check_names(&tenant, &mut findings);
 
     for (name, kind, field) in [
         (tenant.instance(), "PostgreSQLInstance", "spec.provision.instanceRef.name"),
         (tenant.source.database_ref(), "PostgreSQLDatabase", "spec.databaseRef.name"),
         (tenant.declared_secret_name, "Secret", "spec.secretName"),
     ] {
-        reference(RuleId::TenantReferenceName, name, kind, field, &mut findings);
+        check_ref(RuleId::TenantReferenceName, name, kind, field, &mut findings);
     }
 
-    extensions(&tenant, &mut findings);
+    check_extensions(&tenant, &mut findings);
     delivery::validate(tenant.delivery, &mut findings);
     if raw::object(object.get("spec"), "rotation").is_some() {
         delivery::warn_of_fixed_users(tenant.delivery, &mut findings);
@@ -72,7 +72,7 @@ pub fn shape(object: &Value) -> Findings {
 
 /// Requires exactly one of `provision` and `databaseRef`. A missing or malformed `spec` is skipped here, because the schema
 /// check reports it.
-fn source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
+fn check_source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     match tenant.source {
         TenantSource::Both { .. } => {
             let field = FieldPath::dotted("spec.databaseRef");
@@ -90,7 +90,7 @@ fn source(object: &Value, tenant: &EffectiveTenant<'_>, findings: &mut Findings)
     }
 }
 
-fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
+fn check_names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     let Some(provision) = tenant.source.provision() else { return };
     for (purpose, name, field) in [
         (Purpose::Database, provision.database, "spec.provision.database"),
@@ -104,13 +104,13 @@ fn names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
         }
     }
 
-    locale(RuleId::TenantLocale, provision.locale, "spec.provision.locale", findings);
-    delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
+    check_locale(RuleId::TenantLocale, provision.locale, "spec.provision.locale", findings);
+    check_delivered_name(provision.instance, tenant, "spec.provision.instanceRef.name", findings);
 }
 
 /// Checks that `<instance>-<tenant>-postgresql` is short enough for an object name. The error is reported at `field`, the
 /// reference that determines the Instance.
-pub(super) fn delivered_name(
+pub(super) fn check_delivered_name(
     instance: Option<&str>,
     tenant: &EffectiveTenant<'_>,
     field: &'static str,
@@ -124,7 +124,7 @@ pub(super) fn delivered_name(
     }
 }
 
-fn extensions(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
+fn check_extensions(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
     let is_name = |name: &str| {
         name.split('-').all(|part| {
             !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')

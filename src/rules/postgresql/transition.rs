@@ -100,11 +100,11 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
     }
 
     if after.reclaim_policy != before.reclaim_policy {
-        findings.extend(policy(old, world).or_else(|| drop_warning(&before, &after)));
+        findings.extend(check_policy_change(old, world).or_else(|| drop_warning(&before, &after)));
     }
     findings.extend(match (before.tenant, after.tenant) {
-        (None, Some(tenant)) if tenant.is_full() => bind(object, old, &tenant, world),
-        (Some(_), None) => reopen(object, old, world),
+        (None, Some(tenant)) if tenant.is_full() => check_binding(object, old, &tenant, world),
+        (Some(_), None) => check_reopening(object, old, world),
         (Some(before), Some(after)) if before != after => {
             Some(refused_binding(texts::TENANT_COMES_AND_GOES_WHOLE))
         }
@@ -113,7 +113,7 @@ pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
     findings.into_iter().collect()
 }
 
-fn policy(old: &Value, world: &dyn World) -> Option<Finding> {
+fn check_policy_change(old: &Value, world: &dyn World) -> Option<Finding> {
     let bound_to = stored::tenant_uid(old);
     let orphaned =
         world.knows_absence() && !bound_to.is_empty() && stored::tenant_of(bound_to, world).is_none();
@@ -156,7 +156,12 @@ fn refused_binding(detail: impl Into<Message>) -> Finding {
 }
 
 /// Validates an update that sets `spec.tenantRef`. These checks apply to every user, regardless of permissions.
-fn bind(object: &Value, old: &Value, tenant: &EffectiveTenantRef<'_>, world: &dyn World) -> Option<Finding> {
+fn check_binding(
+    object: &Value,
+    old: &Value,
+    tenant: &EffectiveTenantRef<'_>,
+    world: &dyn World,
+) -> Option<Finding> {
     let is_recorded_in = |parent: Option<&Value>| {
         let record = raw::object(parent, "tenantRef");
         raw::text(record, "uid") == tenant.uid
@@ -216,7 +221,7 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
 ///
 /// Normally the old Tenant must be deleted first, and `status.release` must record the deletion. The exception is a
 /// `spec.tenantRef` that was set by bypassing admission.
-fn reopen(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
+fn check_reopening(object: &Value, old: &Value, world: &dyn World) -> Option<Finding> {
     let uid = stored::tenant_uid(old);
     let released =
         raw::text(raw::object(stored::release(old), "tenantRef"), "uid").is_some_and(|record| record == uid);

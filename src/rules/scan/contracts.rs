@@ -19,7 +19,7 @@ use crate::api::secret_contract::{
     EffectiveContract, ExternalSecretRef, Policy, RequiredKey, SecretContractSpec, SecretRef, WorkloadRef,
     limits,
 };
-use crate::format::{env_name, secret_key};
+use crate::format::{env_name, is_secret_key};
 use crate::rules::facts::{Container, ContractFacts, EnvSource, Lookup, WorkloadFacts};
 use crate::rules::plausibility::Implausible;
 use crate::rules::plausibility::url::SCHEME_PATTERN;
@@ -183,7 +183,7 @@ fn consumers<'a>(row: &'a Row<'_>) -> BTreeMap<(Keys<'a>, bool), Vec<Consumer<'a
                 None if matches!(used.way, Way::Variable | Way::Volume) => all_keys(row).collect(),
                 None => Vec::new(),
             };
-            for (key, is_certain) in taken.into_iter().filter(|(key, _)| secret_key(key).is_empty()) {
+            for (key, is_certain) in taken.into_iter().filter(|(key, _)| is_secret_key(key)) {
                 *keys.entry(key).or_default() |= is_certain && !used.optional;
             }
         }

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use super::SecretName;
 use super::makers::matches;
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 
 /// One value of `--made-elsewhere`: `[NAMESPACE/]NAME[:KEY,KEY]`. The namespace and the name may contain the wildcard `*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl FromStr for Declaration {
 
         let keys: Option<BTreeSet<String>> =
             keys.map(|keys| keys.split(',').map(|key| key.trim().to_owned()).collect());
-        if keys.iter().flatten().any(|key| key.is_empty() || !secret_key(key).is_empty()) {
+        if keys.iter().flatten().any(|key| !is_secret_key(key)) {
             return Err(
                 "must have keys of a Secret after the colon, separated by commas, as in 'token-*:user,password'",
             );

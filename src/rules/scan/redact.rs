@@ -4,7 +4,7 @@
 //! module does not show it.
 
 use super::makers::is_maker_kind;
-use crate::format::{dns_subdomain, secret_key};
+use crate::format::{is_dns_subdomain, is_secret_key};
 
 const REDACTED: &str = "(not shown)";
 
@@ -20,12 +20,12 @@ const SEPARATORS: [char; 2] = ['-', '.'];
 /// The name of a Secret as it may be printed.
 pub fn name(text: &str) -> &str {
     // An empty value in a chart, or a `generateName`, leaves a separator at one end.
-    redact(text, |name| dns_subdomain(name.trim_matches(SEPARATORS)).is_empty())
+    redact(text, |name| is_dns_subdomain(name.trim_matches(SEPARATORS)))
 }
 
 /// The key of a Secret as it may be printed.
 pub fn key(text: &str) -> &str {
-    redact(text, |key| secret_key(key).is_empty())
+    redact(text, is_secret_key)
 }
 
 /// The name of an object as it may be printed. A maker often passes its own name on to its Secret.

@@ -8,22 +8,22 @@ use serde_json::Value;
 use super::{keys, written};
 use crate::api::Message;
 use crate::api::secret_contract::effective::{Consumption, EffectiveContract, EffectiveKey};
-use crate::format::{env_name, secret_key};
+use crate::format::{env_name, is_secret_key};
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
-use crate::rules::{grammar, limits};
+use crate::rules::{limits, syntax_errors};
 
 /// Validates every `envName`, and warns about keys whose own name would not be a valid shell variable name.
 pub(super) fn check(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
-    portable(contract, findings);
-    unique(object, contract, findings);
-    not_portable(contract, findings);
+    check_portable_names(contract, findings);
+    check_unique_names(object, contract, findings);
+    warn_of_non_portable_keys(contract, findings);
 }
 
-fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
+fn check_portable_names(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     for key in &contract.keys {
         let Some(name) = key.env_name else { continue };
-        for detail in grammar(name, limits::NAME_CHARACTERS, env_name::messages) {
+        for detail in syntax_errors(name, limits::NAME_CHARACTERS, env_name::messages) {
             let field = keys::path(key).child("envName");
             findings.push(Finding::invalid(RuleId::ContractEnvNameGrammar, field, Shown::text(name), detail));
         }
@@ -32,7 +32,7 @@ fn portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
 
 /// Checks that no two keys use the same environment variable name. A key's variable is named by its `envName`, or else by
 /// the key itself. A clash is always reported on an `envName` field.
-fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
+fn check_unique_names(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let written = written(object, &["requiredKeys"]).and_then(Value::as_array);
     let has_own = |key: &EffectiveKey<'_>| {
         let item = written.and_then(|keys| keys.get(key.index));
@@ -57,7 +57,7 @@ fn unique(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findi
 
 /// Warns about keys without `envName` whose name is not a valid shell variable name. Applies only with `consumption:
 /// EnvVars`.
-fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
+fn warn_of_non_portable_keys(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     // With injection enabled, `injection::validate` reports such keys as errors instead.
     if contract.injects()
         || !contract.workloads.iter().any(|workload| workload.consumption == Consumption::EnvVars)
@@ -66,7 +66,7 @@ fn not_portable(contract: &EffectiveContract<'_>, findings: &mut Findings) {
     }
     for key in contract.keys.iter().filter(|key| key.env_name.is_none()) {
         let Some(name) = key.name else { continue };
-        if secret_key(name).is_empty() && !env_name::is_portable(name) {
+        if is_secret_key(name) && !env_name::is_portable(name) {
             let detail = Message::new(
                 "is not a portable variable name",
                 "give it an envName if a shell must read or pass it on",

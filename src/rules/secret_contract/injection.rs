@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{keys, references, written};
 use crate::api::Message;
 use crate::api::secret_contract::effective::{Consumption, EffectiveContract};
-use crate::format::{env_name, secret_key};
+use crate::format::{env_name, is_secret_key};
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
@@ -40,7 +40,7 @@ pub(super) fn validate(object: &Value, contract: &EffectiveContract<'_>, finding
         written(object, &[list]).and_then(|items| items.get(index)?.get(field)).is_none_or(Value::is_null)
     };
     for key in contract.keys.iter().filter(|key| lacks("requiredKeys", key.index, "envName")) {
-        if key.name.is_some_and(|name| secret_key(name).is_empty() && !env_name::is_portable(name)) {
+        if key.name.is_some_and(|name| is_secret_key(name) && !env_name::is_portable(name)) {
             let detail = "injection.mode EnvVars needs an envName for a key whose name is not a portable variable name";
             findings.push(Finding::required(RULE, keys::path(key).child("envName"), detail));
         }

@@ -12,7 +12,7 @@ use crate::rules::duration;
 use crate::rules::field::FieldPath;
 use crate::rules::finding::{Finding, Findings, Shown};
 use crate::rules::id::RuleId;
-use crate::rules::{Installation, grammar, limits};
+use crate::rules::{Installation, limits, syntax_errors};
 
 /// Validates the contract's references to its Secret, ExternalSecret and workloads, and its rotation settings.
 pub(super) fn check(
@@ -21,28 +21,28 @@ pub(super) fn check(
     installation: &Installation,
     findings: &mut Findings,
 ) {
-    subdomain(contract.secret_name, RuleId::ContractSecretName, "spec.secretRef.name", findings);
+    check_subdomain(contract.secret_name, RuleId::ContractSecretName, "spec.secretRef.name", findings);
     if let Some(reference) = contract.external_secret {
         let rule = RuleId::ContractExternalSecretName;
-        subdomain(reference.name, rule, "spec.externalSecretRef.name", findings);
+        check_subdomain(reference.name, rule, "spec.externalSecretRef.name", findings);
         if let Some(version) = reference.api_version {
-            external_secret_version(version, installation, findings);
+            check_served_version(version, installation, findings);
         }
     }
     for workload in &contract.workloads {
         check_workload(workload, findings);
     }
-    rotation(object, contract, findings);
+    check_rotation(object, contract, findings);
 }
 
-fn subdomain(name: Option<&str>, rule: RuleId, field: &'static str, findings: &mut Findings) {
+fn check_subdomain(name: Option<&str>, rule: RuleId, field: &'static str, findings: &mut Findings) {
     let Some(name) = name else { return };
-    for detail in grammar(name, limits::NAME_CHARACTERS, dns_subdomain) {
+    for detail in syntax_errors(name, limits::NAME_CHARACTERS, dns_subdomain) {
         findings.push(Finding::invalid(rule, FieldPath::dotted(field), Shown::text(name), detail));
     }
 }
 
-fn external_secret_version(version: &str, installation: &Installation, findings: &mut Findings) {
+fn check_served_version(version: &str, installation: &Installation, findings: &mut Findings) {
     let supported = &installation.external_secret_api_versions;
     if !supported.iter().any(|known| known == version) {
         let field = FieldPath::dotted("spec.externalSecretRef.apiVersion");
@@ -74,22 +74,22 @@ fn check_workload(workload: &EffectiveWorkload<'_>, findings: &mut Findings) {
     }
 
     if let Some(name) = workload.name {
-        for detail in grammar(name, limits::NAME_CHARACTERS, dns_subdomain) {
+        for detail in syntax_errors(name, limits::NAME_CHARACTERS, dns_subdomain) {
             let field = path(workload).child("name");
             findings.push(Finding::invalid(RuleId::ContractWorkloadName, field, Shown::text(name), detail));
         }
     }
     for Indexed { index, value } in &workload.containers {
-        for detail in grammar(value, limits::LABEL_CHARACTERS, dns_label) {
+        for detail in syntax_errors(value, limits::LABEL_CHARACTERS, dns_label) {
             let field = path(workload).child("containers").keyed_item(*index, value);
             findings.push(Finding::invalid(RuleId::ContractContainerName, field, Shown::text(value), detail));
         }
     }
 }
 
-fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
+fn check_rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     for Indexed { index, value } in &contract.ignore_keys {
-        for detail in grammar(value, limits::NAME_CHARACTERS, secret_key) {
+        for detail in syntax_errors(value, limits::NAME_CHARACTERS, secret_key) {
             let field = FieldPath::dotted("spec.rotation.ignoreKeys").keyed_item(*index, value);
             findings.push(Finding::invalid(RuleId::ContractKeyName, field, Shown::text(value), detail));
         }
@@ -102,7 +102,7 @@ fn rotation(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Fin
     let Some(annotation) = contract.rotated_at_annotation else { return };
     let field = || FieldPath::dotted("spec.rotation.rotatedAtAnnotation");
     let rule = RuleId::ContractRotatedAtAnnotation;
-    for detail in grammar(annotation, limits::ANNOTATION_CHARACTERS, annotation_errors) {
+    for detail in syntax_errors(annotation, limits::ANNOTATION_CHARACTERS, annotation_errors) {
         findings.push(Finding::invalid(rule, field(), Shown::text(annotation), detail));
     }
     if written(object, &["rotation", "maxAge"]).is_none() {

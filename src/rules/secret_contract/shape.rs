@@ -63,11 +63,11 @@ pub fn shape(object: &Value, installation: &Installation) -> Findings {
     }
     environment::check(object, &contract, &mut findings);
     injection::validate(object, &contract, &mut findings);
-    policy(object, &contract, &mut findings);
+    check_policy(object, &contract, &mut findings);
     findings
 }
 
-fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mut Findings) {
+fn check_restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mut Findings) {
     let rule = RuleId::ContractRestartOnChange;
     let field = FieldPath::dotted("spec.rotation.restartOnChange");
     if !has_workloads {
@@ -86,11 +86,11 @@ fn restarts(contract: &EffectiveContract<'_>, has_workloads: bool, findings: &mu
 
 /// Checks that the fields needed by `spec.policy` and `restartOnChange` are set. For example, `requireRotationPolicy` needs
 /// `rotation.maxAge`. Malformed fields are reported by other checks.
-fn policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
+fn check_policy(object: &Value, contract: &EffectiveContract<'_>, findings: &mut Findings) {
     let workloads = written(object, &["workloadRefs"]);
     let has_workloads = workloads.is_some_and(|refs| refs.as_array().is_none_or(|refs| !refs.is_empty()));
     if contract.restart_on_change {
-        restarts(contract, has_workloads, findings);
+        check_restarts(contract, has_workloads, findings);
     }
 
     let policy = &contract.policy;

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use super::count::containers;
 use crate::api::secret_contract::effective::EffectiveWorkload;
 use crate::api::secret_contract::{Content, EffectiveContract, limits};
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 use crate::rules::facts::{Lookup, Part, PodTemplate, SecretFacts, Taken, WorkloadFacts};
 
 /// A selection of a Secret's keys.
@@ -70,7 +70,7 @@ impl Keys {
                 Part::Hidden(_) => continue,
             };
             // A `subPath` can be any text, even one that is too long for the status.
-            if secret_key(&name).is_empty() {
+            if is_secret_key(&name) {
                 names.insert(name);
             }
         }

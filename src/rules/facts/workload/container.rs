@@ -97,7 +97,7 @@ impl Container {
         let item = Some(item);
         Self {
             name: text(item, "name"),
-            env: environment(item, is_labelled),
+            env: read_env_vars(item, is_labelled),
             env_from: objects(item, "envFrom").filter_map(EnvFrom::of_item).collect(),
             volume_mounts: objects(item, "volumeMounts").map(VolumeMount::of_item).collect(),
             non_root: is_non_root([raw::object(item, "securityContext"), context]),
@@ -106,7 +106,7 @@ impl Container {
     }
 }
 
-fn environment(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
+fn read_env_vars(container: Option<&Value>, is_labelled: bool) -> Vec<EnvVar> {
     let mut env: Vec<EnvVar> = objects(container, "env").filter_map(EnvVar::of_item).collect();
     let is_secret = |variable: &&EnvVar| matches!(variable.source, EnvSource::SecretKey { .. });
     let secret: HashSet<String> =

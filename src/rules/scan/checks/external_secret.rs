@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::Manifest;
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::{Finding, ScanReason, items_at, keys_at, redact, word};
 
@@ -53,7 +53,7 @@ pub(super) fn repeated_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (index, entry) in items_at(object, "/spec/data").enumerate() {
         let Some(key) = word(Some(entry), "secretKey") else { continue };
-        if entries.insert(key, entry).is_some_and(|earlier| earlier != entry) && secret_key(key).is_empty() {
+        if entries.insert(key, entry).is_some_and(|earlier| earlier != entry) && is_secret_key(key) {
             let summary = format!(
                 "{reference} fetches two values for the key {}, so the first is lost",
                 quote_bounded(redact::key(key))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::Manifest;
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::WorkloadFacts;
 use crate::rules::scan::collect::paths::containers;
@@ -16,7 +16,7 @@ pub(super) fn check(&Manifest { object, reference, collected, .. }: &Manifest<'_
     let Some(pod) = &collected.pod else { return Vec::new() };
     let sources = pod.volumes.iter().flat_map(|volume| volume.source.secrets());
     let secrets: BTreeSet<_> =
-        sources.map(|source| &source.name).filter(|name| dns_subdomain(name).is_empty()).collect();
+        sources.map(|source| &source.name).filter(|name| is_dns_subdomain(name)).collect();
 
     let spec = WorkloadFacts::pod_spec_path(&reference.kind).iter().try_fold(object, Value::get);
     // If the manifest leaves the user open, a platform such as OpenShift assigns one, and an fsGroup with it.

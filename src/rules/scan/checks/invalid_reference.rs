@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{Manifest, Scope};
 use crate::api::raw;
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
 use crate::rules::scan::collect::invalid::InvalidText;
@@ -57,7 +57,7 @@ pub(super) fn fields(&Manifest { object, reference, .. }: &Manifest<'_>) -> Vec<
             let name = ["", "/name", "/secretName"].iter().find_map(|pointer| word_at(value, pointer));
             // The text in `secret: …` could be a password.
             let secret = name.filter(|name| {
-                dns_subdomain(name).is_empty() && (value.is_object() || wrong.last() != Some(&"secret"))
+                is_dns_subdomain(name) && (value.is_object() || wrong.last() != Some(&"secret"))
             });
             let finding = Finding::error(ScanReason::InvalidReference, reference, summary, &remedy);
             findings.push(Finding {
@@ -80,7 +80,7 @@ pub(super) fn bare_names(&Manifest { object, reference, .. }: &Manifest<'_>) -> 
         let Some((_, to_map)) = path.split_last() else { continue };
         let items = find_in_pod(object, &reference.kind, list, |item| {
             // A placeholder may become a map.
-            to_map.iter().try_fold(item, Value::get)?.as_str().filter(|text| dns_subdomain(text).is_empty())
+            to_map.iter().try_fold(item, Value::get)?.as_str().filter(|text| is_dns_subdomain(text))
         });
 
         for (mut field, name) in items {

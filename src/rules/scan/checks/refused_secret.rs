@@ -1,7 +1,7 @@
 //! `SecretNotMade`: the API server would refuse a Secret, whether or not anything uses it.
 
 use super::Manifest;
-use crate::format::{dns_subdomain, secret_key};
+use crate::format::{is_dns_subdomain, is_secret_key};
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::written_keys;
 use crate::rules::scan::collect::invalid::is_invalid_key;
@@ -95,10 +95,10 @@ pub(super) fn refusal(maker: &Maker) -> Option<Finding> {
 fn invalid_name(maker: &Maker) -> Option<(String, &'static str)> {
     let name = &maker.secret;
     // A script may replace a name such as `db-ENV`, `__name__` or `<name>` before it applies the manifest.
-    let may_be_placeholder = !secret_key(name).is_empty()
+    let may_be_placeholder = !is_secret_key(name)
         || name.contains("__")
         || name.as_bytes().windows(2).any(|pair| pair.iter().all(u8::is_ascii_uppercase));
-    if may_be_placeholder || dns_subdomain(name).is_empty() {
+    if may_be_placeholder || is_dns_subdomain(name) {
         return None;
     }
     let remedy = "use only lower-case letters and digits, with - or . between them";
@@ -110,7 +110,7 @@ fn missing_keys(maker: &Maker) -> Option<(String, &'static str)> {
     let keys = maker.keys.as_ref()?;
     let (type_, required) = REQUIRED_KEYS.iter().find(|(type_, _)| maker.type_.as_deref() == Some(type_))?;
     // An invalid key has a placeholder, and may become the required one.
-    if keys.iter().any(|key| !secret_key(key).is_empty()) {
+    if keys.iter().any(|key| !is_secret_key(key)) {
         return None;
     }
     let missing = required.iter().filter(|choices| choices.iter().all(|key| !keys.contains(*key)));

@@ -7,7 +7,7 @@
 use serde_json::Value;
 
 use super::Manifest;
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::go::quote::quote_bounded;
 use crate::rules::plausibility::{decode_base64, is_sops_ciphertext};
 use crate::rules::scan::pointer::{step, value_at};
@@ -56,9 +56,8 @@ fn sealed_for_other(object: &Value, reference: &ObjectRef) -> Option<Finding> {
 /// Returns the quoted values of a field in the object's metadata and in the template's, if they differ. An invalid name does
 /// not count, because it has a placeholder.
 fn differing(object: &Value, field: &str) -> Option<(String, String)> {
-    let name_in = |at: &str| {
-        word_at(object, &format!("{at}/metadata/{field}")).filter(|it| dns_subdomain(it).is_empty())
-    };
+    let name_in =
+        |at: &str| word_at(object, &format!("{at}/metadata/{field}")).filter(|it| is_dns_subdomain(it));
     let own = name_in("")?;
     let sealed = name_in("/spec/template")?;
     (own != sealed).then(|| (quote_bounded(own), quote_bounded(sealed)))

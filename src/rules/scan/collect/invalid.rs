@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::api::raw;
-use crate::format::{dns_subdomain, secret_key};
+use crate::format::{is_dns_subdomain, is_secret_key};
 use crate::rules::scan::makers::Maker;
 use crate::rules::scan::pointer::find_strings;
 use crate::rules::scan::{SecretName, Use, Way, word};
@@ -73,11 +73,11 @@ pub(super) fn remove_keys(makers: &mut [Maker]) {
 }
 
 fn is_invalid_name(name: &str) -> bool {
-    !dns_subdomain(name).is_empty() && !may_be_placeholder(name)
+    !is_dns_subdomain(name) && !may_be_placeholder(name)
 }
 
 pub(crate) fn is_invalid_key(key: &str) -> bool {
-    !key.is_empty() && !secret_key(key).is_empty() && !may_be_placeholder(key)
+    !key.is_empty() && !is_secret_key(key) && !may_be_placeholder(key)
 }
 
 /// Whether a tool may replace or complete `text` before the manifest is applied.

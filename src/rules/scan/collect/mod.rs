@@ -101,7 +101,7 @@ impl Facts {
         }
         let is_maker = !makers.is_empty();
 
-        self.order.add(object, reference);
+        self.order.record_schedule_and_release(object, reference);
         let earlier = self.makers.of_object(reference).first();
         if earlier.is_some_and(|earlier| self.order.is_temporary_copy(reference, &earlier.object)) {
             self.order.add_temporary_copies(makers);

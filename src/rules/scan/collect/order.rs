@@ -148,7 +148,7 @@ impl Order {
         self.installations.push((first_id, installer));
     }
 
-    pub(super) fn add(&mut self, object: &Value, reference: &ObjectRef) {
+    pub(super) fn record_schedule_and_release(&mut self, object: &Value, reference: &ObjectRef) {
         let (_, installer) = self.installation_of(reference);
         if installer == Installer::Unordered {
             return;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::{Container, PodTemplate, SecretSource, VolumeSource, WorkloadFacts};
 use crate::rules::scan::{ObjectRef, SecretName, User, items_at, word_at};
@@ -32,7 +32,7 @@ pub(crate) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
     let mut paths = Vec::new();
     for (manifest, container) in containers(object, &user.object.kind, pod) {
         for (variable, path) in literal_paths(manifest) {
-            let Some((source, file)) = resolve(path, container, pod) else { continue };
+            let Some((source, file)) = secret_file_at(path, container, pod) else { continue };
             let listed = source.items.iter().filter_map(|item| segments(&item.path).next());
             paths.push(MountedPath {
                 user: user.object.clone(),
@@ -83,7 +83,7 @@ pub(crate) fn literal_paths(container: &Value) -> impl Iterator<Item = (Option<&
 
 /// If the innermost mount that contains `path` is a Secret volume, returns that Secret and the first path segment below the
 /// mount.
-fn resolve<'a>(
+fn secret_file_at<'a>(
     path: &'a str,
     container: &'a Container,
     pod: &'a PodTemplate,
@@ -91,7 +91,7 @@ fn resolve<'a>(
     let path: Vec<&str> = segments(path).collect();
     // Skip the path if a segment is not a valid Secret key. This excludes path lists, globs, variables and the kubelet's
     // `..data`.
-    if path.iter().any(|name| !secret_key(name).is_empty()) {
+    if path.iter().any(|name| !is_secret_key(name)) {
         return None;
     }
 

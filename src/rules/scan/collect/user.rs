@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde_json::Value;
 
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::rules::facts::{InjectionRequest, Part, PodTemplate, Taken, Via, WorkloadFacts};
 use crate::rules::finding::Severity;
 use crate::rules::scan::makers::tls_secrets;
@@ -168,7 +168,7 @@ impl User {
             used.origin.key = key.unwrap_or_default();
         }
 
-        for it in new.into_iter().filter(|it| dns_subdomain(&it.secret.name).is_empty()) {
+        for it in new.into_iter().filter(|it| is_dns_subdomain(&it.secret.name)) {
             let whole = Use {
                 secret: it.secret,
                 key: None,

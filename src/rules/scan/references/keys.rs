@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::grammar::{Field, KEY_FIELDS, Shape, normalize};
-use crate::format::secret_key;
+use crate::format::is_secret_key;
 use crate::rules::scan::step;
 
 /// A Secret key, and the JSON pointer to it, relative to the map that holds the reference.
@@ -62,6 +62,6 @@ fn collect(map: &Map<String, Value>, is_key: impl Fn(&str) -> bool, with_lists: 
         }
     }
 
-    keys.retain(|(key, _)| secret_key(key).is_empty());
+    keys.retain(|(key, _)| is_secret_key(key));
     keys
 }

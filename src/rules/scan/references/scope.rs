@@ -2,7 +2,7 @@
 
 use super::Confidence;
 use super::grammar::Meaning;
-use crate::format::dns_label;
+use crate::format::is_dns_label;
 use crate::rules::scan::SecretName;
 
 /// The context that a field inherits from its enclosing fields.
@@ -43,7 +43,7 @@ pub(super) const fn confidence(meaning: Meaning, scope: Scope<'_>) -> Confidence
 pub(super) fn valid_namespace<'a>(written: &'a str, scope: Scope<'a>) -> &'a str {
     if written == scope.namespace || written.contains(".Release.Namespace") {
         scope.namespace
-    } else if dns_label(written).is_empty() {
+    } else if is_dns_label(written) {
         written
     } else {
         SecretName::ANY_NAMESPACE

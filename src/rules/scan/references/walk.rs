@@ -6,7 +6,7 @@ use super::grammar::{self, Field, HELM_VALUES, HelmValues, Meaning, OTHER_STORES
 use super::keys::{self, Key};
 use super::scope::{Below, Scope, confidence, expand_release_name, valid_namespace};
 use super::{Confidence, Mentions, Reference, ingress};
-use crate::format::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::rules::scan::collect::user::controller;
 use crate::rules::scan::makers::{self, Maker};
 use crate::rules::scan::unknown::is_unknown;
@@ -273,7 +273,7 @@ impl<'a> Walk<'a> {
 
     fn add_output(&mut self, maker: Maker, namespace: &str, scope: Scope<'_>) {
         let secret = expand_release_name(&maker.secret, scope);
-        if dns_subdomain(&secret).is_empty() || is_unknown(&secret) {
+        if is_dns_subdomain(&secret) || is_unknown(&secret) {
             let maker = Maker { secret, is_byproduct: true, ..maker };
             self.found.outputs.push(maker.in_namespace(namespace));
         }

@@ -6,23 +6,23 @@
 //! roots that can be in the same cluster. That excludes roots that define the same objects (see `inventory`), roots of
 //! another `environment`, and *stray* roots, which do not seem to be applied anywhere.
 
+mod conflicts;
+mod cross_root;
 mod destination;
 mod environment;
 mod inventory;
 mod issuers;
-mod lending;
 pub(super) mod possible;
-mod rivals;
 mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
+pub(crate) use self::cross_root::ForeignMaker;
+use self::cross_root::{Lenders, lend_contracts};
 pub(crate) use self::destination::Destination;
 pub(crate) use self::environment::{Environment, assign as assign_environments};
 pub use self::inventory::Inventory;
-pub(crate) use self::lending::ForeignMaker;
-use self::lending::{Lenders, lend_contracts};
 use super::collect::Facts;
 use super::makers::Maker;
 use super::unknown::{Unknown, Unknowns};
@@ -160,7 +160,7 @@ impl Roots {
         environment::assign(&mut roots);
         lend_contracts(&mut roots);
         issuers::lend(&mut roots);
-        rivals::assign(&mut roots);
+        conflicts::assign(&mut roots);
         issuers::pass_to_listener_sets(&mut roots);
 
         let lenders = Lenders::new(&roots);

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Root;
-use crate::format::dns_label;
+use crate::format::is_dns_label;
 use crate::rules::scan::collect::Facts;
 use crate::rules::scan::collect::links::Possible;
 use crate::rules::scan::makers::{Maker, Reach, Role};
@@ -26,7 +26,7 @@ impl RootMaker<'_> {
     fn may_write(&self, secret: &SecretName) -> bool {
         // Repairing a broken build does not move its Secrets out of the namespace that they state.
         let stays = self.root.unbuilt.is_some() && self.maker.reach == Reach::Namespace;
-        let stated = self.maker.namespace.as_ref().filter(|it| stays && dns_label(it).is_empty());
+        let stated = self.maker.namespace.as_ref().filter(|it| stays && is_dns_label(it));
         self.target.may_be(secret) && stated.is_none_or(|namespace| may_be(namespace, &secret.namespace))
     }
 }
@@ -124,7 +124,7 @@ impl Root {
     fn as_known(&self, secret: &SecretName, states_namespace: bool) -> SecretName {
         let is_assumed = self.assumes_namespace && !states_namespace;
         // A tool must replace a text such as `NAMESPACE`, because no namespace can have that name.
-        let is_replaced = !is_unknown(&secret.namespace) && !dns_label(&secret.namespace).is_empty();
+        let is_replaced = !is_unknown(&secret.namespace) && !is_dns_label(&secret.namespace);
         let may_be_set =
             self.unknowns.has(&[Unknown::Names, Unknown::Namespaces]) || self.may_be_deployed_unseen;
         if is_assumed || is_replaced || may_be_set {

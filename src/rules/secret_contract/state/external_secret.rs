@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use super::{Timed, Verdict};
 use crate::api::conditions::ContractReason;
 use crate::api::secret_contract::EffectiveContract;
-use crate::format::name::dns_subdomain;
+use crate::format::is_dns_subdomain;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, SecretFacts};
 
 /// Computes the `ExternalSecretReady` condition for the contract's `externalSecretRef`.
@@ -100,7 +100,7 @@ fn other_target(name: &str, secret_name: &str, producer: &ExternalSecretFacts) -
         }
 
         // `status.binding` can contain arbitrary text, so only print the target if it is a valid Secret name.
-        let other = if dns_subdomain(target).is_empty() {
+        let other = if is_dns_subdomain(target) {
             format!("Secret \"{target}\"")
         } else {
             "another Secret".to_owned()

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Case, Explanation};
-use crate::format::{dns_label, shell};
+use crate::format::{is_dns_label, shell};
 use crate::go::quote::quote_bounded;
 use crate::rules::scan::makers::Reach;
 use crate::rules::scan::roots::Role;
@@ -22,7 +22,7 @@ pub(super) fn assumed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation
     let maker = makers.first()?;
     let stated: BTreeSet<_> =
         makers.iter().map(|it| it.namespace.as_ref().unwrap_or(&user.object.namespace)).collect();
-    let namespace = stated.first().filter(|it| stated.len() == 1 && dns_label(it).is_empty())?;
+    let namespace = stated.first().filter(|it| stated.len() == 1 && is_dns_label(it))?;
 
     let unplaced = if user.has_namespace { &maker.object } else { &user.object };
     let remedy = format!(

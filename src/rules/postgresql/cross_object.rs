@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::tenant::delivered_name;
+use super::tenant::check_delivered_name;
 use super::{invalid, stored};
 use crate::api::names::{DELIVERY_SUFFIX, TENANT_DATABASE_PREFIX};
 use crate::api::phases::DatabasePhase;
@@ -33,8 +33,8 @@ pub fn database(object: &Value, world: &dyn World) -> Findings {
         database: ("spec.database", database.database),
         login_role: ("spec.loginRole", database.login_role),
     };
-    taken(object, &claim, stored::tenant_uid(object), world, &mut findings);
-    on_instance(&claim, world, &mut findings);
+    check_claim(object, &claim, stored::tenant_uid(object), world, &mut findings);
+    check_instance_ref(&claim, world, &mut findings);
 
     if let Some(credential) = database.credential.filter(|credential| credential.path.is_some()) {
         let mount = credential.mount.unwrap_or_default();
@@ -70,13 +70,13 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
             database: ("spec.provision.database", tenant.database()),
             login_role: ("spec.provision.loginRole", tenant.login_role()),
         };
-        taken(object, &claim, stored::uid(object), world, &mut findings);
-        on_instance(&claim, world, &mut findings);
+        check_claim(object, &claim, stored::uid(object), world, &mut findings);
+        check_instance_ref(&claim, world, &mut findings);
     } else if let Some(name) = tenant.source.database_ref() {
-        database_ref(object, &tenant, name, world, &mut findings);
+        check_database_ref(object, &tenant, name, world, &mut findings);
     }
 
-    findings.extend(delivered_names(object, &tenant, world));
+    findings.extend(check_delivery_is_free(object, &tenant, world));
     if let Some(finding) = shared_database(&tenant, world) {
         findings.push(finding);
     }
@@ -130,7 +130,7 @@ type MakeKey = fn(String, String) -> Key;
 ///
 /// A Tenant and its Database share their names, which is not a conflict. `own` identifies that pair: it is the UID of
 /// `object` if that is a Tenant, or else the UID of the Database's Tenant.
-fn taken(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
+fn check_claim(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
         let made_for = stored::name(other).strip_prefix(TENANT_DATABASE_PREFIX).unwrap_or_default();
@@ -189,7 +189,7 @@ fn duplicate<'a>(
 }
 
 /// Checks that the Instance exists, and that the requested database is not the Instance's `endpoint.database`.
-fn on_instance(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
+fn check_instance_ref(claim: &Claim<'_>, world: &dyn World, findings: &mut Findings) {
     let (field, name) = claim.instance;
     if let Some(instance) = world.find(Kind::PostgreSQLInstance, "", name) {
         let own = EffectiveInstance::of_object(instance).database;
@@ -213,7 +213,7 @@ pub fn reserved_by(own: &str, name: &str, rule: RuleId, field: &'static str) -> 
 /// Warns if the Database in `spec.databaseRef` is not available to this Tenant. The warning does not say why.
 ///
 /// If the Database exists, also checks the length of the Tenant's default Secret name, `<instance>-<tenant>-postgresql`.
-fn database_ref(
+fn check_database_ref(
     object: &Value,
     tenant: &EffectiveTenant<'_>,
     name: &str,
@@ -236,7 +236,7 @@ fn database_ref(
         let finding = invalid(RuleId::TenantReferenceExists, field, name, texts::CANNOT_BE_BOUND);
         findings.push(finding.as_warning());
     }
-    delivered_name(instance_of(tenant, world), tenant, field, findings);
+    check_delivered_name(instance_of(tenant, world), tenant, field, findings);
 }
 
 /// The name of the Tenant's Instance, from `spec.provision` or from the referenced Database. `None` if it is unknown.
@@ -276,7 +276,7 @@ fn candidates<'a>(namespace: &str, name: &str, world: &'a dyn World) -> Vec<&'a 
 }
 
 /// Checks that no other Tenant in the namespace has the same Secret or ExternalSecret name.
-fn delivered_names(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn World) -> Findings {
+fn check_delivery_is_free(object: &Value, tenant: &EffectiveTenant<'_>, world: &dyn World) -> Findings {
     let taken = |name_of: fn(&EffectiveTenant<'_>, &dyn World) -> Option<String>, field, detail| {
         let name = name_of(tenant, world)?;
         let has_it = |other| name_of(&EffectiveTenant::of_object(other), world).as_ref() == Some(&name);
