@@ -15,11 +15,7 @@ use crate::cli::server::Server;
 use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::collect::cluster::Failures;
-use crate::rules::scan::makers::Maker;
-
-/// The API versions and plurals of the common makers of Secrets, besides ExternalSecrets.
-const OTHER_MAKERS: [(&str, &str); 2] =
-    [("bitnami.com/v1alpha1", "sealedsecrets"), ("cert-manager.io/v1", "certificates")];
+use crate::rules::scan::makers::{Maker, TABLE, plural, rows_of};
 
 /// Corrects the advice for contracts whose Secret is managed by another object. The default advice is to create or edit the
 /// Secret by hand, but such a change would be overwritten.
@@ -80,9 +76,11 @@ fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
 
 fn list_makers(server: &Server, namespace: &str) -> Vec<Value> {
     let mut makers = server.external_secrets(namespace);
-    for (api_version, plural) in OTHER_MAKERS {
+    for row in TABLE.iter().filter(|row| row.advice.is_some() && row.kind != "ExternalSecret") {
+        let Some(version) = row.versions.first() else { continue };
+        let api_version = format!("{}/{version}", row.group);
         // The kind may not be installed, or the user may not list it. The advice then stays general.
-        let _ = server.for_each(api_version, plural, Some(namespace), |maker| makers.push(maker));
+        let _ = server.for_each(&api_version, &plural(row.kind), Some(namespace), |maker| makers.push(maker));
     }
     makers
 }
@@ -96,27 +94,11 @@ fn failure_of(maker: &Value, namespace: &str) -> Option<String> {
 }
 
 fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
-    use ContractReason as R;
     let kind = text_at(maker, "/kind");
-    let step = match (ContractReason::from_word(reason)?, kind) {
-        (R::SecretNotFound, "ExternalSecret") => {
-            "an ExternalSecret should create this Secret; check its status to see why it has not"
-        }
-        (R::SecretNotFound, "SealedSecret") => {
-            "a SealedSecret should create this Secret; check its status to see why it has not"
-        }
-        (R::SecretNotFound, "Certificate") => {
-            "a Certificate should create this Secret; check its status to see why it has not"
-        }
-        (R::KeysInvalid, "ExternalSecret") => {
-            "an ExternalSecret makes this Secret; correct the ExternalSecret, its source, or the contract's rules"
-        }
-        (R::KeysInvalid, "SealedSecret") => {
-            "a SealedSecret makes this Secret; seal it again, or correct the contract's rules"
-        }
-        (R::KeysInvalid, "Certificate") => {
-            "a Certificate makes this Secret; correct the Certificate, its issuer, or the contract's rules"
-        }
+    let advice = rows_of(kind).find_map(|row| row.advice)?;
+    let step = match ContractReason::from_word(reason)? {
+        ContractReason::SecretNotFound => advice.missing,
+        ContractReason::KeysInvalid => advice.invalid,
         _ => return None,
     };
 

@@ -27,7 +27,7 @@ use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::collect::definitions::changes_maker;
-use crate::rules::scan::makers::{Maker, Makers, Role};
+use crate::rules::scan::makers::{Maker, Makers, Role, plural};
 use crate::rules::scan::unknown::is_unknown;
 
 /// What applying a maker does to its Secret.
@@ -90,7 +90,7 @@ impl Commit {
                 continue;
             }
 
-            let plural = uncompared::plural(&reference.kind);
+            let plural = plural(&reference.kind);
             let stored =
                 server.read(&reference.api_version, &plural, Some(&reference.namespace), &reference.name);
             match &stored {

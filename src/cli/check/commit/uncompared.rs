@@ -12,12 +12,7 @@ use crate::cli::input::object::Object;
 use crate::cli::server::Server;
 use crate::rules::facts::Lookup;
 use crate::rules::scan::collect::definitions::changes_maker;
-use crate::rules::scan::makers::{Maker, Reach};
-
-/// The kinds whose Secrets gain a key only if their listed keys change. A Secret of another kind may gain one by any edit, for
-/// example of a path in a vault.
-const FIXED_KEYS: [&str; 6] =
-    ["Cluster", "postgresql", "Ingress", "Gateway", "ListenerSet", "SecretProviderClass"];
+use crate::rules::scan::makers::{Maker, Reach, plural, rows_of};
 
 /// Whether the cluster's version of `manifest` is known to make the Secret of `maker` with the same keys.
 pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> bool {
@@ -42,14 +37,8 @@ pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> b
     }
 
     maker.keys.is_some()
-        || FIXED_KEYS.contains(&reference.kind.as_str())
+        || rows_of(&reference.kind).any(|row| row.has_fixed_keys)
         || !changes_maker(&manifest.value, &stored) && !Schemas::new(server).removes_field(manifest, &stored)
-}
-
-/// The resource name of a kind in the table of makers.
-pub(super) fn plural(kind: &str) -> String {
-    let ending = if kind.ends_with('s') { "es" } else { "s" };
-    kind.to_lowercase() + ending
 }
 
 /// The annotations for cert-manager. They choose the issuer, and another issuer may add `ca.crt`.

@@ -4,6 +4,7 @@
 //! Secret manifest.
 
 mod annotations;
+mod predict;
 mod presumed;
 mod table;
 
@@ -12,10 +13,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use serde_json::Value;
 
 pub(super) use self::annotations::of_annotations;
+pub(super) use self::predict::{has_issuer, of_certificates, of_listener, of_tls_block};
+pub use self::predict::{sealed_keys, tls_secrets};
 pub(super) use self::presumed::Presumptions;
-pub(crate) use self::table::{api_versions, has_row, is_maker_kind};
-pub(super) use self::table::{has_issuer, of_certificates, of_listener, of_tls_block};
-pub use self::table::{sealed_keys, tls_secrets};
+pub(crate) use self::table::{Purpose, TABLE, api_versions, has_row, is_maker_kind, plural, rows_of};
 use super::references::Mentions;
 use super::{Identity, ObjectRef, SecretName, word_at};
 

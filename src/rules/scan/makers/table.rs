@@ -4,106 +4,155 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::annotations::{self, TLS_KEYS};
-use super::{Maker, Reach, Role, named};
-use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::api::{names, raw};
-use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
-use crate::rules::scan::{ObjectRef, SecretName, items_at, keys_at, word, word_at};
+use self::Purpose::{Other, Secret, Service};
+use super::{Maker, annotations, predict};
+use crate::api::names::DATABASE_GROUP;
+use crate::rules::scan::{ObjectRef, word_at};
 
-/// Returns the Secrets that an object creates, given the object and its name.
-type Read = fn(&Value, &str) -> Vec<Maker>;
+type Predict = fn(&Value, &str) -> Vec<Maker>;
+type Texts = &'static [&'static str];
+
+/// What is known about one kind that creates Secrets.
+#[derive(Clone, Copy)]
+pub(crate) struct MakerKind {
+    pub group: &'static str,
+    /// A chart often makes a Secret only if the cluster has one of these API versions.
+    pub versions: Texts,
+    pub kind: &'static str,
+    /// Returns the Secrets that an object creates, given the object and its name.
+    predict: Predict,
+    /// JSON pointers to the annotations that the Secrets get.
+    annotations: Texts,
+    pub purpose: Purpose,
+    /// The paths at which an object lists its keys: in a map, or in the `secretKey` of each item of a list.
+    pub key_lists: &'static [Texts],
+    /// Whether a Secret gains a key only if its listed keys change. Otherwise any edit may add one, such as of a vault's path.
+    pub has_fixed_keys: bool,
+    /// A pattern for the API groups in which this kind is not searched for references, because it holds data or templates.
+    pub skipped_in: Option<&'static str>,
+    /// `covenant status` looks for the maker of a contract's Secret only among the kinds that have advice.
+    pub advice: Option<Advice>,
+}
+
+/// What to do about a Secret that does not exist, or whose keys break a contract.
+#[derive(Clone, Copy)]
+pub(crate) struct Advice {
+    pub missing: &'static str,
+    pub invalid: &'static str,
+}
+
+/// What the objects of a kind exist for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Only to write a Secret, so that a failure in the status is about that Secret.
+    Secret,
+    /// To provide something that comes with Secrets. A database cluster, for example, also fails for other causes.
+    Service,
+    /// For something else. Most such objects make no Secret.
+    Other,
+}
+
+#[rustfmt::skip]
+const fn row(group: &'static str, versions: Texts, kind: &'static str, predict: Predict, purpose: Purpose) -> MakerKind {
+    MakerKind { group, versions, kind, predict, purpose,
+        annotations: &[], key_lists: &[], has_fixed_keys: false, skipped_in: None, advice: None }
+}
 
 /// The JSON pointer to an object's own annotations, for kinds that pass them on to their Secret.
-const OWN: &[&str] = &["/metadata/annotations"];
-const VAULT: &[&str] = &["/spec/destination/annotations"];
+const OWN: Texts = &["/metadata/annotations"];
+const TEMPLATE: Texts = &["/spec/template/metadata/annotations"];
+const STRIMZI: Texts = &["/spec/template/secret/metadata/annotations"];
+const VAULT: MakerKind = MakerKind {
+    annotations: &["/spec/destination/annotations"],
+    ..row("secrets.hashicorp.com", &["v1beta1"], "VaultStaticSecret", predict::vault_destination, Secret)
+};
+const GATEWAY: MakerKind = MakerKind {
+    has_fixed_keys: true,
+    ..row("gateway.networking.k8s.io", &["v1"], "Gateway", predict::annotated_for_cert_manager, Other)
+};
 
-/// Each row has the API group, the kind, the function that predicts its Secrets, and JSON pointers to the Secrets'
-/// annotations.
 #[rustfmt::skip]
-const TABLE: &[(&str, &str, Read, &[&str])] = &[
-    ("", "Secret", secret, OWN),
-    ("bitnami.com", "SealedSecret", sealed_secret, &["/spec/template/metadata/annotations"]),
-    ("external-secrets.io", "ExternalSecret", external_secret, &["/spec/target/template/metadata/annotations"]),
-    ("external-secrets.io", "ClusterExternalSecret", cluster_external_secret, &[]),
-    ("kubernetes-client.io", "ExternalSecret", own_name, &["/spec/template/metadata/annotations"]),
-    ("cert-manager.io", "Certificate", certificate, &["/spec/secretTemplate/annotations"]),
-    (names::DATABASE_GROUP, "PostgreSQLTenant", tenant, &["/spec/delivery/annotations"]),
-    ("networking.k8s.io", "Ingress", annotated_for_cert_manager, &[]),
-    ("gateway.networking.k8s.io", "Gateway", annotated_for_cert_manager, &[]),
-    ("gateway.networking.k8s.io", "ListenerSet", annotated_for_cert_manager, &[]),
-    ("postgresql.cnpg.io", "Cluster", cloud_native_pg, &["/spec/inheritedMetadata/annotations"]),
-    ("postgresql.cnpg.io", "DatabaseRole", database_role, &[]),
-    ("postgres-operator.crunchydata.com", "PostgresCluster", crunchy, &["/spec/metadata/annotations"]),
-    ("acid.zalan.do", "postgresql", zalando, OWN),
-    ("onepassword.com", "OnePasswordItem", own_name, OWN),
-    ("secrets.hashicorp.com", "VaultStaticSecret", vault_destination, VAULT),
-    ("secrets.hashicorp.com", "VaultDynamicSecret", vault_destination, VAULT),
-    ("secrets.hashicorp.com", "VaultPKISecret", vault_destination, VAULT),
-    ("secrets.hashicorp.com", "HCPVaultSecretsApp", vault_destination, VAULT),
-    ("ricoberger.de", "VaultSecret", vault_secret, OWN),
-    ("secrets-store.csi.x-k8s.io", "SecretProviderClass", secret_provider_class, &[]),
-    ("isindir.github.com", "SopsSecret", sops_secret, &[]),
-    ("access.strimzi.io", "KafkaAccess", kafka_access, &["/spec/template/secret/metadata/annotations"]),
-    ("kafka.strimzi.io", "KafkaUser", |_, name| vec![byproduct(name)], &["/spec/template/secret/metadata/annotations"]),
-    ("kafka.strimzi.io", "Kafka", kafka, &["/spec/kafka/template/clusterCaCert/metadata/annotations"]),
-    ("talos.dev", "ServiceAccount", own_name, &[]),
-    ("objectbucket.io", "ObjectBucketClaim", |_, name| vec![byproduct(name)], &[]),
-];
-
-/// The API versions of the custom resources in the table. A chart often makes a Secret only if the cluster has one of them.
-#[rustfmt::skip]
-const VERSIONS: &[(&str, &[&str])] = &[
-    ("bitnami.com", &["v1alpha1"]),
-    ("external-secrets.io", &["v1", "v1beta1"]),
-    ("kubernetes-client.io", &["v1"]),
-    ("cert-manager.io", &["v1"]),
-    (names::DATABASE_GROUP, &["v1alpha1"]),
-    ("networking.k8s.io", &["v1"]),
-    ("gateway.networking.k8s.io", &["v1"]),
-    ("postgresql.cnpg.io", &["v1"]),
-    ("postgres-operator.crunchydata.com", &["v1beta1"]),
-    ("acid.zalan.do", &["v1"]),
-    ("onepassword.com", &["v1"]),
-    ("secrets.hashicorp.com", &["v1beta1"]),
-    ("ricoberger.de", &["v1alpha1"]),
-    ("secrets-store.csi.x-k8s.io", &["v1"]),
-    ("isindir.github.com", &["v1alpha3"]),
-    ("access.strimzi.io", &["v1alpha1"]),
-    ("kafka.strimzi.io", &["v1", "v1beta2"]),
-    ("talos.dev", &["v1alpha1"]),
-    ("objectbucket.io", &["v1alpha1"]),
+pub(crate) const TABLE: &[MakerKind] = &[
+    MakerKind { annotations: OWN, key_lists: &[&["stringData"], &["data"]], skipped_in: Some(""),
+        ..row("", &[], "Secret", predict::secret, Secret) },
+    MakerKind { annotations: TEMPLATE, key_lists: &[&["spec", "encryptedData"]],
+        advice: Some(Advice { missing: "a SealedSecret should create this Secret; check its status to see why it has not",
+            invalid: "a SealedSecret makes this Secret; seal it again, or correct the contract's rules" }),
+        ..row("bitnami.com", &["v1alpha1"], "SealedSecret", predict::sealed_secret, Secret) },
+    MakerKind { annotations: &["/spec/target/template/metadata/annotations"],
+        key_lists: &[&["spec", "target", "template", "data"], &["spec", "data"]],
+        advice: Some(Advice { missing: "an ExternalSecret should create this Secret; check its status to see why it has not",
+            invalid: "an ExternalSecret makes this Secret; correct the ExternalSecret, its source, or the contract's rules" }),
+        ..row("external-secrets.io", &["v1", "v1beta1"], "ExternalSecret", predict::external_secret, Secret) },
+    row("external-secrets.io", &["v1", "v1beta1"], "ClusterExternalSecret", predict::cluster_external_secret, Secret),
+    MakerKind { annotations: TEMPLATE, ..row("kubernetes-client.io", &["v1"], "ExternalSecret", predict::own_name, Secret) },
+    MakerKind { annotations: &["/spec/secretTemplate/annotations"],
+        advice: Some(Advice { missing: "a Certificate should create this Secret; check its status to see why it has not",
+            invalid: "a Certificate makes this Secret; correct the Certificate, its issuer, or the contract's rules" }),
+        ..row("cert-manager.io", &["v1"], "Certificate", predict::certificate, Secret) },
+    MakerKind { annotations: &["/spec/delivery/annotations"], skipped_in: Some(DATABASE_GROUP),
+        ..row(DATABASE_GROUP, &["v1alpha1"], "PostgreSQLTenant", predict::tenant, Service) },
+    MakerKind { group: "networking.k8s.io", kind: "Ingress", ..GATEWAY },
+    GATEWAY,
+    MakerKind { kind: "ListenerSet", ..GATEWAY },
+    MakerKind { annotations: &["/spec/inheritedMetadata/annotations"], has_fixed_keys: true,
+        ..row("postgresql.cnpg.io", &["v1"], "Cluster", predict::cloud_native_pg, Service) },
+    row("postgresql.cnpg.io", &["v1"], "DatabaseRole", predict::database_role, Service),
+    MakerKind { annotations: &["/spec/metadata/annotations"],
+        ..row("postgres-operator.crunchydata.com", &["v1beta1"], "PostgresCluster", predict::crunchy, Service) },
+    MakerKind { annotations: OWN, has_fixed_keys: true, ..row("acid.zalan.do", &["v1"], "postgresql", predict::zalando, Service) },
+    MakerKind { annotations: OWN, ..row("onepassword.com", &["v1"], "OnePasswordItem", predict::own_name, Secret) },
+    VAULT,
+    MakerKind { kind: "VaultDynamicSecret", ..VAULT },
+    MakerKind { kind: "VaultPKISecret", ..VAULT },
+    MakerKind { kind: "HCPVaultSecretsApp", ..VAULT },
+    MakerKind { annotations: OWN, ..row("ricoberger.de", &["v1alpha1"], "VaultSecret", predict::vault_secret, Secret) },
+    MakerKind { has_fixed_keys: true, skipped_in: Some("*"),
+        ..row("secrets-store.csi.x-k8s.io", &["v1"], "SecretProviderClass", predict::secret_provider_class, Service) },
+    MakerKind { skipped_in: Some("*"), ..row("isindir.github.com", &["v1alpha3"], "SopsSecret", predict::sops_secret, Secret) },
+    MakerKind { annotations: STRIMZI, ..row("access.strimzi.io", &["v1alpha1"], "KafkaAccess", predict::kafka_access, Service) },
+    MakerKind { annotations: STRIMZI, ..row("kafka.strimzi.io", &["v1", "v1beta2"], "KafkaUser", predict::own_byproduct, Service) },
+    MakerKind { annotations: &["/spec/kafka/template/clusterCaCert/metadata/annotations"],
+        ..row("kafka.strimzi.io", &["v1", "v1beta2"], "Kafka", predict::kafka, Service) },
+    row("talos.dev", &["v1alpha1"], "ServiceAccount", predict::own_name, Other),
+    row("objectbucket.io", &["v1alpha1"], "ObjectBucketClaim", predict::own_byproduct, Service),
 ];
 
 /// Lists the APIs of the kinds in the table, both as `GROUP/VERSION` and as `GROUP/VERSION/KIND`.
 pub(crate) fn api_versions() -> Vec<String> {
-    let mut all = Vec::new();
-    for (group, versions) in VERSIONS {
-        for version in *versions {
-            all.push(format!("{group}/{version}"));
-            let kinds = TABLE.iter().filter(|row| row.0 == *group);
-            all.extend(kinds.map(|(_, kind, ..)| format!("{group}/{version}/{kind}")));
-        }
+    let mut all = BTreeSet::new();
+    for MakerKind { group, versions, kind, .. } in TABLE {
+        all.extend(versions.iter().flat_map(|it| [format!("{group}/{it}"), format!("{group}/{it}/{kind}")]));
     }
-    all
+    all.into_iter().collect()
+}
+
+/// The rows of a kind, whatever their API group.
+pub(crate) fn rows_of(kind: &str) -> impl Iterator<Item = &'static MakerKind> {
+    TABLE.iter().filter(move |row| row.kind == kind)
 }
 
 /// Whether this kind is in the table of kinds that create Secrets.
 pub(crate) fn has_row(group: &str, kind: &str) -> bool {
-    TABLE.iter().any(|row| row.1 == kind && row.0 == group)
+    rows_of(kind).any(|row| row.group == group)
 }
 
 /// Whether objects of this kind exist to create a Secret, whatever their API group.
 pub(crate) fn is_maker_kind(kind: &str) -> bool {
-    !matches!(kind, "Ingress" | "Gateway" | "ListenerSet" | "ServiceAccount")
-        && TABLE.iter().any(|row| row.1 == kind)
+    rows_of(kind).any(|row| row.purpose != Other)
+}
+
+/// The resource name of a kind in the table.
+pub(crate) fn plural(kind: &str) -> String {
+    let ending = if kind.ends_with('s') { "es" } else { "s" };
+    kind.to_lowercase() + ending
 }
 
 /// The Secrets that an object creates, including copies in other namespaces. Empty if its kind is not in the table.
 pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
-    let row = TABLE.iter().find(|(group, kind, ..)| *kind == reference.kind && *group == reference.group());
-    let Some((_, _, read, pointers)) = row else { return Vec::new() };
-    let mut makers = read(object, &reference.name);
+    let row = rows_of(&reference.kind).find(|row| row.group == reference.group());
+    let Some(row) = row else { return Vec::new() };
+    let mut makers = (row.predict)(object, &reference.name);
     for issuer in makers.iter_mut().filter_map(|maker| maker.issuer.as_mut()) {
         if word_at(object, "/spec/issuerRef/kind") != Some("ClusterIssuer") {
             issuer.namespace.clone_from(&reference.namespace);
@@ -113,265 +162,7 @@ pub(super) fn read(object: &Value, reference: &ObjectRef) -> Vec<Maker> {
     let passes_own = (reference.group(), reference.kind.as_str())
         == ("external-secrets.io", "ExternalSecret")
         && object.pointer("/spec/target/template").is_none_or(Value::is_null);
-    annotations::apply(object, if passes_own { OWN } else { pointers }, makers)
-}
-
-fn own_name(_: &Value, name: &str) -> Vec<Maker> {
-    vec![named(name)]
-}
-
-/// Sets the keys that the Secret is known to have. The list is not exhaustive, because other operator versions may add keys.
-fn listing(keys: &[&str], maker: Maker) -> Maker {
-    Maker { listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(), ..maker }
-}
-
-fn byproduct(secret: &str) -> Maker {
-    Maker { is_byproduct: true, ..named(secret) }
-}
-
-fn type_at(object: &Value, pointer: &str) -> String {
-    word_at(object, pointer).unwrap_or(SecretFacts::DEFAULT_TYPE).to_owned()
-}
-
-/// Reads a plain Secret manifest. This works for SOPS files too, because SOPS does not encrypt key names. If the Secret is
-/// empty, assume that a controller fills in unknown keys.
-fn secret(object: &Value, name: &str) -> Vec<Maker> {
-    let keys: BTreeSet<_> = keys_at(object, "/data").chain(keys_at(object, "/stringData")).cloned().collect();
-    let type_ = type_at(object, "/type");
-    if type_ == "kubernetes.io/service-account-token" {
-        let mut maker =
-            listing(&["token", "ca.crt", "namespace"], Maker { type_: Some(type_), ..named(name) });
-        maker.listed_keys.extend(keys);
-        return vec![maker];
-    }
-    // SOPS may have encrypted the type too.
-    let type_ = if type_.starts_with("ENC[") { None } else { Some(type_) };
-    vec![Maker { keys: (!keys.is_empty()).then_some(keys), type_, ..named(name) }]
-}
-
-fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
-    let keys = sealed_keys(object);
-    let type_ = keys.as_ref().map(|_| type_at(object, "/spec/template/type"));
-    vec![Maker { keys, type_, role: Role::Owns, ..named(name) }]
-}
-
-/// The keys that a SealedSecret will give its Secret. `None` for the legacy format, which encrypts the whole Secret.
-pub fn sealed_keys(object: &Value) -> Option<BTreeSet<String>> {
-    let is_whole = raw::field(Some(raw::object(Some(object), "spec")?), "data").is_some();
-    if is_whole {
-        return None;
-    }
-    let keys = keys_at(object, "/spec/encryptedData").chain(keys_at(object, "/spec/template/data"));
-    Some(keys.cloned().collect())
-}
-
-fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
-    let facts = ExternalSecretFacts::of_object(object);
-    let policy = facts.creation_policy.as_deref();
-    if facts.target_manifest || policy == Some("None") {
-        return Vec::new();
-    }
-
-    let secret = facts.target_name.as_deref().unwrap_or(name);
-    let role = match policy {
-        None | Some("Owner") => Role::Owns,
-        Some("Merge") => Role::Merges,
-        Some(_) => Role::Creates,
-    };
-
-    let is_alone = matches!(policy, None | Some("Owner" | "Orphan"));
-    let type_ = is_alone.then(|| type_at(object, "/spec/target/template/type"));
-    let (listed_keys, is_complete) = written_keys(object);
-    let keys = (is_complete && (is_alone || role == Role::Merges)).then(|| listed_keys.clone());
-    vec![Maker { keys, type_, listed_keys, role, ..named(secret) }]
-}
-
-fn cluster_external_secret(object: &Value, name: &str) -> Vec<Maker> {
-    let names = ["/spec/externalSecretSpec/target/name", "/spec/externalSecretName"];
-    let secret = names.iter().find_map(|pointer| word_at(object, pointer)).unwrap_or(name);
-    vec![Maker { reach: Reach::Cluster, ..named(secret) }]
-}
-
-fn certificate(object: &Value, _: &str) -> Vec<Maker> {
-    let mut keys = BTreeSet::from(["tls.crt", "tls.key", "ca.crt"].map(str::to_owned));
-    for (store, ending) in [("jks", "jks"), ("pkcs12", "p12")] {
-        if is_true(object, &format!("/spec/keystores/{store}/create")) {
-            keys.extend([format!("keystore.{ending}"), format!("truststore.{ending}")]);
-        }
-    }
-    for format in items_at(object, "/spec/additionalOutputFormats") {
-        keys.extend(match word(Some(format), "type") {
-            Some("DER") => Some("key.der".to_owned()),
-            Some("CombinedPEM") => Some("tls-combined.pem".to_owned()),
-            _ => None,
-        });
-    }
-
-    let secret = word_at(object, "/spec/secretName").unwrap_or_default();
-    let is_built_in = word_at(object, "/spec/issuerRef/group").is_none_or(|group| group == "cert-manager.io");
-    let issuer = match word_at(object, "/spec/issuerRef/name") {
-        Some(name) if is_built_in => Some(SecretName::new("", name)),
-        _ => None,
-    };
-    let type_ = Some("kubernetes.io/tls".to_owned());
-    vec![Maker { keys: Some(keys), type_, issuer, ..named(secret) }]
-}
-
-fn tenant(object: &Value, _: &str) -> Vec<Maker> {
-    let tenant = EffectiveTenant::of_object(object);
-    // The default Secret name is `<instance>-<tenant>-postgresql`. A Tenant with `databaseRef` does not name its Instance,
-    // so use `*` for `<instance>`.
-    let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
-    let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
-    let reach = if is_named { Reach::Namespace } else { Reach::Pattern };
-    vec![Maker { reach, keys: Some(tenant.secret_keys().map(str::to_owned).collect()), ..named(&secret) }]
-}
-
-fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {
-    if has_issuer(object) { of_certificates(object) } else { Vec::new() }
-}
-
-pub(in crate::rules::scan) fn has_issuer(object: &Value) -> bool {
-    object.pointer("/metadata/annotations").is_some_and(annotations::asks_cert_manager)
-}
-
-/// The Secrets that cert-manager creates for an Ingress, Gateway or ListenerSet with an issuer. cert-manager skips TLS blocks
-/// without hosts, listeners without a host name, and the listeners that an annotation excludes.
-pub(in crate::rules::scan) fn of_certificates(object: &Value) -> Vec<Maker> {
-    let blocks = items_at(object, "/spec/tls").filter(|block| items_at(block, "/hosts").next().is_some());
-    let ignored = annotations::ignored_listeners(object);
-    let listeners = items_at(object, "/spec/listeners")
-        .filter(|it| word_at(it, "/hostname").is_some())
-        .filter(|it| word_at(it, "/name").is_none_or(|name| !ignored.contains(name)));
-
-    let own = word_at(object, "/metadata/namespace");
-    let secrets = blocks.filter_map(of_tls_block).chain(listeners.flat_map(of_listener));
-    let local = secrets.filter(|(namespace, _)| namespace.is_none() || *namespace == own);
-    let names: BTreeSet<&str> = local.map(|(_, name)| name).collect();
-    names.into_iter().map(|name| listing(&TLS_KEYS, named(name))).collect()
-}
-
-/// The TLS Secrets of an Ingress, a Gateway or a ListenerSet, each as its namespace (if stated) and its name.
-pub fn tls_secrets(object: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
-    let of_ingress = items_at(object, "/spec/tls").filter_map(of_tls_block);
-    of_ingress.chain(items_at(object, "/spec/listeners").flat_map(of_listener))
-}
-
-/// Reads `secretName` from an Ingress TLS block. Contour and some other controllers accept `namespace/name` there.
-pub(in crate::rules::scan) fn of_tls_block(block: &Value) -> Option<(Option<&str>, &str)> {
-    let name = word(Some(block), "secretName")?;
-    Some(name.split_once('/').map_or((None, name), |(namespace, name)| (Some(namespace), name)))
-}
-
-pub(in crate::rules::scan) fn of_listener(listener: &Value) -> impl Iterator<Item = (Option<&str>, &str)> {
-    let terminates = word_at(listener, "/tls/mode") != Some("Passthrough");
-    items_at(listener, "/tls/certificateRefs").map(Some).filter_map(move |reference| {
-        let is_used = terminates && word(reference, "kind").is_none_or(|kind| kind == "Secret");
-        if !is_used {
-            return None;
-        }
-        Some((word(reference, "namespace"), word(reference, "name")?))
-    })
-}
-
-fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
-    const LOGIN: &[&str] =
-        &["username", "user", "password", "host", "port", "dbname", "pgpass", "uri", "jdbc-uri"];
-    let has = |pointer: &str| word_at(object, pointer).is_some();
-    let has_own_login = ["initdb", "recovery", "pg_basebackup"]
-        .iter()
-        .any(|method| has(&format!("/spec/bootstrap/{method}/secret/name")));
-    let has_superuser = is_true(object, "/spec/enableSuperuserAccess") && !has("/spec/superuserSecret/name");
-
-    let secrets = [
-        // A replica cluster gets its roles from its source.
-        ("app", LOGIN, !has_own_login && !is_true(object, "/spec/replica/enabled")),
-        ("superuser", LOGIN, has_superuser),
-        ("ca", &["ca.crt", "ca.key"], true),
-        ("server", &TLS_KEYS, true),
-        ("replication", &TLS_KEYS, true),
-    ];
-    let made = secrets.into_iter().filter(|(_, _, is_made)| *is_made);
-    made.map(|(suffix, keys, _)| listing(keys, byproduct(&format!("{name}-{suffix}")))).collect()
-}
-
-fn database_role(object: &Value, name: &str) -> Vec<Maker> {
-    let certificate = raw::object(object.get("spec"), "clientCertificate");
-    if certificate.is_none() || raw::flag(certificate, "enabled") == Some(false) {
-        return Vec::new();
-    }
-    vec![listing(&TLS_KEYS, byproduct(&format!("{name}-client-cert")))]
-}
-
-fn crunchy(object: &Value, name: &str) -> Vec<Maker> {
-    let mut users: Vec<_> =
-        items_at(object, "/spec/users").filter_map(|user| word_at(user, "/name")).collect();
-    if object.pointer("/spec/users").is_none() {
-        users.push(name);
-    }
-    let keys = ["host", "port", "user", "password", "verifier", "dbname", "uri", "jdbc-uri"];
-    users.into_iter().map(|user| listing(&keys, byproduct(&format!("{name}-pguser-{user}")))).collect()
-}
-
-fn zalando(object: &Value, name: &str) -> Vec<Maker> {
-    let secret = |user: &str| {
-        let secret = format!("{}.{name}.credentials.postgresql.acid.zalan.do", user.replace('_', "-"));
-        listing(&["username", "password"], byproduct(&secret))
-    };
-    let users: BTreeSet<_> =
-        keys_at(object, "/spec/users").map(String::as_str).chain(["postgres", "standby"]).collect();
-    let prepared = keys_at(object, "/spec/preparedDatabases")
-        .map(|database| Maker { reach: Reach::Pattern, ..secret(&format!("{database}-*")) });
-    users.into_iter().map(secret).chain(prepared).collect()
-}
-
-fn vault_destination(object: &Value, _: &str) -> Vec<Maker> {
-    let role = if is_true(object, "/spec/destination/create") { Role::Creates } else { Role::Merges };
-    word_at(object, "/spec/destination/name").map(|name| Maker { role, ..named(name) }).into_iter().collect()
-}
-
-fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
-    let mut keys: BTreeSet<_> = keys_at(object, "/spec/templates").cloned().collect();
-    if keys.is_empty() {
-        keys.extend(items_at(object, "/spec/keys").filter_map(Value::as_str).map(str::to_owned));
-    }
-    // The Secret may get further keys in two cases: `Merge` keeps keys that others wrote, and the PKI engine adds its own.
-    let is_complete = !keys.is_empty()
-        && word_at(object, "/spec/reconcileStrategy") != Some("Merge")
-        && word_at(object, "/spec/secretEngine") != Some("pki");
-    let type_ = word_at(object, "/spec/type").map(str::to_owned);
-    vec![Maker { keys: is_complete.then(|| keys.clone()), listed_keys: keys, type_, ..named(name) }]
-}
-
-fn secret_provider_class(object: &Value, _: &str) -> Vec<Maker> {
-    let secret = |secret: &Value| {
-        let keys: Vec<_> = items_at(secret, "/data").filter_map(|item| word_at(item, "/key")).collect();
-        Some(Maker { role: Role::WhileMounted, ..listing(&keys, named(word_at(secret, "/secretName")?)) })
-    };
-    items_at(object, "/spec/secretObjects").filter_map(secret).collect()
-}
-
-fn sops_secret(object: &Value, _: &str) -> Vec<Maker> {
-    items_at(object, "/spec/secretTemplates").filter_map(|it| word_at(it, "/name")).map(named).collect()
-}
-
-fn kafka_access(object: &Value, name: &str) -> Vec<Maker> {
-    #[rustfmt::skip]
-    const KEYS: [&str; 16] = [
-        "type", "provider", "bootstrapServers", "bootstrap.servers", "bootstrap-servers", "securityProtocol",
-        "security.protocol", "ssl.truststore.crt", "ssl.keystore.crt", "ssl.keystore.key", "username", "user", "password",
-        "saslMechanism", "sasl.mechanism", "sasl.jaas.config",
-    ];
-    vec![listing(&KEYS, named(word_at(object, "/spec/secretName").unwrap_or(name)))]
-}
-
-fn kafka(_: &Value, name: &str) -> Vec<Maker> {
-    let suffixes = ["cluster-ca", "cluster-ca-cert", "clients-ca", "clients-ca-cert"];
-    suffixes.iter().map(|suffix| byproduct(&format!("{name}-{suffix}"))).collect()
-}
-
-fn is_true(object: &Value, pointer: &str) -> bool {
-    object.pointer(pointer) == Some(&Value::Bool(true))
+    annotations::apply(object, if passes_own { OWN } else { row.annotations }, makers)
 }
 
 #[cfg(test)]
@@ -380,8 +171,8 @@ mod tests {
 
     #[test]
     fn every_group_has_its_versions() {
-        for (group, ..) in TABLE.iter().filter(|row| !row.0.is_empty()) {
-            assert!(VERSIONS.iter().any(|row| row.0 == *group), "{group}");
+        for row in TABLE.iter().filter(|row| !row.group.is_empty()) {
+            assert!(!row.versions.is_empty(), "{}", row.group);
         }
     }
 }

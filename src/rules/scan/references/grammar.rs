@@ -7,7 +7,7 @@
 use serde_json::{Map, Value};
 
 use crate::api::names::{DATABASE_GROUP, SECRETS_GROUP};
-use crate::rules::scan::makers::matches;
+use crate::rules::scan::makers::{matches, rows_of};
 
 /// The structure of a field's value. If the value is a list, this describes each item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,16 +116,13 @@ pub(super) const KEY_FIELDS: &[&str] =
     &["key", "keyname", "valueskey", "userkey", "usernamekey", "passwordkey"];
 
 /// The groups and kinds that are not searched for references, because they hold data, schemas or templates for other
-/// objects.
+/// objects. The table of makers names further ones.
 const SKIPPED_KINDS: &[(&str, &str)] = &[
-    ("", "Secret"),
     ("", "ConfigMap"),
     ("*", "CustomResourceDefinition"),
     ("*", "ResourceGraphDefinition"),
     ("*", "Template"),
     ("*", "ApplicationSet"),
-    ("*", "SecretProviderClass"),
-    ("*", "SopsSecret"),
     ("*", "*Report"),
     ("apiextensions.crossplane.io", "Composit*"),
     ("kustomize.config.k8s.io", "*"),
@@ -137,7 +134,6 @@ const SKIPPED_KINDS: &[(&str, &str)] = &[
     ("*gatekeeper.sh", "*"),
     ("policy.open-cluster-management.io", "*"),
     (SECRETS_GROUP, "*"),
-    (DATABASE_GROUP, "PostgreSQLTenant"),
 ];
 
 /// The (group, kind) patterns of objects whose Secrets may be in any namespace. For example, the Secret may be in the
@@ -265,6 +261,7 @@ pub(super) fn normalize(name: &str) -> String {
 /// Whether objects of this kind are not searched for references.
 pub(crate) fn is_skipped_kind(group: &str, kind: &str) -> bool {
     is_listed(SKIPPED_KINDS, group, kind)
+        || rows_of(kind).filter_map(|row| row.skipped_in).any(|groups| matches(groups, group))
 }
 
 /// Whether this kind may read its Secrets from any namespace. The kind `Cluster` itself is excluded from the `Cluster*`

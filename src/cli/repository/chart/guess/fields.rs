@@ -5,17 +5,8 @@ use serde_json::json;
 use super::flow::{Line, PRINTED};
 use super::inputs::Guess;
 use crate::cli::input::yaml::Node;
-use crate::rules::scan::makers::is_maker_kind;
+use crate::rules::scan::makers::{is_maker_kind, rows_of};
 use crate::rules::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
-
-/// Where makers list their keys: in a map, or in the `secretKey` of each item of a list.
-const KEY_LISTS: [(&str, &[&str]); 5] = [
-    ("Secret", &["stringData"]),
-    ("Secret", &["data"]),
-    ("SealedSecret", &["spec", "encryptedData"]),
-    ("ExternalSecret", &["spec", "target", "template", "data"]),
-    ("ExternalSecret", &["spec", "data"]),
-];
 
 /// A line such as `key: password`.
 struct Field<'a> {
@@ -114,7 +105,7 @@ impl<'a> Fields<'a> {
     /// Adds [`UNLISTED_KEYS`] to a maker if a guess can give it a key that it lacks.
     pub fn mark_made_keys(&self, object: &mut Node) -> Option<Guess> {
         let kind = object.text_at(&["kind"]);
-        let (path, list, guess) = KEY_LISTS.iter().filter(|(of, _)| *of == kind).find_map(|(_, path)| {
+        let (path, list, guess) = rows_of(kind).flat_map(|row| row.key_lists).find_map(|path| {
             let list = object.field(path)?;
             let mut fields = self.0.iter().filter(|field| field.kind.is_empty() || field.kind == kind);
             Some((*path, list, fields.find_map(|field| adds_key(field, path.last()?, list))?))

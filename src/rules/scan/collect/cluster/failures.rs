@@ -7,6 +7,7 @@ use std::collections::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
+use crate::rules::scan::makers::{Purpose, rows_of};
 use crate::rules::scan::{Identity, ObjectRef, items_at, word_at};
 
 /// The maximum length of a reason that is printed.
@@ -105,9 +106,9 @@ impl Failures {
     }
 }
 
-/// Whether the object exists only to write a Secret. A database cluster also makes Secrets, but fails for other causes.
+/// Whether the object exists only to write a Secret. A kind without a row in the table is judged by its name.
 fn reports_on_its_secret(object: &ObjectRef) -> bool {
-    object.kind.ends_with("Secret") || matches!(object.kind.as_str(), "Certificate" | "OnePasswordItem")
+    rows_of(&object.kind).any(|row| row.purpose == Purpose::Secret) || object.kind.ends_with("Secret")
 }
 
 fn is_source(object: &ObjectRef) -> bool {
@@ -137,4 +138,31 @@ fn source_of(object: &Value, maker: &ObjectRef) -> Option<ObjectRef> {
         name: word_at(source, "/name")?.to_owned(),
         ..maker.clone()
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_failure_counts_only_for_a_kind_that_exists_to_write_a_secret() {
+        let status = json!({"conditions": [{"type": "Ready", "status": "False"}]});
+        for (api_version, kind, counts) in [
+            ("secrets.hashicorp.com/v1beta1", "HCPVaultSecretsApp", true),
+            ("onepassword.com/v1", "OnePasswordItem", true),
+            ("example.com/v1", "CloudSecret", true),
+            ("postgresql.cnpg.io/v1", "Cluster", false),
+            ("gateway.networking.k8s.io/v1", "Gateway", false),
+        ] {
+            let object = json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": "web"}, "status": status});
+            let reference = ObjectRef::new(&object, "shop", 0);
+
+            let mut failures = Failures::default();
+            failures.add(&object, &reference, None);
+
+            assert_eq!(failures.cause(&reference).is_some(), counts, "{kind}");
+        }
+    }
 }
