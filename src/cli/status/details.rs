@@ -258,8 +258,10 @@ mod tests {
                 "spec": {"reclaimPolicy": spec, "tenantRef": {"uid": "a"}},
                 "status": {"release": {"policy": released_with, "tenantRef": {"uid": "a"}}},
             });
+
             let lines =
                 Details::of_database(&database).lines(Kind::PostgreSQLDatabase, Timestamp::UNIX_EPOCH);
+
             assert!(lines.contains(&("Reclaim policy", expected.to_owned())), "{lines:?}");
         }
     }

@@ -229,7 +229,9 @@ mod tests {
                 "violations": [{"key": "url", "rule": "minLength", "reason": "TooShort", "message": "\"url\" is too short"}],
                 "violationCount": 1}),
         );
+
         let (text, ready) = of_contract(&object, 100);
+
         assert!(!ready);
         assert_eq!(
             text,
@@ -289,7 +291,9 @@ mod tests {
             reopen).";
         let status = json!({"conditions": [condition("Ready", "False", "DropBlocked", message)]});
         let object = json!({"metadata": {"name": "shop-orders"}, "status": status});
+
         let report = Report::of(Kind::PostgreSQLDatabase, &object);
+
         assert_eq!(
             of(&report, &[], Style { colour: false, width: 80 }),
             r#"PostgreSQLDatabase shop-orders is not Ready: DropBlocked

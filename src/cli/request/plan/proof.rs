@@ -153,6 +153,7 @@ mod tests {
                 stage = proof
                     .observe("own", &Values { annotated: value(0), recorded: value(1), answered: value(2) });
             }
+
             assert_eq!(stage, expected, "{versions}");
         }
     }

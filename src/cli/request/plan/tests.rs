@@ -84,6 +84,7 @@ fn a_password_request_is_refused_if_it_cannot_apply() {
         (Rotate, Database, RELEASED, "applies"),
     ] {
         let verdict = verdict(NewPassword::plan(request, "own".to_owned(), &objects(kind, edits)));
+
         assert!(verdict.contains(expected), "{edits}: {verdict}");
     }
 }
@@ -111,6 +112,7 @@ fn a_password_request_is_complete_when_the_secret_works() {
         ),
     ] {
         let plan = NewPassword::plan(request, "own".to_owned(), &objects(kind, "")).unwrap();
+
         assert_progress(plan, kind, versions, expected);
     }
 }
@@ -138,8 +140,10 @@ fn only_a_released_database_is_handed_on() {
         ("pgdb.metadata.deletionTimestamp=now", "#undo-a-deletion", "annotation abandon", "unconcerned"),
     ] {
         let objects = objects(Database, &format!("{RELEASED} {edits}"));
+
         assert!(verdict(Reopen::plan(&objects, None, None)).contains(reopen), "{edits}");
         assert!(verdict(HandBack::plan(&objects, &[])).contains(hand_back), "{edits}");
+
         let selection = match hand_back::select(&objects, &[]) {
             Selection::Chosen(_) => "chosen",
             Selection::Refused(_) => "refused",
@@ -165,6 +169,7 @@ fn a_reopening_is_complete_when_the_database_is_verified() {
         (format!("{recorded} pgdb.spec.tenantRef.uid=new"), "Failed"),
     ] {
         let plan = Reopen::plan(&objects(Database, RELEASED), None, None).unwrap();
+
         assert_progress(plan, Database, &versions, expected);
     }
 }
@@ -187,6 +192,7 @@ fn a_reopening_for_a_tenant_applies_only_if_that_tenant_alone_waits() {
         tenant
     };
     let provisions = json!({"metadata": {"namespace": "sales", "name": "orders"}, "spec": {"provision": {}}});
+
     for (tenants, parts) in [
         (vec![waits("sales"), claimant("a", "other"), leaves("b")], &["applies"][..]),
         (vec![waits("a"), waits("sales"), waits("b")], &["a/orders, PostgreSQLTenant b/orders would"]),
@@ -196,6 +202,7 @@ fn a_reopening_for_a_tenant_applies_only_if_that_tenant_alone_waits() {
         (vec![leaves("sales")], &["sales/orders is being deleted"]),
     ] {
         let verdict = verdict(reopen_for_sales(&tenants));
+
         assert!(parts.iter().all(|part| verdict.contains(part)), "{verdict}");
     }
 }
@@ -223,6 +230,7 @@ fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
         format!(r#"{recorded} pgdb.spec.tenantRef={{"namespace":"{namespace}","name":"{name}","uid":"new"}}"#)
     };
     let bound = taken("sales", "orders");
+
     for (edits, expected) in [
         (RELEASED.to_owned(), "Missing"),
         (format!("{free} pgdb.ready=Conflict"), "Blocked"),
@@ -235,6 +243,7 @@ fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
     ] {
         let mut plan = reopen_for_sales(&[claimant("sales", "tenant-t")]).unwrap();
         let progress = format!("{:?}", plan.observe(&objects(Database, &edits)));
+
         assert!(progress.starts_with(expected), "{edits}: {progress}");
     }
 }
@@ -243,6 +252,7 @@ fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
 fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
     let removed = format!("{RELEASED} pgdb.@hand-back=now, {RELEASED}");
     let bound = "pgt.metadata.uid=new pgdb.spec.tenantRef.uid=new";
+
     for (versions, expected) in [
         (format!("{removed}, {removed}"), "Missing"),
         (format!("{removed}, {removed}, {removed}"), "Failed"),

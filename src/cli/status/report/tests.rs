@@ -11,6 +11,7 @@ fn every_reason_that_is_not_true_has_a_next_step() {
         assert!(!step.is_empty() || holds, "{kind} {word}: {meaning}");
         assert!(!step.ends_with('.'), "{word}: {step}");
     };
+
     for word in ContractReason::ALL {
         of(Kind::SecretContract, word.as_str(), word.explain());
     }
@@ -23,6 +24,7 @@ fn every_reason_that_is_not_true_has_a_next_step() {
     for word in TenantReason::ALL {
         of(Kind::PostgreSQLTenant, word.as_str(), word.explain());
     }
+
     assert!(next_step(Kind::SecretContract, "OfALaterVersion").contains("newer controller"));
 }
 
@@ -62,7 +64,9 @@ fn no_remedy_contradicts_the_opening_of_a_message() {
     ] {
         let ready =
             serde_json::json!({"type": "Ready", "status": "False", "reason": reason, "message": message});
+
         let report = Report::of(kind, &serde_json::json!({"status": {"conditions": [ready]}}));
+
         let remedy = report.problems[0].remedy.as_ref().unwrap();
         assert!(remedy.is_in_messages, "{remedy:?}");
         assert!(remedy.step.contains(part), "{remedy:?}");
@@ -82,6 +86,7 @@ fn a_deletion_that_waits_for_the_controller_warns_of_its_drop() {
         });
         Report::of(kind, &object).problems[0].faults == [DROP_PENDING]
     };
+
     for kind in [Kind::PostgreSQLTenant, Kind::PostgreSQLDatabase] {
         assert!(is_warned(kind, "Delete", Value::Null));
         assert!(!is_warned(kind, "Retain", Value::Null));
@@ -121,7 +126,9 @@ fn listed_workload_findings_choose_the_remedy() {
                 {"type": "WorkloadsConfigured", "status": "False", "reason": "ReferenceMissing", "message": message},
             ],
         }});
+
         let report = Report::of(Kind::SecretContract, &object);
+
         assert_eq!(report.problems[0].faults, reasons);
         let remedy = report.problems[0].remedy.as_ref();
         assert_eq!(remedy.map(|remedy| remedy.step), expected);

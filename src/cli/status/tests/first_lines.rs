@@ -32,6 +32,7 @@ fn a_revocation_is_open_until_the_server_has_confirmed_it() {
     let restored = tenant().failing("Conflict", "Whose?");
     let mut restored = restored.revoking("RevocationPending", "it cannot be confirmed.");
     restored.json["status"].as_object_mut().unwrap().remove("binding");
+
     assert_first_lines([
         (tenant().revoking("RevocationPending", NOT_REVOKED), OPEN),
         (ready(Kind::PostgreSQLTenant, &"long".repeat(60)).revoking("RevocationPending", NOT_REVOKED), OPEN),
@@ -73,6 +74,7 @@ fn other_dangers_come_before_ready_too() {
 #[test]
 fn a_ready_object_names_its_worst_problem() {
     let rotating = |reason| tenant().with("RotationComplete", "False", reason, "It waits.");
+
     assert_first_lines([
         (rotating("OverlapRunning"), " is Ready"),
         (rotating("RotationBlocked"), " is Ready, but RotationComplete is False (RotationBlocked)"),
@@ -109,6 +111,7 @@ fn conditions_that_are_true_when_wrong_are_problems_beside_ready() {
             [(database(), true), (database().failing("Released", "It was kept."), false)]
         {
             let report = object.with(type_, "True", reason, "Why.").subject().report;
+
             assert_eq!((report.is_ready(), report.problems.len()), (is_ready, if is_ready { 1 } else { 2 }));
             let expected = json!({"condition": type_, "status": "True", "reason": reason, "countsForReady": false,
                 "faults": ["Why."], "remedy": null});

@@ -14,15 +14,18 @@ fn a_target_is_written_as_for_kubectl() {
     let expected = |kind, names: &[Option<&str>]| {
         Ok(names.iter().map(|name| Target { kind, name: name.map(str::to_owned) }).collect::<Vec<_>>())
     };
+
     for web in [&["sctr/web"][..], &["sctr", "web"], &["secretcontract.secrets.codepop.tech/web"]] {
         assert_eq!(read(web), expected(Kind::SecretContract, &[Some("web")]));
     }
     for both in [&["pgt/a", "pgt/b"], &["pgt", "a", "b"][..]] {
         assert_eq!(read(both), expected(Kind::PostgreSQLTenant, &[Some("a"), Some("b")]));
     }
+
     assert_eq!(read(&["PostgreSQLTenant"]), expected(Kind::PostgreSQLTenant, &[None]));
     assert_eq!(read(&["sctr,pgt", "a"]), read(&["sctr/a", "pgt/a"]));
     assert_eq!(read(&[]), Ok(Vec::new()));
+
     for wrong in [&["secret/web"][..], &["sctr/"], &["sctr", "pgt/web"]] {
         assert!(read(wrong).is_err(), "{wrong:?}");
     }

@@ -40,6 +40,7 @@ fn a_problem_that_is_over_has_one_line() {
 #[test]
 fn a_lasting_or_unproven_problem_keeps_its_text() {
     let edited = tenant().set("metadata", "generation", json!(2));
+
     for (object, reason) in [
         (database().set("status", "hasGrants", json!(true)), "AccessRemains"),
         (tenant(), "ChangeUnconfirmed"),
@@ -91,6 +92,7 @@ fn a_replaced_reason_of_ready_loses_its_advice_and_is_not_called_resolved() {
         (Kind::PostgreSQLDatabase, DatabaseReason::ALL.iter().map(|it| it.as_str()).collect()),
         (Kind::PostgreSQLTenant, TenantReason::ALL.iter().map(|it| it.as_str()).collect()),
     ];
+
     for (kind, reasons) in kinds {
         for old in reasons.iter().filter(|reason| **reason != "Released") {
             for new in reasons.iter().filter(|reason| *reason != old) {

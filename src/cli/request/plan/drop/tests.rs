@@ -63,6 +63,7 @@ fn only_an_unused_and_verified_database_is_dropped() {
     let [lost, refused, unknown] = ["DatabaseLost", "CredentialRefused", "Later"].map(|reason| {
         format!(r#"pgdb.status.conditions=[{{"type":"LoginVerified","status":"False","reason":"{reason}"}}]"#)
     });
+
     for (stage, edits, expected) in [
         ("Released", "", "applies"),
         ("Released", "pgdb.spec.tenantRef=null", "applies"),
@@ -92,6 +93,7 @@ fn only_an_unused_and_verified_database_is_dropped() {
         ("Released", "pgdb.spec.reclaimPolicy=Archive", "cannot read"),
     ] {
         let verdict = verdict(Agreement::of(&database(stage, edits)));
+
         assert!(verdict.contains(expected), "{stage} {edits}: {verdict}");
     }
 }
@@ -103,6 +105,7 @@ fn a_drop_needs_its_instance_and_no_waiting_tenant() {
         *instance.pointer_mut(pointer).unwrap() = value;
         Some(instance)
     };
+
     for (edits, wanted, instance, expected) in [
         ("", "other", Some(instance()), "applies"),
         ("", "tenant-t", Some(instance()), "spec.databaseRef of PostgreSQLTenant team/next"),
@@ -118,6 +121,7 @@ fn a_drop_needs_its_instance_and_no_waiting_tenant() {
         let tenants = vec![tenant("next", json!({"databaseRef": {"name": wanted}}))];
         let verdict =
             verdict(check_surroundings(&database("Released", edits), &Surroundings { tenants, instance }));
+
         assert!(verdict.contains(expected), "{expected}: {verdict}");
     }
 }
@@ -127,6 +131,7 @@ fn only_the_release_of_a_deleted_tenant_is_awaited() {
     let live = tenant("t", json!({}));
     let mut leaving = live.clone();
     leaving["metadata"]["deletionTimestamp"] = json!("now");
+
     for (stage, edits, tenant, expected) in [
         ("Bound", "", Some(&live), false),
         ("Releasing", "", Some(&live), false),
@@ -163,6 +168,7 @@ fn a_deletion_is_awaited_only_if_it_leads_to_a_drop() {
 #[test]
 fn only_the_data_that_the_user_agreed_to_is_dropped() {
     let agreement = Agreement::of(&database("Released", "")).unwrap();
+
     for (stage, edits, progress, expected) in [
         ("Released", "", Agreed, "Mark"),
         ("Released", "pgdb.spec.tenantRef=null", Agreed, "Wait(Pending"),
@@ -187,6 +193,7 @@ fn only_the_data_that_the_user_agreed_to_is_dropped() {
     ] {
         let marked = database(stage, &format!("{MARKED} {edits}"));
         let step = format!("{:?}", agreement.next_step(&marked, progress));
+
         assert!(step.contains(expected), "{stage} {edits}: {step}");
     }
 }
@@ -212,6 +219,7 @@ fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
     let awaits_logins = format!("Alarm. {AWAITS_LOGINS}");
     let unverified = format!("{UNVERIFIED} Alarm.");
     let revoking = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"ServerNotObserved"},{"type":"PasswordChangePending","status":"True"}]"#;
+
     for (edits, message, is_quoted) in [
         ("pgdb.ready=ServerNotObserved", unverified.as_str(), false),
         ("pgdb.ready=ServerNotObserved", "Alarm.", true),
@@ -223,6 +231,7 @@ fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
     ] {
         let database = DatabaseView::of(saying(message, "Deleting", edits));
         let progress = format!("{:?}", deletion_progress("d", &database));
+
         assert_eq!(progress.contains("Alarm"), is_quoted, "{edits}: {progress}");
     }
 }
@@ -288,6 +297,7 @@ fn only_an_event_of_the_same_object_proves_a_drop() {
         time: String::new(),
         remains: remains.map(str::to_owned),
     };
+
     for (words, expected) in [
         ("", Evidence::Missing),
         ("former:DatabaseDropped d:Reopened", Evidence::Missing),
@@ -299,6 +309,7 @@ fn only_an_event_of_the_same_object_proves_a_drop() {
     ] {
         assert_eq!(evidence("d", &events(words)), expected, "{words}");
     }
+
     assert_eq!(latest_uid(&events("former:DatabaseDropped d:DatabaseRetained")), Some("d"));
     assert_eq!(latest_uid(&[]), None);
 }
@@ -319,6 +330,7 @@ fn a_stopped_drop_says_who_can_get_the_data() {
         ("Released", "pgdb.status.release.policy=Delete", "Its deletion goes on"),
     ] {
         let state = state(&database(stage, edits));
+
         assert!(state.contains(expected), "{stage} {edits}: {state}");
     }
 }
