@@ -32,6 +32,7 @@ mod secret;
 pub mod server;
 pub mod status;
 mod stdout;
+mod view;
 pub mod words;
 
 use std::ffi::OsString;

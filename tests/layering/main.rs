@@ -61,6 +61,7 @@ const PURE: &[&str] = &[
     "rules",
     "status",
     "cli/request/plan",
+    "cli/view",
     "controller/certificates/plan",
     "controller/contract/restart",
     "controller/database/binding",

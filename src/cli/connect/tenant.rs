@@ -6,9 +6,10 @@ use super::login::{BadKey, Login};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, READY};
 use crate::cli::exit::{Failure, tell};
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::{conditions, uid};
 use crate::cli::read_errors::{not_found, unreadable};
 use crate::cli::server::{Server, failed_read};
+use crate::cli::view::TenantView;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::cluster::tenant_secret;
 use crate::format::shell::quote;
@@ -27,24 +28,23 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
     let status = format!("covenant status pgt/{} --namespace {}", quote(name), quote(namespace));
     let not_ready = why_not_ready(&tenant);
 
-    let secret_name = text_at(&tenant, "/status/secretName");
-    if secret_name.is_empty() {
+    let Some(secret_name) = TenantView::of(&tenant).status.secret_name else {
         let reason = not_ready.map(|reason| format!(" ({reason})")).unwrap_or_default();
         return Err(Failure::new(
             format!("{title} has no Secret yet{reason}"),
             format!("to see what it waits for, run: {status}"),
         ));
-    }
+    };
     if let Some(reason) = not_ready {
         tell(format!("{title} is not Ready ({reason}), so the login may fail; for the cause, run: {status}"));
     }
 
     let remedy = format!("if the controller does not repair that in a moment, run: {status}");
     let secret_title = format!("Secret {namespace}/{secret_name}");
-    let Some(secret) = read_secret(server, namespace, secret_name)? else {
+    let Some(secret) = read_secret(server, namespace, &secret_name)? else {
         return Err(Failure::new(format!("{secret_title} of {title} does not exist"), remedy));
     };
-    if !tenant_secret::belongs_to(&secret, text_at(&tenant, "/metadata/uid"), None) {
+    if !tenant_secret::belongs_to(&secret, uid(&tenant), None) {
         return Err(Failure::new(
             format!("{secret_title} does not belong to {title}, so its login is not used"),
             format!("to see what to do, run: {status}"),

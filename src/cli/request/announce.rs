@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use super::plan::objects::Target;
 use crate::cli::exit::tell;
+use crate::cli::view::Target;
 
 /// How long a state must last to be printed. The messages of passing states give advice that the user must not follow.
 const LASTING: Duration = Duration::from_secs(2);

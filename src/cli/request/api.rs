@@ -6,20 +6,28 @@ use kube::Client;
 use serde_json::Value;
 
 use super::plan::drop::checks::Surroundings;
-use super::plan::drop::view::DatabaseView;
-use super::plan::objects::{Objects, Peer, Target, uid};
+use super::plan::objects::{Objects, Peer};
 use super::plan::waiting::require_alone;
 use crate::api::Kind;
+use crate::api::postgresql_database::EffectiveDatabase;
 use crate::cli::exit::Failure;
-use crate::cli::json::text_at;
+use crate::cli::json::{resource_version, uid};
 use crate::cli::read_errors::{not_found, unreadable};
 use crate::cli::server::Server;
+use crate::cli::view::{DatabaseView, Target};
 use crate::cluster::objects;
 use crate::cluster::request::RequestError;
 use crate::rules::facts::ReadFailure;
 
 /// Requests have their own field manager, because Flux removes annotations that were set with kubectl's.
 const FIELD_MANAGER: &str = "covenant-request";
+
+/// Whether the API server only checks a write.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DryRun {
+    Yes,
+    No,
+}
 
 /// Reads `target`, and then its Database or Tenant. Returns `None` if `target` does not exist.
 pub(super) async fn read(client: &Client, target: &Target) -> Result<Option<Objects>, ReadFailure> {
@@ -42,11 +50,6 @@ pub(super) async fn get(client: &Client, target: &Target) -> Result<Option<Value
     }
 }
 
-/// Like [`get`], for the Database of a drop.
-pub(super) async fn view(client: &Client, target: &Target) -> Result<Option<DatabaseView>, ReadFailure> {
-    Ok(get(client, target).await?.map(DatabaseView::of))
-}
-
 fn collection(target: &Target) -> String {
     objects::collection(target.kind, target.namespace.as_deref())
 }
@@ -65,7 +68,7 @@ pub(super) fn existing(server: &Server, verb: &str, target: &Target) -> Result<O
 pub(super) fn missing(server: &Server, verb: &str, target: &Target) -> Failure {
     if target.kind == Kind::PostgreSQLDatabase {
         let mut databases = server.list(target.kind, None).unwrap_or_default();
-        databases.retain(|database| text_at(database, "/spec/database") == target.name);
+        databases.retain(|database| EffectiveDatabase::of_object(database).database == Some(&target.name));
         if let [database] = databases.as_slice() {
             return Failure::new(
                 format!(
@@ -110,12 +113,15 @@ pub(super) async fn all_tenants(client: &Client, database: &Target) -> Result<Ve
 }
 
 /// Reads what the drop of `database` depends on.
-pub(super) async fn surroundings(client: &Client, database: &DatabaseView) -> Result<Surroundings, Failure> {
+pub(super) async fn surroundings(
+    client: &Client,
+    database: &DatabaseView<'_>,
+) -> Result<Surroundings, Failure> {
     let kind = Kind::PostgreSQLTenant;
     let tenants = objects::list(client, &objects::collection(kind, None), &[]).await;
     let tenants = tenants.map_err(|failure| unreadable(kind, "list", None, failure))?;
 
-    let target = &database.instance;
+    let target = &database.instance();
     let instance =
         get(client, target).await.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     Ok(Surroundings { tenants, instance })
@@ -147,15 +153,16 @@ pub(super) fn refusal(target: &Target, why: &str) -> Failure {
 /// changed since it was read.
 pub(super) async fn patch(
     client: &Client,
-    Objects { target, object, .. }: &Objects,
+    target: &Target,
+    object: &Value,
     mut patch: Value,
-    dry_run: bool,
+    dry_run: DryRun,
 ) -> Result<Value, RequestError> {
-    if !dry_run
+    if dry_run == DryRun::No
         && let Value::Object(fields) = &mut patch
         && let Value::Object(metadata) = fields.entry("metadata").or_insert_with(|| serde_json::json!({}))
     {
-        metadata.insert("resourceVersion".to_owned(), text_at(object, "/metadata/resourceVersion").into());
+        metadata.insert("resourceVersion".to_owned(), resource_version(object).into());
     }
     merge(client, target, &patch, dry_run).await
 }
@@ -165,25 +172,19 @@ pub(super) async fn merge(
     client: &Client,
     target: &Target,
     patch: &Value,
-    dry_run: bool,
+    dry_run: DryRun,
 ) -> Result<Value, RequestError> {
-    objects::merge_as(client, FIELD_MANAGER, &collection(target), &target.name, patch, dry_run).await
+    objects::merge_as(client, FIELD_MANAGER, &collection(target), &target.name, patch, dry_run == DryRun::Yes)
+        .await
 }
 
 /// Deletes the object. Fails with a conflict if it has changed since it was read.
-pub(super) async fn delete(
-    client: &Client,
-    Objects { target, object, .. }: &Objects,
-) -> Result<(), RequestError> {
-    let version = text_at(object, "/metadata/resourceVersion");
-    objects::delete(client, &collection(target), &target.name, uid(object), version).await
+pub(super) async fn delete(client: &Client, target: &Target, object: &Value) -> Result<(), RequestError> {
+    objects::delete(client, &collection(target), &target.name, uid(object), resource_version(object)).await
 }
 
 /// Checks that the cluster would accept the deletion of the object.
-pub(super) async fn rehearse_delete(
-    client: &Client,
-    Objects { target, .. }: &Objects,
-) -> Result<(), RequestError> {
+pub(super) async fn rehearse_delete(client: &Client, target: &Target) -> Result<(), RequestError> {
     objects::rehearse_delete(client, &collection(target), &target.name).await
 }
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::plan::objects::Target;
 use crate::api::Kind;
 use crate::cli::exit::Failure;
 use crate::cli::flags::{ClusterFlags, namespace};
 use crate::cli::kinds::parse_object;
+use crate::cli::view::Target;
 use crate::format::{is_dns_label, is_dns_subdomain};
 use crate::process::flags::duration_between;
 
@@ -108,7 +108,7 @@ pub(super) struct CommonFlags {
 fn tenant(text: &str) -> Result<Target, &'static str> {
     match text.split_once('/') {
         Some((namespace, name)) if is_dns_label(namespace) && is_dns_subdomain(name) => {
-            Ok(Target::new(Kind::PostgreSQLTenant, namespace, name))
+            Ok(Target::tenant(namespace, name))
         }
         _ => Err("must be the namespace and the name of a Tenant, in lower case, such as sales/orders"),
     }

@@ -13,12 +13,13 @@ mod plan;
 mod unconfirmed;
 mod wait;
 
+use self::api::DryRun;
 use self::confirm::confirm;
 pub(super) use self::flags::DropFlags;
 use self::flags::{CommonFlags, target, words};
 pub use self::flags::{HandBackFlags, PasswordFlags, ReopenFlags};
 use self::plan::hand_back::{self, HandBack, Selection};
-use self::plan::objects::{Objects, Target};
+use self::plan::objects::Objects;
 use self::plan::password::NewPassword;
 use self::plan::reopen::Reopen;
 use self::plan::request::Plan;
@@ -26,6 +27,7 @@ use self::unconfirmed::Warnings;
 use self::wait::{Task, say};
 use super::exit::{Code, Failure, tell};
 use super::server::Server;
+use super::view::Target;
 use crate::api::Kind;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::process::clock::now;
@@ -120,13 +122,14 @@ fn run_one<P: Plan>(
 fn run<P: Plan>(server: &Server, tasks: Vec<Task<P>>, flags: &CommonFlags) -> Result<Code, Failure> {
     let asks = !flags.yes && tasks.iter().any(|task| task.plan.needs_confirmation());
     for Task { plan, objects, .. } in &tasks {
+        let Objects { target, object, .. } = objects;
         // Nobody should be asked to confirm a request that the cluster would deny.
         if flags.dry_run || asks {
-            let dry_run = server.wait(api::patch(server.client(), objects, plan.patch(), true));
-            dry_run.map_err(|error| api::rejection(&objects.target, plan.alternative(objects), &error))?;
+            let dry_run = server.wait(api::patch(server.client(), target, object, plan.patch(), DryRun::Yes));
+            dry_run.map_err(|error| api::rejection(target, plan.alternative(objects), &error))?;
         }
 
-        let effect = format!("{}: {}", objects.target, plan.effect(objects));
+        let effect = format!("{target}: {}", plan.effect(objects));
         if flags.dry_run {
             say(&effect)?;
         } else if asks {

@@ -3,11 +3,11 @@
 
 use serde_json::Value;
 
-use super::plan::objects::Target;
 use crate::api::events::ReplicationEvent;
 use crate::cli::exit::tell;
 use crate::cli::json::text_at;
 use crate::cli::server::Server;
+use crate::cli::view::Target;
 use crate::cluster::objects;
 
 /// The warnings about one object at one time.

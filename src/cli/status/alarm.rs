@@ -6,11 +6,10 @@ use super::advice::{MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
 use super::revocation::{self, Stage};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition};
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::GrantState;
 use crate::api::stored_phrases::{DROP_PENDING, LOGIN_MAY_SURVIVE};
 use crate::cli::json::conditions;
-use crate::status::stored;
+use crate::cli::view::TenantView;
 
 /// The alarms, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,7 +45,7 @@ impl Alarm {
         }
 
         if kind == Kind::PostgreSQLTenant {
-            let status: PostgreSQLTenantStatus = stored(object);
+            let status = TenantView::of(object).status;
             if status.grants.iter().any(|grant| grant.state == GrantState::Ending.as_str()) {
                 alarms.push(Self::RemainingAccess);
             }

@@ -6,10 +6,12 @@ use serde_json::Value;
 
 use super::events::age;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::api::postgresql_database::effective::{ReclaimPolicy, Source};
+use crate::api::postgresql_database::effective::ReclaimPolicy;
+use crate::api::postgresql_instance::{EffectiveInstance, PostgreSQLInstanceStatus};
 use crate::api::{Kind, names};
-use crate::cli::json::{annotation, is_deleting, text_at};
+use crate::cli::json::{name_of, namespace_of};
 use crate::cli::server::Server;
+use crate::cli::view::{DatabaseView, Target, TenantView, status_of};
 use crate::rules::facts::Lookup;
 
 /// The facts about one database or server. `None` stands for unknown or absent.
@@ -53,38 +55,34 @@ enum Caveat {
 
 impl Details {
     /// The facts that a Database has itself, which are enough for a list.
-    pub(super) fn of_database(database: &Value) -> Self {
-        let mut policy = field(database, "/spec/reclaimPolicy");
-        let is_delete_suspended = Effect::of_object(database) == Some(Effect::KeepsByRelease);
-        if policy.is_none() || is_delete_suspended {
-            policy = Some(ReclaimPolicy::Retain.as_str().to_owned());
-        }
-        let policy_caveat = if is_delete_suspended {
-            Some(Caveat::DeleteSuspended)
+    pub(super) fn of_database(database: &DatabaseView<'_>) -> Self {
+        let DatabaseView { spec, status, .. } = database;
+        let (policy, policy_caveat) = if Effect::of_object(database.object) == Some(Effect::KeepsByRelease) {
+            (ReclaimPolicy::Retain, Some(Caveat::DeleteSuspended))
         } else {
-            annotation(database, names::ABANDON_ANNOTATION).map(|_| Caveat::Abandoned)
+            (spec.reclaim_policy, database.is_abandoned().then_some(Caveat::Abandoned))
         };
 
-        let owner = text_at(database, "/spec/loginRole");
-        let logins = field(database, "/status/twinRole").map(|twin| format!("{owner} or {twin}"));
+        let owner = spec.login_role.unwrap_or_default();
+        let logins = status.twin_role.as_ref().map(|twin| format!("{owner} or {twin}"));
         Self {
-            instance: field(database, "/spec/instanceRef/name"),
-            database: field(database, "/spec/database"),
-            tenant: database.pointer("/spec/tenantRef").map(qualified_name),
+            instance: spec.instance.map(str::to_owned),
+            database: spec.database.map(str::to_owned),
+            tenant: database.holder().as_ref().map(qualified_name),
             user: logins.is_none().then(|| owner.to_owned()),
             logins,
-            reclaim_policy: policy,
+            reclaim_policy: Some(policy.as_str().to_owned()),
             policy_caveat,
-            is_import: text_at(database, "/spec/source") == Source::Import.as_str(),
+            is_import: database.is_import(),
             ..Self::default()
         }
     }
 
     fn of_instance(instance: &Value) -> Self {
         Self {
-            instance: field(instance, "/metadata/name"),
+            instance: Some(name_of(instance).to_owned()),
             address: address(instance),
-            version: field(instance, "/status/postgresqlVersion"),
+            version: status_of::<PostgreSQLInstanceStatus>(instance).postgresql_version,
             ..Self::default()
         }
     }
@@ -92,8 +90,8 @@ impl Details {
     /// Collects all facts. Returns `None` for a contract, and for a Tenant that is not bound.
     pub(super) fn read(server: &Server, kind: Kind, object: &Value) -> Option<Self> {
         let mut details = match kind {
-            Kind::PostgreSQLTenant => Self::read_for_tenant(server, object)?,
-            Kind::PostgreSQLDatabase => Self::read_for_database(server, object),
+            Kind::PostgreSQLTenant => Self::read_for_tenant(server, &TenantView::of(object))?,
+            Kind::PostgreSQLDatabase => Self::read_for_database(server, &DatabaseView::of(object)),
             Kind::PostgreSQLInstance => return Some(Self::of_instance(object)),
             Kind::SecretContract => return None,
         };
@@ -105,46 +103,46 @@ impl Details {
         Some(details)
     }
 
-    fn read_for_tenant(server: &Server, tenant: &Value) -> Option<Self> {
-        let name = field(tenant, "/status/databaseRef/name")?;
-        let details = match server.get(Kind::PostgreSQLDatabase, None, &name) {
-            Ok(Some(database)) if are_bound(tenant, &database) => Self::of_database(&database),
+    fn read_for_tenant(server: &Server, tenant: &TenantView<'_>) -> Option<Self> {
+        let stored = server.get(Kind::PostgreSQLDatabase, None, tenant.bound_database()?).ok().flatten();
+        let details = match stored.as_ref().map(DatabaseView::of) {
+            Some(database) if database.is_bound_to(tenant) => Self::of_database(&database),
             _ => Self {
-                instance: field(tenant, "/spec/provision/instanceRef/name"),
-                database: field(tenant, "/status/database"),
-                tenant: tenant.get("metadata").map(qualified_name),
-                reclaim_policy: field(tenant, "/status/reclaimPolicy"),
-                policy_caveat: is_deleting(tenant).then_some(Caveat::Unconfirmed),
-                is_import: tenant.pointer("/status/imported") == Some(&Value::Bool(true)),
+                instance: tenant.spec.instance().map(str::to_owned),
+                database: tenant.status.database.clone(),
+                tenant: Some(qualified_name(&tenant.target)),
+                reclaim_policy: tenant.status.reclaim_policy.clone(),
+                policy_caveat: tenant.is_deleting.then_some(Caveat::Unconfirmed),
+                is_import: tenant.status.imported,
                 ..Self::default()
             },
         };
         Some(details.with_login(server, tenant))
     }
 
-    fn read_for_database(server: &Server, database: &Value) -> Self {
+    fn read_for_database(server: &Server, database: &DatabaseView<'_>) -> Self {
         let details = Self::of_database(database);
-        let Some(reference) = database.pointer("/spec/tenantRef") else { return details };
-        match server.get(
-            Kind::PostgreSQLTenant,
-            Some(text_at(reference, "/namespace")),
-            text_at(reference, "/name"),
-        ) {
-            Ok(Some(tenant)) if are_bound(&tenant, database) => details.with_login(server, &tenant),
-            Ok(_) => details,
-            Err(_) => Self { has_schedule: true, ..details },
+        let Some(holder) = database.holder() else { return details };
+        let Ok(stored) = server.get(holder.kind, holder.namespace.as_deref(), &holder.name) else {
+            return Self { has_schedule: true, ..details };
+        };
+        match stored.as_ref().map(TenantView::of) {
+            Some(tenant) if database.is_bound_to(&tenant) => details.with_login(server, &tenant),
+            _ => details,
         }
     }
 
-    fn with_login(mut self, server: &Server, tenant: &Value) -> Self {
-        self.user = field(tenant, "/status/login/username").or_else(|| field(tenant, "/status/loginRole"));
-        self.secret = field(tenant, "/status/binding/name");
-        self.has_schedule = tenant.pointer("/spec/rotation/every").is_some();
-        self.next_rotation_time = text_at(tenant, "/status/login/nextRotationTime").parse().ok();
+    fn with_login(mut self, server: &Server, tenant: &TenantView<'_>) -> Self {
+        let login = tenant.status.login.clone().unwrap_or_default();
+        self.user =
+            if login.username.is_empty() { tenant.status.login_role.clone() } else { Some(login.username) };
+        self.secret = tenant.delivered_secret().map(str::to_owned);
+        self.has_schedule = tenant.has_rotation_schedule();
+        self.next_rotation_time = login.next_rotation_time.and_then(|time| time.parse().ok());
         // The annotation of an import tells only when its password was stored.
         if !self.is_import
             && let Some(name) = &self.secret
-            && let Lookup::Found(secret) = server.secret(text_at(tenant, "/metadata/namespace"), name)
+            && let Lookup::Found(secret) = server.secret(namespace_of(tenant.object), name)
             && let Some(time) = secret.annotations.get(names::ROTATED_AT_ANNOTATION)
         {
             self.password_time = String::from_utf8_lossy(time.expose()).parse().ok();
@@ -204,24 +202,14 @@ impl Details {
     }
 }
 
-/// Whether both refer to each other. After a restore, the names match and the UIDs do not.
-pub(super) fn are_bound(tenant: &Value, database: &Value) -> bool {
-    text_at(database, "/spec/tenantRef/uid") == text_at(tenant, "/metadata/uid")
-        && text_at(tenant, "/status/databaseRef/uid") == text_at(database, "/metadata/uid")
-}
-
 fn address(instance: &Value) -> Option<String> {
     let port = instance.pointer("/spec/endpoint/port")?;
-    let host = text_at(instance, "/spec/endpoint/host");
+    let host = EffectiveInstance::of_object(instance).host.unwrap_or_default();
     Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
 }
 
-fn qualified_name(reference: &Value) -> String {
-    format!("{}/{}", text_at(reference, "/namespace"), text_at(reference, "/name"))
-}
-
-fn field(object: &Value, pointer: &str) -> Option<String> {
-    object.pointer(pointer)?.as_str().map(str::to_owned)
+fn qualified_name(tenant: &Target) -> String {
+    format!("{}/{}", tenant.namespace.as_deref().unwrap_or_default(), tenant.name)
 }
 
 #[cfg(test)]
@@ -259,8 +247,8 @@ mod tests {
                 "status": {"release": {"policy": released_with, "tenantRef": {"uid": "a"}}},
             });
 
-            let lines =
-                Details::of_database(&database).lines(Kind::PostgreSQLDatabase, Timestamp::UNIX_EPOCH);
+            let lines = Details::of_database(&DatabaseView::of(&database))
+                .lines(Kind::PostgreSQLDatabase, Timestamp::UNIX_EPOCH);
 
             assert!(lines.contains(&("Reclaim policy", expected.to_owned())), "{lines:?}");
         }

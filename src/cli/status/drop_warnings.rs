@@ -8,13 +8,13 @@ use std::cell::LazyCell;
 use serde_json::Value;
 
 use super::advice::{self, MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
-use super::details::are_bound;
 use super::subject::Subject;
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition};
 use crate::api::stored_phrases::DROP_PENDING;
-use crate::cli::json::{conditions, is_deleting, text_at};
+use crate::cli::json::{conditions, is_deleting, uid};
 use crate::cli::server::Server;
+use crate::cli::view::{DatabaseView, TenantView};
 use crate::rules::facts::ReadFailure;
 
 /// Adds missing warnings and removes outdated ones.
@@ -66,19 +66,20 @@ fn correct_tenant(server: &Server, tenant: &mut Subject) {
 
 /// Finds the Tenant that the Database names. Reads it by name if the Tenants could not be listed.
 fn tenant_of(server: &Server, database: &Value, listed: Option<&[Value]>) -> Option<Value> {
-    let reference = database.pointer("/spec/tenantRef")?;
-    let has_uid = |tenant: &Value| text_at(tenant, "/metadata/uid") == text_at(reference, "/uid");
+    let database = DatabaseView::of(database);
+    let holder = database.holder()?;
+    let has_uid = |tenant: &Value| database.holder_uid() == Some(uid(tenant));
     if let Some(tenants) = listed {
         return tenants.iter().find(|tenant| has_uid(tenant)).cloned();
     }
-    let (namespace, name) = (text_at(reference, "/namespace"), text_at(reference, "/name"));
-    server.get(Kind::PostgreSQLTenant, Some(namespace), name).ok()?.filter(has_uid)
+    server.get(holder.kind, holder.namespace.as_deref(), &holder.name).ok()?.filter(has_uid)
 }
 
 /// The Tenant's finalizers do not matter: the controller also drops the data if only a foreign one holds the Tenant.
 fn warn_of_deleted_tenant(database: &mut Subject, tenant: &Value) {
     // If the binding is unfinished or in doubt, the controller may keep the data.
-    let verdict = if are_bound(tenant, &database.object) { DROP_PENDING } else { MAY_BE_DROPPED };
+    let is_bound = DatabaseView::of(&database.object).is_bound_to(&TenantView::of(tenant));
+    let verdict = if is_bound { DROP_PENDING } else { MAY_BE_DROPPED };
     let warning = advice::pending(format!("{verdict} Its Tenant is being deleted."));
     database.report.problems.insert(0, warning);
     if database.report.is_ready() {
@@ -110,12 +111,10 @@ fn withdraw(problem: &mut Problem) -> bool {
 
 /// Reads the Database that is bound to the Tenant.
 fn bound_database(server: &Server, tenant: &Value) -> Result<Option<Value>, ReadFailure> {
-    let name = text_at(tenant, "/status/databaseRef/name");
-    if name.is_empty() {
-        return Ok(None);
-    }
+    let tenant = TenantView::of(tenant);
+    let Some(name) = tenant.bound_database() else { return Ok(None) };
     let database = server.get(Kind::PostgreSQLDatabase, None, name)?;
-    Ok(database.filter(|database| are_bound(tenant, database)))
+    Ok(database.filter(|database| DatabaseView::of(database).is_bound_to(&tenant)))
 }
 
 /// Once the drop has begun, the annotation `abandon` may come too late.

@@ -10,7 +10,7 @@ use super::resolved::{self, Outcome};
 use crate::api::Kind;
 use crate::api::stored_phrases::{DROP_PENDING, NOTE_SEPARATOR, PASSWORD_WARNINGS};
 use crate::cli::exit::printable;
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::{conditions, text_at, uid};
 use crate::cli::layout::{Style, fault};
 use crate::cli::server::Server;
 use crate::rules::facts::ReadFailure;
@@ -60,8 +60,8 @@ impl Events {
 
     /// The Events about `object`, oldest first.
     fn about(&self, object: &Value) -> Vec<&Value> {
-        let uid = text_at(object, "/metadata/uid");
-        let is_about = |event: &&Value| text_at(event, "/involvedObject/uid") == uid && !uid.is_empty();
+        let own = uid(object);
+        let is_about = |event: &&Value| text_at(event, "/involvedObject/uid") == own && !own.is_empty();
         let mut about: Vec<&Value> = self.0.iter().flatten().filter(is_about).collect();
         about.sort_by_key(|event| last(event));
         about

@@ -4,10 +4,9 @@ use serde_json::Value;
 
 use super::subject::Subject;
 use crate::api::Kind;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::{GrantReason, GrantState, GrantStatus};
-use crate::cli::json::text_at;
-use crate::status::stored;
+use crate::cli::json::generation;
+use crate::cli::view::TenantView;
 
 /// Adds a note for each grant to the reports of Tenants.
 pub(super) fn add(subjects: &mut [Subject]) {
@@ -20,13 +19,14 @@ pub(super) fn add(subjects: &mut [Subject]) {
 }
 
 fn notes(tenant: &Value) -> Vec<String> {
-    let status: PostgreSQLTenantStatus = stored(tenant);
+    let tenant = TenantView::of(tenant);
+    let status = &tenant.status;
     let mut notes: Vec<String> = status.grants.iter().map(describe).collect();
     // An outdated status may be about another database than the one in the spec.
-    let is_current =
-        status.observed_generation == tenant.pointer("/metadata/generation").and_then(Value::as_i64);
-    if is_current && let Some(access) = status.granted_access {
-        let database = text_at(tenant, "/spec/delivery/database");
+    if status.observed_generation == generation(tenant.object)
+        && let Some(access) = &status.granted_access
+    {
+        let database = tenant.host_database().unwrap_or_default();
         notes.push(format!("Guest in the database {database:?}: {access}"));
     }
     notes
@@ -44,7 +44,7 @@ fn describe(grant: &GrantStatus) -> String {
 /// Describes the first grant that `--wait` waits for: one that must end, has failed, or is being put into effect. A grant that
 /// waits for its guest does not hold up the owner's deployment.
 pub(super) fn awaited(subject: &Subject) -> Option<String> {
-    let status: PostgreSQLTenantStatus = stored(&subject.object);
+    let status = TenantView::of(&subject.object).status;
     let is_unfinished = |grant: &&GrantStatus| {
         grant.state == GrantState::Ending.as_str()
             || !matches!(

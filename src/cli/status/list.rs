@@ -13,8 +13,9 @@ use super::text;
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, READY};
 use crate::api::stored_phrases::NOTE_SEPARATOR;
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::conditions;
 use crate::cli::layout::Style;
+use crate::cli::view::{DatabaseView, TenantView};
 
 /// The objects about which there is the same to say.
 struct Block {
@@ -158,8 +159,7 @@ fn refer_to_instances(subjects: &mut [Subject]) {
     let mut instances_of_databases = HashMap::new();
     for Subject { kind, object, report, .. } in &*subjects {
         if *kind == Kind::PostgreSQLDatabase {
-            instances_of_databases
-                .insert(report.name.clone(), text_at(object, "/spec/instanceRef/name").to_owned());
+            instances_of_databases.insert(report.name.clone(), DatabaseView::of(object).instance().name);
         } else if *kind == Kind::PostgreSQLInstance && report.stored != ConditionStatus::True {
             let ready = conditions(object).into_iter().find(|condition| condition.type_ == READY);
             let message = ready.map(|ready| ready.message).unwrap_or_default();
@@ -172,13 +172,15 @@ fn refer_to_instances(subjects: &mut [Subject]) {
 
     for Subject { kind, object, report, .. } in subjects.iter_mut().filter(|subject| !subject.is_named) {
         let instance = match kind {
-            Kind::PostgreSQLDatabase => text_at(object, "/spec/instanceRef/name"),
-            Kind::PostgreSQLTenant => instances_of_databases
-                .get(text_at(object, "/status/databaseRef/name"))
-                .map_or_else(|| text_at(object, "/spec/provision/instanceRef/name"), String::as_str),
+            Kind::PostgreSQLDatabase => DatabaseView::of(object).spec.instance,
+            Kind::PostgreSQLTenant => {
+                let tenant = TenantView::of(object);
+                let of_database = tenant.bound_database().and_then(|name| instances_of_databases.get(name));
+                of_database.map(String::as_str).or(tenant.spec.instance())
+            }
             Kind::SecretContract | Kind::PostgreSQLInstance => continue,
         };
-        if let Some(cause) = causes.get(instance) {
+        if let Some((instance, cause)) = instance.and_then(|name| causes.get_key_value(name)) {
             replace(report, cause, &format!("see the message of {} {instance}", Kind::PostgreSQLInstance));
         }
     }

@@ -3,16 +3,14 @@
 use serde_json::Value;
 
 use crate::api::conditions::{Condition, DatabaseReason, READY};
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::api::postgresql_database::effective::EffectiveDatabase;
+use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
-use crate::status::stored;
 
 /// The Ready condition of a Database without a Tenant, if it reports `DatabaseLost`.
 pub(crate) fn loss(database: &Value) -> Option<Condition> {
-    let status: PostgreSQLDatabaseStatus = stored(database);
-    if EffectiveDatabase::of_object(database).tenant.is_some() || status.tenant_ref.is_some() {
+    let DatabaseView { spec, status, .. } = DatabaseView::of(database);
+    if spec.tenant.is_some() || status.tenant_ref.is_some() {
         return None;
     }
 

@@ -10,8 +10,9 @@ use crate::api::Kind;
 use crate::api::conditions::{ContractReason, TenantReason};
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::secret_contract::EffectiveContract;
-use crate::cli::json::{conditions, text_at};
+use crate::cli::json::{conditions, name_of, namespace_of, text_at};
 use crate::cli::server::Server;
+use crate::cli::view::TenantView;
 use crate::format::shell::quote;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::collect::cluster::Failures;
@@ -67,10 +68,10 @@ fn is_name_taken(tenant: &Value) -> bool {
 
 /// Names the Secret of `tenant`, if a contract has the name of that Tenant as its `secret`.
 fn mistaken_for(tenant: &Value, secret: &str) -> Option<String> {
-    let delivered = text_at(tenant, "/status/secretName");
-    if text_at(tenant, "/metadata/name") != secret || delivered.is_empty() {
+    if name_of(tenant) != secret {
         return None;
     }
+    let delivered = TenantView::of(tenant).status.secret_name?;
     Some(format!("PostgreSQLTenant \"{secret}\" delivers Secret \"{delivered}\": did you mean that?"))
 }
 
@@ -102,39 +103,32 @@ fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
         _ => return None,
     };
 
-    let namespace = quote(text_at(maker, "/metadata/namespace"));
-    let name = quote(text_at(maker, "/metadata/name"));
+    let namespace = quote(namespace_of(maker));
+    let name = quote(name_of(maker));
     let command = format!("kubectl --namespace {namespace} describe {} {name}", kind.to_ascii_lowercase());
     Some(Remedy { step, command: Some(command), is_in_messages: false })
 }
 
 fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {
     use ContractReason as R;
-    let namespace = quote(text_at(contract, "/metadata/namespace"));
+    let namespace = quote(namespace_of(contract));
     let (step, command) = match ContractReason::from_word(reason)? {
         R::KeysInvalid | R::TypeMismatch | R::RotationTimeMissing => (
             "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the contract",
-            format!(
-                "kubectl --namespace {namespace} edit sctr {}",
-                quote(text_at(contract, "/metadata/name"))
-            ),
+            format!("kubectl --namespace {namespace} edit sctr {}", quote(name_of(contract))),
         ),
-        R::MaxAgeExceeded if tenant.pointer("/spec/rotation").is_some() => (
+        R::MaxAgeExceeded if TenantView::of(tenant).allows_rotation() => (
             "Covenant delivers this Secret to a PostgreSQLTenant; set the Tenant's spec.rotation.every, and rotate the \
              password now",
-            Request::Rotate
-                .on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name")),
+            Request::Rotate.on_tenant(namespace_of(tenant), name_of(tenant)),
         ),
         R::MaxAgeExceeded => (
             "Covenant delivers this Secret to a PostgreSQLTenant; ask a resource administrator to set a new password",
-            Request::Rotate.on_database(text_at(tenant, "/status/databaseRef/name")),
+            Request::Rotate.on_database(TenantView::of(tenant).bound_database().unwrap_or_default()),
         ),
         R::SecretNotFound => (
             "Covenant delivers this Secret to a PostgreSQLTenant, whose status says why the Secret is missing",
-            format!(
-                "covenant status --namespace {namespace} pgt/{}",
-                quote(text_at(tenant, "/metadata/name"))
-            ),
+            format!("covenant status --namespace {namespace} pgt/{}", quote(name_of(tenant))),
         ),
         _ => return None,
     };

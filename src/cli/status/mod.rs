@@ -42,7 +42,6 @@ use subject::Subject;
 
 use super::exit::{Code, Failure, tell};
 use super::flags::ClusterFlags;
-use super::json::text_at;
 use super::kinds::kind;
 use super::layout::Style;
 use super::read_errors::{not_found, place, unlistable, unreadable};
@@ -50,6 +49,7 @@ use super::report::API_VERSION;
 use super::server::Server;
 use super::stdout::{print, print_json};
 use crate::api::Kind;
+use crate::api::postgresql_database::EffectiveDatabase;
 use crate::process::clock::now;
 use crate::process::flags::duration_between;
 
@@ -237,7 +237,7 @@ fn read_target(server: &Server, target: &Target, namespace: Option<&str>) -> Res
 fn find_database(server: &Server, name: &str) -> Result<Value, Failure> {
     let kind = Kind::PostgreSQLDatabase;
     let mut found = server.list(kind, None).map_err(|failure| unreadable(kind, "list", None, failure))?;
-    found.retain(|database| text_at(database, "/spec/database") == name);
+    found.retain(|database| EffectiveDatabase::of_object(database).database == Some(name));
     if found.len() > 1 {
         let what = format!("{} {kind}s have a database {name:?}", found.len());
         return Err(Failure::new(what, "give the object's name, which covenant status pgdb lists"));

@@ -7,9 +7,9 @@ use serde_json::Value;
 use super::subject::Subject;
 use crate::api::Kind;
 use crate::cli::exit::{Failure, tell};
-use crate::cli::json::text_at;
 use crate::cli::read_errors::{forbidden, unlistable};
 use crate::cli::server::Server;
+use crate::cli::view::{DatabaseView, TenantView};
 use crate::format::shell::quote;
 use crate::rules::facts::ReadFailure;
 
@@ -75,21 +75,22 @@ pub(super) fn of(server: &Server, namespace: Option<&str>) -> Result<(Vec<Subjec
 
 /// Returns the kind and name of each Database and Instance that the namespace's Tenants use.
 fn used(namespace: Option<&str>, tenants: &[Value], databases: &[Value]) -> BTreeSet<(Kind, String)> {
-    let named = |kind, object, pointer| (kind, text_at(object, pointer).to_owned());
+    let named = |kind, name: Option<&str>| Some((kind, name?.to_owned()));
     let mut used = BTreeSet::new();
-    for tenant in tenants {
-        used.insert(named(Kind::PostgreSQLDatabase, tenant, "/spec/databaseRef/name"));
-        used.insert(named(Kind::PostgreSQLDatabase, tenant, "/status/databaseRef/name"));
-        used.insert(named(Kind::PostgreSQLInstance, tenant, "/spec/provision/instanceRef/name"));
+    for tenant in tenants.iter().map(TenantView::of) {
+        used.extend(named(Kind::PostgreSQLDatabase, tenant.spec.source.database_ref()));
+        used.extend(named(Kind::PostgreSQLDatabase, tenant.bound_database()));
+        used.extend(named(Kind::PostgreSQLInstance, tenant.spec.instance()));
     }
 
-    for database in databases {
-        let own = named(Kind::PostgreSQLDatabase, database, "/metadata/name");
-        if used.contains(&own) || Some(text_at(database, "/spec/tenantRef/namespace")) == namespace {
-            used.extend([own, named(Kind::PostgreSQLInstance, database, "/spec/instanceRef/name")]);
+    for database in databases.iter().map(DatabaseView::of) {
+        let is_held_here = database.holder().is_some_and(|holder| holder.namespace.as_deref() == namespace);
+        let own = (Kind::PostgreSQLDatabase, database.target.name);
+        if is_held_here || used.contains(&own) {
+            used.insert(own);
+            used.extend(named(Kind::PostgreSQLInstance, database.spec.instance));
         }
     }
-    used.retain(|(_, name)| !name.is_empty());
     used
 }
 

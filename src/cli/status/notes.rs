@@ -8,18 +8,14 @@ use serde_json::Value;
 use super::subject::Subject;
 use super::{revocation, unfinished_drop};
 use crate::api::phases::DatabasePhase;
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_database::deletion::is_marked_for_drop;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
-use crate::cli::json::{annotation, is_deleting, text_at};
+use crate::cli::json::{annotation, is_deleting, name_of, namespace_of};
 use crate::cli::server::Server;
-use crate::format::shell::quote;
+use crate::cli::view::{DatabaseView, TenantView};
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::scan::SecretName;
 use crate::rules::suggestion::nearest;
-use crate::status::stored;
 
 const IGNORED_REQUEST: &str = "a request for a new password has no effect";
 
@@ -77,17 +73,15 @@ fn mistake(kind: Kind, object: &Value, is_label: bool, key: &str, value: &str) -
     };
 
     let field = if is_label { "label" } else { "annotation" };
-    let name = text_at(object, "/metadata/name");
+    let name = name_of(object);
     Some(Mistake { is_request, text: format!("the {field} {key} on {kind} {name} has no effect: {remedy}") })
 }
 
 /// Adds notes about ineffective annotations and pending password changes to the reports of Tenants and Databases.
 pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
     let database_of = |tenant: &Value| {
-        let name = text_at(tenant, "/status/databaseRef/name");
-        if name.is_empty() {
-            return None;
-        }
+        let tenant = TenantView::of(tenant);
+        let name = tenant.bound_database()?;
         let is_it = |one: &&Subject| one.kind == Kind::PostgreSQLDatabase && one.report.name == name;
         let listed = subjects.iter().find(is_it).map(|one| one.object.clone());
         // Ignore errors: most teams lack the permission to read their cluster-scoped Database.
@@ -135,11 +129,8 @@ fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&
 fn add_for_secrets(server: &Server, subjects: &mut [Subject]) {
     let mut tenants = BTreeMap::new();
     for tenant in subjects.iter_mut().filter(|subject| subject.kind == Kind::PostgreSQLTenant) {
-        let namespace = text_at(&tenant.object, "/metadata/namespace");
-        let secret = text_at(&tenant.object, "/status/binding/name");
-        if !secret.is_empty() {
-            let name = SecretName::new(namespace, secret);
-            tenants.insert(name, tenant);
+        if let Some(secret) = TenantView::of(&tenant.object).delivered_secret().map(str::to_owned) {
+            tenants.insert(SecretName::new(namespace_of(&tenant.object), &secret), tenant);
         }
     }
     server.read_secrets(tenants.keys().cloned().collect(), |name, secret| {
@@ -160,7 +151,7 @@ fn of_secret(secret: &SecretFacts, tenant: &Value) -> Vec<String> {
         Some(format!(
             "Note: the annotation {key} on Secret {} has no effect. Remove it, and run: {}",
             secret.name,
-            request.on_tenant(text_at(tenant, "/metadata/namespace"), text_at(tenant, "/metadata/name"))
+            request.on_tenant(namespace_of(tenant), name_of(tenant))
         ))
     };
     secret.annotations.keys().filter_map(note).collect()
@@ -169,9 +160,8 @@ fn of_secret(secret: &SecretFacts, tenant: &Value) -> Vec<String> {
 fn of_database(database: &Value) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLDatabase, database).into_iter().map(|found| found.text).collect();
-    let name = text_at(database, "/metadata/name");
-    let is_abandoned = annotation(database, names::ABANDON_ANNOTATION).is_some();
-    if is_abandoned && !is_deleting(database) {
+    let name = name_of(database);
+    if DatabaseView::of(database).is_abandoned() && !is_deleting(database) {
         notes.push(format!(
             "PostgreSQLDatabase {name} has the annotation abandon, so deleting it or its Tenant does not drop the data, \
              whatever the reclaim policy"
@@ -182,17 +172,16 @@ fn of_database(database: &Value) -> Vec<String> {
 
 /// The command that drops a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.
 fn how_to_drop(database: &Value) -> Option<String> {
-    let status: PostgreSQLDatabaseStatus = stored(database);
-    if status.phase.as_deref() != Some(DatabasePhase::Released.as_str())
-        || status.hand_back_pending == Some(true)
-        || status.was_released_unverified()
-        || is_deleting(database)
-        || is_marked_for_drop(database)
+    let database = DatabaseView::of(database);
+    if database.phase() != DatabasePhase::Released
+        || database.status.hand_back_pending == Some(true)
+        || database.status.was_released_unverified()
+        || database.is_deleting
+        || database.is_marked()
     {
         return None;
     }
-    let name = quote(text_at(database, "/metadata/name"));
-    Some(format!("to drop its data for good: covenant drop pgdb/{name}"))
+    Some(format!("to drop its data for good: {}", database.target.command("drop")))
 }
 
 /// Returns the notes for a Tenant, including those of its Database. `database` is `None` if it could not be read.
@@ -200,13 +189,12 @@ fn of_tenant(tenant: &Value, database: Option<&Value>) -> Vec<String> {
     let mut notes: Vec<_> =
         mistakes(Kind::PostgreSQLTenant, tenant).into_iter().map(|found| found.text).collect();
 
-    let status: PostgreSQLTenantStatus = stored(tenant);
-    let pending = status.requests(tenant).unanswered(&status.answered());
-    let previous = status.login.and_then(|login| login.previous_username);
+    let tenant = TenantView::of(tenant);
+    let pending = tenant.status.requests(tenant.object).unanswered(&tenant.status.answered());
     if pending.revoke.is_none()
         && let Some(value) = pending.rotate
-        && let Some(previous) = previous
-        && tenant.pointer("/spec/rotation").is_some()
+        && let Some(previous) = tenant.previous_username()
+        && tenant.allows_rotation()
     {
         notes.push(format!(
             "the rotation {value:?} is queued until the previous rotation's overlap period ends, when login is disabled \

@@ -2,17 +2,16 @@
 
 use serde_json::Value;
 
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
-use crate::status::stored;
+use crate::cli::view::TenantView;
 
 /// The words from "queued" on. `None` if no overlap period is running, or if a revocation is about to end it.
 pub(crate) fn queued(tenant: &Value) -> Option<String> {
-    let status: PostgreSQLTenantStatus = stored(tenant);
-    if status.requests(tenant).wants_revocation(&status.answered()) {
+    let tenant = TenantView::of(tenant);
+    if tenant.status.requests(tenant.object).wants_revocation(&tenant.status.answered()) {
         return None;
     }
 
-    let previous = status.login?.previous_username?;
+    let previous = tenant.previous_username()?;
     Some(format!(
         "queued behind the previous one, until its overlap period ends and login is disabled for the old role {previous:?}"
     ))

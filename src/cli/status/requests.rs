@@ -11,12 +11,9 @@ use serde_json::Value;
 use super::notes::mistakes;
 use super::queued_rotation::queued;
 use crate::api::Kind;
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::rotation::Requests;
-use crate::cli::json::text_at;
-use crate::status::stored;
+use crate::cli::view::{DatabaseView, TenantView, View};
 
 /// How many more polls to wait after a `rotate` or `revoke` annotation has disappeared. The password may still change,
 /// because the controller may have read the annotation just before it was removed.
@@ -34,41 +31,43 @@ pub(super) struct Reading {
     can_rotate: bool,
     /// What a rotation has to wait for. Only those of a Tenant can be queued.
     queued: Option<String>,
-    /// An error message if the object has a misspelled, misplaced or empty `rotate` or `revoke` annotation.
-    mistake: Option<String>,
+    /// Why waiting cannot succeed: an unreadable status, or a misspelled, misplaced or empty request.
+    obstacle: Option<String>,
 }
 
 impl Reading {
     /// Reads the requests of a Tenant. `database` is the Tenant's Database, or `None` if it could not be read.
     pub(super) fn of_tenant(tenant: &Value, database: Option<&Value>) -> Self {
-        let status: PostgreSQLTenantStatus = stored(tenant);
+        let view = TenantView::of(tenant);
+        let status = &view.status;
         Self {
-            uid: text_at(tenant, "/metadata/uid").to_owned(),
-            title: format!("{} {}", Kind::PostgreSQLTenant, text_at(tenant, "/metadata/name")),
+            uid: view.uid.to_owned(),
+            title: format!("{} {}", Kind::PostgreSQLTenant, view.target.name),
             effective: status.requests(tenant),
             answered: status.answered(),
-            is_import: database.is_some_and(is_import),
+            is_import: database.map(DatabaseView::of).is_some_and(|database| database.is_import()),
             // A Tenant that has no Database yet does not need `spec.rotation`. Its first password will count as the
             // requested rotation.
-            can_rotate: tenant.pointer("/spec/rotation").is_some() || status.binding.is_none(),
+            can_rotate: view.allows_rotation() || status.binding.is_none(),
             queued: queued(tenant),
-            mistake: mistaken_request(Kind::PostgreSQLTenant, tenant),
-            recorded: status.pending_requests,
+            obstacle: obstacle(&view),
+            recorded: status.pending_requests.clone(),
         }
     }
 
     pub(super) fn of_database(database: &Value) -> Self {
-        let status: PostgreSQLDatabaseStatus = stored(database);
+        let view = DatabaseView::of(database);
+        let status = &view.status;
         Self {
-            uid: text_at(database, "/metadata/uid").to_owned(),
-            title: format!("{} {}", Kind::PostgreSQLDatabase, text_at(database, "/metadata/name")),
+            uid: view.uid.to_owned(),
+            title: format!("{} {}", Kind::PostgreSQLDatabase, view.target.name),
             effective: status.requests(database),
             answered: status.answered(),
-            is_import: is_import(database),
+            is_import: view.is_import(),
             can_rotate: true,
             queued: None,
-            mistake: mistaken_request(Kind::PostgreSQLDatabase, database),
-            recorded: status.pending_requests,
+            obstacle: obstacle(&view),
+            recorded: status.pending_requests.clone(),
         }
     }
 
@@ -84,12 +83,14 @@ impl Reading {
     }
 }
 
-fn mistaken_request(kind: Kind, object: &Value) -> Option<String> {
-    mistakes(kind, object).into_iter().find(|mistake| mistake.is_request).map(|mistake| mistake.text)
-}
-
-fn is_import(database: &Value) -> bool {
-    database.pointer("/spec/credentialRef").is_some()
+fn obstacle<Spec, Status>(view: &View<'_, Spec, Status>) -> Option<String> {
+    let View { target, object, .. } = view;
+    if view.may_hide_work {
+        return Some(format!(
+            "this version of covenant cannot read the status of {target}; use the controller's version"
+        ));
+    }
+    mistakes(target.kind, object).into_iter().find(|it| it.is_request).map(|it| it.text)
 }
 
 const fn value(requests: &Requests, request: Request) -> Option<&String> {
@@ -152,8 +153,8 @@ impl Tracker {
     /// `Break` with the reason if a request will never finish.
     pub(super) fn update(&mut self, readings: &[Reading]) -> ControlFlow<String, Option<String>> {
         for reading in readings {
-            if let Some(mistake) = &reading.mistake {
-                return Break(mistake.clone());
+            if let Some(obstacle) = &reading.obstacle {
+                return Break(obstacle.clone());
             }
             self.add(reading);
         }
@@ -252,6 +253,17 @@ mod tests {
 
             let Continue(Some(awaited)) = progress else { panic!("{progress:?}") };
             assert!(awaited.starts_with(start), "{awaited}");
+        }
+    }
+
+    #[test]
+    fn an_unreadable_field_fails_the_wait_only_if_it_may_hide_work() {
+        for (field, fails) in [("pendingRequests", true), ("grants", true), ("credentialURL", false)] {
+            let tenant = json!({"status": {field: 3}});
+
+            let progress = Tracker::default().update(&[Reading::of_tenant(&tenant, None)]);
+
+            assert_eq!(progress.is_break(), fails, "{field}: {progress:?}");
         }
     }
 

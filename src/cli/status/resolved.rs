@@ -9,10 +9,9 @@ use crate::api::conditions::{
     Condition, ConditionStatus, ContractReason, DatabaseCondition, DatabaseReason, Health, InstanceReason,
     PasswordChangeReason, PodsCondition, PodsReason, READY, RotationReason, TenantReason,
 };
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::grants::GrantReason;
-use crate::cli::json::{conditions, text_at};
-use crate::status::stored;
+use crate::cli::json::{conditions, generation, text_at};
+use crate::cli::view::{DatabaseView, TenantView};
 
 /// What has become of the state that an Event reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,17 +135,19 @@ impl Status<'_> {
 
     fn are_grants_in_order(&self) -> bool {
         // During an outage, a Database with grants stays Ready, and leaves the report to its Tenant.
-        let has_grants = self.object.pointer("/status/hasGrants") == Some(&Value::Bool(true));
-        if has_grants || !self.holds(READY) || !self.lacks(DatabaseCondition::GrantsEnding) {
+        let database = DatabaseView::of(self.object);
+        if database.status.has_grants || database.may_hide_work || !self.holds(READY) {
             return false;
         }
-        let status: PostgreSQLTenantStatus = stored(self.object);
-        status.grants.iter().all(|grant| grant.reason == GrantReason::Granted.as_str())
+        let tenant = TenantView::of(self.object);
+        self.lacks(DatabaseCondition::GrantsEnding)
+            && !tenant.may_hide_work
+            && tenant.status.grants.iter().all(|grant| grant.reason == GrantReason::Granted.as_str())
     }
 
     /// The condition `type_`, if it is about the object's present generation.
     fn current(&self, type_: &str) -> Option<&Condition> {
-        let generation = self.object.pointer("/metadata/generation").and_then(Value::as_i64);
+        let generation = generation(self.object);
         self.conditions.iter().find(|it| it.type_ == type_ && it.observed_generation >= generation)
     }
 

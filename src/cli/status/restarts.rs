@@ -10,9 +10,9 @@ use super::subject::Subject;
 use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReason};
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::server::Server;
+use crate::cli::view::status_of;
 use crate::rules::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
 use crate::rules::scan::{ObjectRef, SecretName};
-use crate::status::stored;
 
 const CORRECT_FIRST: &str =
     "new Pods may get an invalid Secret, so correct the other problems before you restart";
@@ -48,7 +48,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
 
 /// Whether a workload of the contract needs a key that the Secret lacks. The contract can be Ready all the same.
 pub(super) fn lacks_taken_key(contract: &Value) -> bool {
-    let SecretContractStatus { workload_findings, .. } = stored(contract);
+    let SecretContractStatus { workload_findings, .. } = status_of(contract);
     workload_findings.iter().any(|one| one.reason == WorkloadFindingReason::KeyNotInSecret.as_str())
 }
 

@@ -5,11 +5,9 @@ use serde_json::Value;
 use super::advice::Problem;
 use crate::api::Kind;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, PasswordChangeReason, READY};
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::stored_phrases::{AWAITS_DELIVERY, LOGINS_CLOSED, MAY_STILL_WORK};
-use crate::cli::json::{conditions, text_at};
-use crate::status::stored;
+use crate::cli::json::{conditions, name_of};
+use crate::cli::view::{DatabaseView, TenantView};
 
 const PENDING: &str = DatabaseCondition::PasswordChangePending.as_str();
 
@@ -24,10 +22,14 @@ pub(super) enum Stage {
     Undelivered,
 }
 
+/// A new or restored Tenant has no password to revoke yet, and its annotation may be long done.
+fn lacks_password(kind: Kind, object: &Value) -> bool {
+    kind == Kind::PostgreSQLTenant && !TenantView::of(object).has_binding()
+}
+
 /// The stage that the conditions report, which may be that of an earlier request.
 pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
-    // A new or restored Tenant has no password yet, and its annotation may be long done.
-    if kind == Kind::PostgreSQLTenant && object.pointer("/status/binding").is_none() {
+    if lacks_password(kind, object) {
         return None;
     }
 
@@ -49,16 +51,18 @@ pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
 
 /// The warning for the object's own `revoke` request, until the server has confirmed it.
 pub(super) fn warning(kind: Kind, object: &Value) -> Option<String> {
+    if lacks_password(kind, object) {
+        return None;
+    }
+
     let (requested, recorded, place) = match kind {
         Kind::PostgreSQLTenant => {
-            let status: PostgreSQLTenantStatus = stored(object);
-            // Without a Secret, the Tenant has no old password to revoke.
-            status.binding.as_ref()?;
+            let status = TenantView::of(object).status;
             (status.requests(object).unanswered(&status.answered()), status.pending_requests, String::new())
         }
         Kind::PostgreSQLDatabase => {
-            let status: PostgreSQLDatabaseStatus = stored(object);
-            let place = format!(" on {kind} {}", text_at(object, "/metadata/name"));
+            let status = DatabaseView::of(object).status;
+            let place = format!(" on {kind} {}", name_of(object));
             (status.requests(object).unanswered(&status.answered()), status.pending_requests, place)
         }
         Kind::SecretContract | Kind::PostgreSQLInstance => return None,

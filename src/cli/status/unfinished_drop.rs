@@ -4,10 +4,9 @@ use serde_json::Value;
 
 use super::lost_database::{loss, way_out};
 use super::report::Report;
-use crate::api::names::HAND_BACK_ANNOTATION;
-use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::api::stored_phrases::DROP_UNFINISHED;
-use crate::cli::json::{annotation, conditions, is_deleting};
+use crate::cli::json::conditions;
+use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
 
 pub(super) const CAVEAT: &str = "its drop is unfinished";
@@ -39,9 +38,9 @@ pub(crate) fn ways_on(name: &str, database: &Value) -> [String; 2] {
 }
 
 pub(super) fn add_to(report: &mut Report, database: &Value) {
+    let view = DatabaseView::of(database);
     // A hand-back removes `spec.tenantRef` for a moment, and an old mark does not stop it.
-    let is_handed_back = annotation(database, HAND_BACK_ANNOTATION).is_some();
-    if !is_marked_for_drop(database) || is_deleting(database) || is_handed_back {
+    if !view.is_marked() || view.is_deleting || view.wants_hand_back() {
         return;
     }
 

@@ -12,12 +12,11 @@ use super::subject::Subject;
 use super::{controller, grants};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
-use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::exit::{Failure, tell};
-use crate::cli::json::text_at;
+use crate::cli::json::conditions;
 use crate::cli::server::Server;
+use crate::cli::view::{DatabaseView, TenantView};
 use crate::rules::facts::{Lookup, ReadFailure};
 use crate::status::stored;
 
@@ -112,6 +111,7 @@ fn awaited(
     let contracts: Vec<_> = subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect();
     for Subject { report, object, .. } in &contracts {
         let namespace = report.namespace.as_deref().unwrap_or_default();
+        // Only a status that can be read as a whole ends the wait, because any other may hide a finding.
         let observed = stored::<SecretContractStatus>(object).observed_secret.unwrap_or_default();
         match server.secret_version(namespace, &observed.name) {
             Lookup::Found(version) if version == observed.resource_version => {}
@@ -140,7 +140,7 @@ fn awaited(
 /// Describes what the command is still waiting for, based only on the object's own status.
 fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String> {
     let title = report.title();
-    let SecretContractStatus { conditions, .. } = stored(object);
+    let conditions = conditions(object);
     let pods = conditions.iter().find(|condition| condition.type_ == PodsCondition::PodsCurrent.as_str());
 
     if report.is_deleted && !report.is_ready() {
@@ -187,8 +187,8 @@ fn awaited_password(
     for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
         let delivers = |tenant: &Value| {
-            let secret = text_at(tenant, "/status/secretName");
-            contracts.iter().any(|one| text_at(&one.object, "/spec/secretRef/name") == secret)
+            let Some(secret) = TenantView::of(tenant).status.secret_name else { return false };
+            contracts.iter().any(|one| EffectiveContract::of_object(&one.object).secret_name == Some(&secret))
         };
         let listed = if_visible(server.list(Kind::PostgreSQLTenant, namespace))?;
         tenants.extend(listed.into_iter().filter(delivers));
@@ -196,19 +196,18 @@ fn awaited_password(
 
     let mut undelivered = None;
     for tenant in &tenants {
-        let name = text_at(tenant, "/status/databaseRef/name");
-        let database = if name.is_empty() {
-            None
-        } else {
-            if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?
+        let view = TenantView::of(tenant);
+        let database = match view.bound_database() {
+            Some(name) => if_visible(server.get(Kind::PostgreSQLDatabase, None, name))?,
+            None => None,
         };
         readings.push(Reading::of_tenant(tenant, database.as_ref()));
         let Some(database) = database else { continue };
 
         readings.push(Reading::of_database(&database));
-        let delivered = stored::<PostgreSQLTenantStatus>(tenant).answered_of_database();
-        if stored::<PostgreSQLDatabaseStatus>(&database).answered().is_pending(&delivered) {
-            undelivered = Some(format!("the new password of PostgreSQLDatabase {name} is not delivered"));
+        let DatabaseView { target, status, .. } = DatabaseView::of(&database);
+        if status.answered().is_pending(&view.status.answered_of_database()) {
+            undelivered = Some(format!("the new password of {target} is not delivered"));
         }
     }
 

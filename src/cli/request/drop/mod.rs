@@ -7,6 +7,7 @@ mod writes;
 use std::time::{Duration, Instant};
 
 use kube::Client;
+use serde_json::Value;
 
 use self::pace::Pace;
 use self::writes::Writer;
@@ -16,14 +17,13 @@ use super::confirm::confirm;
 use super::flags::CommonFlags;
 use super::plan::drop::checks::{check_deletion, check_surroundings, is_being_released};
 use super::plan::drop::steps::Agreement;
-use super::plan::drop::view::DatabaseView;
 use super::plan::drop::{outcome, question};
-use super::plan::objects::Target;
 use super::wait::{PAUSE, say};
 use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::read_errors::unreadable;
 use crate::cli::server::{Server, failed_read};
 use crate::cli::status::controller::outage;
+use crate::cli::view::{DatabaseView, Target};
 use crate::rules::facts::ReadFailure;
 
 const DRY_RUN: &str = "This was a dry run. Nothing was changed.";
@@ -36,12 +36,13 @@ pub(super) fn run(server: &Server, target: &Target, flags: &CommonFlags) -> Resu
     let found = found.map_err(|failure| unreadable(target.kind, "get", None, failure))?;
     let events = server.wait(api::events(client, target));
     let events = events.map_err(|failure| unreadable_events(target, failure))?;
-    let Some(database) = found else {
+    let Some(stored) = found else {
         // An earlier run may have deleted it. That comes first, so that no duplicate is suggested in its place.
         let uid = outcome::latest_uid(&events).ok_or_else(|| api::missing(server, "drop", target))?;
         return server.wait(verdict::report(client, target, uid));
     };
 
+    let database = DatabaseView::of(&stored);
     let agreement = check_and_ask(server, target, &database, flags)?;
     if flags.dry_run {
         if agreement.is_none() {
@@ -57,21 +58,22 @@ async fn read_after_release(
     client: &Client,
     target: &Target,
     limit: Duration,
-) -> Result<Option<DatabaseView>, ReadFailure> {
+) -> Result<Option<Value>, ReadFailure> {
     let deadline = Instant::now() + limit;
     let mut announcer = Announcer::default();
     loop {
-        let Some(database) = api::view(client, target).await? else { return Ok(None) };
-        let Some(holder) = &database.holder else { return Ok(Some(database)) };
+        let Some(stored) = api::get(client, target).await? else { return Ok(None) };
+        let database = DatabaseView::of(&stored);
+        let Some(holder) = database.holder() else { return Ok(Some(stored)) };
 
         // If the Tenant cannot be read, the checks decide at once.
-        let tenant = api::get(client, &holder.target).await;
+        let tenant = api::get(client, &holder).await;
         let is_releasing = tenant.is_ok_and(|tenant| is_being_released(&database, tenant.as_ref()));
         if !is_releasing || Instant::now() >= deadline {
-            return Ok(Some(database));
+            return Ok(Some(stored));
         }
 
-        announcer.announce(target, &format!("the controller to release it from {}", holder.target));
+        announcer.announce(target, &format!("the controller to release it from {holder}"));
         tokio::time::sleep(PAUSE).await;
     }
 }
@@ -80,7 +82,7 @@ async fn read_after_release(
 fn check_and_ask(
     server: &Server,
     target: &Target,
-    database: &DatabaseView,
+    database: &DatabaseView<'_>,
     flags: &CommonFlags,
 ) -> Result<Option<Agreement>, Failure> {
     let refusal = |why: String| api::refusal(target, &why);
@@ -100,7 +102,7 @@ fn check_and_ask(
 
     let rehearsal = server.wait(writes::rehearse(server.client(), database));
     let rehearsed = rehearsal.map_err(|error| api::rejection(target, None, &error))?;
-    if !rehearsed.is_marked() {
+    if !DatabaseView::of(&rehearsed).is_marked() {
         let why = "the cluster would not store the annotation drop-requested, which keeps Tenants from the data. Check \
             its mutating admission policies";
         return Err(refusal(why.to_owned()));
@@ -120,15 +122,15 @@ fn check_and_ask(
 async fn complete(
     client: &Client,
     target: &Target,
-    database: &DatabaseView,
+    database: &DatabaseView<'_>,
     agreement: Option<&Agreement>,
     timeout: Duration,
 ) -> Result<Code, Failure> {
     let mut pace = Pace::new(target, timeout)?;
     if let Some(agreement) = agreement {
-        Writer::new(client, target, database).delete(agreement, &mut pace).await?;
+        Writer::new(client, database).delete_or_restore(agreement, &mut pace).await?;
     }
-    verdict::follow(client, target, &database.uid, &mut pace).await
+    verdict::follow(client, target, database.uid, &mut pace).await
 }
 
 fn unreadable_events(target: &Target, failure: ReadFailure) -> Failure {

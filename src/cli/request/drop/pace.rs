@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use crate::cli::exit::Failure;
 use crate::cli::request::announce::Announcer;
-use crate::cli::request::plan::objects::Target;
 use crate::cli::request::plan::request::Progress;
 use crate::cli::request::wait::{BLOCKED, PAUSE};
+use crate::cli::view::Target;
 use crate::process::signals::{self, Termination};
 
 const INTERRUPTED: &str = "interrupted";

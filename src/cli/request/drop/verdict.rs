@@ -10,9 +10,9 @@ use crate::cli::exit::{Code, Failure, tell};
 use crate::cli::request::api;
 use crate::cli::request::plan::drop::outcome::{Evidence, evidence};
 use crate::cli::request::plan::drop::steps::deletion_progress;
-use crate::cli::request::plan::objects::Target;
 use crate::cli::request::plan::request::Progress;
 use crate::cli::request::wait::say;
+use crate::cli::view::{DatabaseView, Target};
 
 /// The controller sends Events in the background, so they can arrive after the Database is gone, and in any order.
 const EVENT_WAIT: Duration = Duration::from_secs(10);
@@ -46,8 +46,8 @@ async fn until_finished(
     pace: &mut Pace<'_>,
 ) -> Result<(), String> {
     loop {
-        let progress = match pace.interruptible(api::view(client, target)).await? {
-            Ok(found) => found.and_then(|database| deletion_progress(uid, &database)),
+        let progress = match pace.interruptible(api::get(client, target)).await? {
+            Ok(found) => found.and_then(|database| deletion_progress(uid, &DatabaseView::of(&database))),
             Err(failure) => Some(Progress::Pending(format!("the API server: {failure}"))),
         };
         match progress {

@@ -13,13 +13,13 @@ use super::pace::Pace;
 use crate::api::names::DROP_REQUESTED_ANNOTATION;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::cli::exit::{Failure, tell};
-use crate::cli::request::api;
+use crate::cli::json::{is_deleting, resource_version, uid};
+use crate::cli::request::api::{self, DryRun};
 use crate::cli::request::plan::drop::checks::check_surroundings;
 use crate::cli::request::plan::drop::outcome;
 use crate::cli::request::plan::drop::steps::{Agreement, Stage, Step};
-use crate::cli::request::plan::drop::view::DatabaseView;
-use crate::cli::request::plan::objects::Target;
 use crate::cli::request::plan::request::Progress;
+use crate::cli::view::{DatabaseView, Target};
 use crate::cluster::request::{FailureClass, RequestError};
 use crate::process::clock::now;
 use crate::rules::facts::ReadFailure;
@@ -55,13 +55,14 @@ fn is_unanswered(error: &RequestError) -> bool {
 }
 
 /// Checks with dry runs that the cluster would accept the writes. Returns the Database as the first one would store it.
-pub(super) async fn rehearse(client: &Client, database: &DatabaseView) -> Result<DatabaseView, RequestError> {
-    let marked = api::patch(client, &database.objects, mark_patch(), true).await?;
+pub(super) async fn rehearse(client: &Client, database: &DatabaseView<'_>) -> Result<Value, RequestError> {
+    let DatabaseView { target, object, .. } = database;
+    let marked = api::patch(client, target, object, mark_patch(), DryRun::Yes).await?;
     if !database.is_policy_frozen() {
-        api::patch(client, &database.objects, delete_policy_patch(), true).await?;
+        api::patch(client, target, object, delete_policy_patch(), DryRun::Yes).await?;
     }
-    api::rehearse_delete(client, &database.objects).await?;
-    Ok(DatabaseView::of(marked))
+    api::rehearse_delete(client, target).await?;
+    Ok(marked)
 }
 
 /// Makes the writes, and remembers what has to be undone or reported if the command stops.
@@ -80,11 +81,11 @@ pub(super) struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(client: &'a Client, target: &'a Target, agreed: &'a DatabaseView) -> Self {
+    pub(super) fn new(client: &'a Client, agreed: &'a DatabaseView<'_>) -> Self {
         Self {
             client,
-            target,
-            uid: &agreed.uid,
+            target: &agreed.target,
+            uid: agreed.uid,
             was_marked: agreed.is_marked(),
             former_policy: None,
             unanswered: None,
@@ -94,7 +95,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Deletes the Database with the policy Delete. Otherwise puts its policy back, and fails with its state.
-    pub(super) async fn delete(mut self, agreement: &Agreement, pace: &mut Pace<'_>) -> Result<(), Failure> {
+    pub(super) async fn delete_or_restore(
+        mut self,
+        agreement: &Agreement,
+        pace: &mut Pace<'_>,
+    ) -> Result<(), Failure> {
         let second_signal = pace.signals.stop_now.clone();
         let work = async {
             match self.advance(agreement, pace).await {
@@ -129,7 +134,7 @@ impl<'a> Writer<'a> {
     async fn advance(&mut self, agreement: &Agreement, pace: &mut Pace<'_>) -> Result<(), String> {
         loop {
             let stage = self.stage();
-            let database = match pace.interruptible(api::view(self.client, self.target)).await? {
+            let stored = match pace.interruptible(api::get(self.client, self.target)).await? {
                 Ok(found) => found.ok_or("someone else has deleted it in the meantime")?,
                 Err(failure) if stage == Stage::PolicySet => {
                     return Err(format!("it cannot be read: {failure}"));
@@ -139,6 +144,7 @@ impl<'a> Writer<'a> {
                     continue;
                 }
             };
+            let database = DatabaseView::of(&stored);
             self.was_marked |= database.is_marked();
 
             let step = agreement.next_step(&database, stage)?;
@@ -153,10 +159,10 @@ impl<'a> Writer<'a> {
             pace.check_interrupt().await?;
 
             if step == Step::Mark {
-                let result = api::patch(self.client, &database.objects, mark_patch(), false).await;
-                let written = self.classify("marking it for the drop", &database, result)?;
+                let result = api::patch(self.client, self.target, &stored, mark_patch(), DryRun::No).await;
+                let written = self.classify("marking it for the drop", &stored, result)?;
                 self.was_marked = matches!(written, Written::Accepted(_));
-            } else if let Written::Accepted(()) = self.set_policy_and_delete(database, pace).await? {
+            } else if let Written::Accepted(()) = self.set_policy_and_delete(stored, pace).await? {
                 return Ok(());
             }
         }
@@ -165,22 +171,24 @@ impl<'a> Writer<'a> {
     /// No other request comes between the two writes, to keep that time short.
     async fn set_policy_and_delete(
         &mut self,
-        mut database: DatabaseView,
+        mut database: Value,
         pace: &Pace<'_>,
     ) -> Result<Written<()>, String> {
-        if let Some(former) = database.policy_to_replace() {
+        let former = DatabaseView::of(&database).spec.reclaim_policy;
+        if former != ReclaimPolicy::Delete {
             // Remember the policy first, because a second Ctrl-C can cancel the request after it has landed.
-            let remembered = self.former_policy.replace(former.to_owned());
-            let result = api::patch(self.client, &database.objects, delete_policy_patch(), false).await;
+            let remembered = self.former_policy.replace(former.as_str().to_owned());
+            let result =
+                api::patch(self.client, self.target, &database, delete_policy_patch(), DryRun::No).await;
             if result.as_ref().is_err_and(|error| !is_unanswered(error)) {
                 self.former_policy = remembered;
             }
 
             database = match self.classify("setting the policy Delete", &database, result)? {
-                Written::Accepted(stored) => DatabaseView::of(stored),
+                Written::Accepted(stored) => stored,
                 Written::Conflict => return Ok(Written::Conflict),
             };
-            if database.policy_to_replace().is_some() {
+            if !DatabaseView::of(&database).has_delete_policy() {
                 return Err(
                     "the cluster did not store the policy Delete. Check its mutating admission policies"
                         .to_owned(),
@@ -189,7 +197,7 @@ impl<'a> Writer<'a> {
             pace.check_interrupt().await?;
         }
 
-        let result = api::delete(self.client, &database.objects).await;
+        let result = api::delete(self.client, self.target, &database).await;
         self.may_have_deleted = result.as_ref().is_err_and(is_unanswered);
         self.classify("deleting it", &database, result)
     }
@@ -198,7 +206,7 @@ impl<'a> Writer<'a> {
     fn classify<T>(
         &mut self,
         what: &str,
-        database: &DatabaseView,
+        database: &Value,
         result: Result<T, RequestError>,
     ) -> Result<Written<T>, String> {
         let error = match result {
@@ -211,7 +219,7 @@ impl<'a> Writer<'a> {
             return Ok(Written::Conflict);
         }
         if is_unanswered(&error) {
-            self.unanswered = Some(database.version.clone());
+            self.unanswered = Some(resource_version(database).to_owned());
         }
         Err(format!("{what} failed: {error}"))
     }
@@ -220,10 +228,9 @@ impl<'a> Writer<'a> {
     async fn give_up(&self, cause: &str) -> Result<(), Failure> {
         let restored = self.restore_policy().await;
 
-        let read = api::view(self.client, self.target).await;
-        let read = read.map(|found| found.filter(|database| database.uid == self.uid));
-        let is_deleted =
-            read.as_ref().is_ok_and(|found| found.as_ref().is_none_or(|database| database.is_deleting));
+        let read = api::get(self.client, self.target).await;
+        let read = read.map(|found| found.filter(|database| uid(database) == self.uid));
+        let is_deleted = read.as_ref().is_ok_and(|found| found.as_ref().is_none_or(is_deleting));
         if is_deleted && self.may_have_deleted {
             return Ok(());
         }
@@ -234,13 +241,13 @@ impl<'a> Writer<'a> {
         Err(self.failure(cause, &self.describe(read)))
     }
 
-    fn describe(&self, read: Result<Option<DatabaseView>, ReadFailure>) -> String {
+    fn describe(&self, read: Result<Option<Value>, ReadFailure>) -> String {
         match read {
-            Ok(Some(database)) if self.unanswered.as_deref() == Some(database.version.as_str()) => format!(
+            Ok(Some(database)) if self.unanswered.as_deref() == Some(resource_version(&database)) => format!(
                 "The cluster may still carry that request out, so check the Database again later. As of now: {}",
-                outcome::state(&database)
+                outcome::state(&DatabaseView::of(&database))
             ),
-            Ok(Some(database)) => outcome::state(&database),
+            Ok(Some(database)) => outcome::state(&DatabaseView::of(&database)),
             Ok(None) => "To see what remains on the server, read its last Events: kubectl get events --namespace default"
                 .to_owned(),
             Err(_) => self.unknown_state(),
@@ -253,7 +260,7 @@ impl<'a> Writer<'a> {
         let patch = json!({"metadata": {"uid": self.uid}, "spec": {"reclaimPolicy": policy}});
         let mut attempts = 1;
         loop {
-            match api::merge(self.client, self.target, &patch, false).await {
+            match api::merge(self.client, self.target, &patch, DryRun::No).await {
                 Err(error) if is_unanswered(&error) && attempts < RESTORE_ATTEMPTS => attempts += 1,
                 result => return result.map(drop),
             }

@@ -3,8 +3,7 @@
 use serde_json::{Value, json};
 
 use super::objects::{
-    Objects, Peer, Target, delete_policy_warning, has_hand_back_request, phase, readiness_note,
-    require_released, tenant_uid, uid, unmet, with_cause,
+    Objects, Peer, delete_policy_warning, readiness_note, require_released, unmet, with_cause,
 };
 use super::request::{Plan, Progress};
 use super::waiting::{titles, waiting_for};
@@ -13,7 +12,8 @@ use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::cli::json::{is_deleting, text_at};
+use crate::cli::json::{is_deleting, uid};
+use crate::cli::view::{DatabaseView, Target, TenantView};
 use crate::status::stored;
 
 /// How often the annotation may vanish. The controller removes a request that it declines, which looks the same as a
@@ -41,33 +41,32 @@ pub(crate) enum Selection {
 }
 
 pub(crate) fn select(objects: &Objects, tenants: &[Value]) -> Selection {
-    let database = &objects.object;
+    let database = DatabaseView::of(&objects.object);
     let why = match HandBack::plan(objects, tenants) {
         Ok(plan) => return Selection::Chosen(plan),
         Err(why) => why,
     };
 
-    if tenant_uid(database).is_empty() || is_deleting(database) {
+    if database.holder_uid().is_none() || database.is_deleting {
         return Selection::Unconcerned;
     }
-    if let Some(tenant) = objects.found_peer() {
-        if uid(tenant) == tenant_uid(database) {
+    if let Some(tenant) = objects.found_peer().map(TenantView::of) {
+        if database.holder_uid() == Some(tenant.uid) {
             return Selection::Unconcerned;
         }
-        if !has_secret(tenant) || asks_for(tenant, database) {
+        if !has_secret(&tenant) || asks_for(tenant.object, &database) {
             return Selection::Refused(why);
         }
     }
-    if require_released(database).is_err() { Selection::Refused(why) } else { Selection::Skipped(why) }
+    if require_released(&database).is_err() { Selection::Refused(why) } else { Selection::Skipped(why) }
 }
 
 impl HandBack {
     /// Plans the request, or says why it cannot apply. A hand-back that has begun is waited for again. `tenants` are
     /// all Tenants of the cluster, or none if they could not be listed.
     pub(crate) fn plan(objects: &Objects, tenants: &[Value]) -> Result<Self, String> {
-        let database = &objects.object;
+        let database = DatabaseView::of(&objects.object);
         let title = objects.peer_title();
-        let status: PostgreSQLDatabaseStatus = stored(database);
         let plan = |tenant| {
             let recipient = objects.peer_target();
             let mut passed_over = waiting_for(&objects.target, tenants);
@@ -75,20 +74,23 @@ impl HandBack {
             Self { tenant_uid: uid(tenant).to_owned(), is_annotated: false, removals: 0, passed_over }
         };
 
-        if status.hand_back_pending == Some(true)
+        if database.status.hand_back_pending == Some(true)
             && let Some(tenant) = objects.served_tenant()
         {
-            return Ok(plan(tenant));
+            return Ok(plan(tenant.object));
         }
 
-        require_released(database)?;
+        require_released(&database)?;
+        // An unreadable field may be the record of the provisioning, so only the whole status proves that there is none.
+        let status: PostgreSQLDatabaseStatus = stored(database.object);
         if objects.target.name.starts_with(TENANT_DATABASE_PREFIX) && status.was_released_unprovisioned() {
             return Err("it was never provisioned by Covenant, so it cannot be handed back. To make its database and role \
                 names available again, delete this Database object; that drops nothing on the server".to_owned());
         }
 
+        let is_recreated = |tenant| database.holder_uid() != Some(uid(tenant));
         let tenant = match &objects.peer {
-            Peer::Found(tenant) if uid(tenant) != tenant_uid(database) && !is_deleting(tenant) => tenant,
+            Peer::Found(tenant) if is_recreated(tenant) && !is_deleting(tenant) => TenantView::of(tenant),
             Peer::Forbidden => {
                 return Err(format!(
                     "you may not get {title} to see whether it waits for this Database. Ask a \
@@ -98,23 +100,22 @@ impl HandBack {
             _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
         };
 
-        if !asks_for(tenant, database) {
+        if !asks_for(tenant.object, &database) {
             return Err(format!(
                 "{title} asks for another database. The Tenant's Instance, database, role, locale and encoding must \
                  match this Database"
             ));
         }
-        let bound_to = text_at(tenant, "/status/databaseRef/name");
-        if !bound_to.is_empty() && bound_to != objects.target.name {
-            return Err(format!("{title} is bound to the Database {bound_to}"));
+        if let Some(other) = tenant.bound_database().filter(|name| *name != objects.target.name) {
+            return Err(format!("{title} is bound to the Database {other}"));
         }
 
-        Ok(plan(tenant))
+        Ok(plan(tenant.object))
     }
 
     /// The progress while the Database does not name the new Tenant.
-    fn before_binding(&mut self, objects: &Objects) -> Progress {
-        let is_annotated = has_hand_back_request(&objects.object);
+    fn before_binding(&mut self, database: &DatabaseView<'_>) -> Progress {
+        let is_annotated = database.wants_hand_back();
         self.removals += u32::from(self.is_annotated && !is_annotated);
         self.is_annotated = is_annotated;
 
@@ -126,7 +127,7 @@ impl HandBack {
             Progress::Failed(format!(
                 "the hand-back annotation was removed {ATTEMPTS} times without taking effect. If Covenant declined the \
                  request, an Event says why. To see the Events, run: {}",
-                objects.target.command("status")
+                database.target.command("status")
             ))
         }
     }
@@ -134,11 +135,12 @@ impl HandBack {
 
 impl Plan for HandBack {
     fn effect(&self, objects: &Objects) -> String {
-        let name = text_at(&objects.object, "/spec/database");
+        let database = DatabaseView::of(&objects.object);
+        let name = database.spec.database.unwrap_or_default();
         let effect = format!(
             "this gives the database {name:?}, with its data and password, to the new {}.{}",
             objects.peer_title(),
-            delete_policy_warning(&objects.object)
+            delete_policy_warning(&database)
         );
         if self.passed_over.is_empty() {
             return effect;
@@ -156,8 +158,9 @@ impl Plan for HandBack {
     }
 
     fn observe(&mut self, objects: &Objects) -> Progress {
-        let database = &objects.object;
-        let Some(tenant) = objects.found_peer().filter(|tenant| uid(tenant) == self.tenant_uid) else {
+        let database = DatabaseView::of(&objects.object);
+        let Some(tenant) = objects.found_peer().map(TenantView::of).filter(|it| it.uid == self.tenant_uid)
+        else {
             return Progress::Failed(
                 "its new Tenant was deleted, or someone made the Database available to other Tenants, while this \
                  command was waiting"
@@ -165,26 +168,23 @@ impl Plan for HandBack {
             );
         };
 
-        if tenant_uid(database) != self.tenant_uid {
-            let progress = self.before_binding(objects);
+        if database.holder_uid() != Some(tenant.uid) {
+            let progress = self.before_binding(&database);
             let was_written = self.is_annotated || self.removals > 0;
-            return if was_written { progress.unless_blocked(database) } else { progress };
+            return if was_written { progress.unless_blocked(database.object) } else { progress };
         }
 
-        if stored::<PostgreSQLDatabaseStatus>(database).hand_back_pending == Some(true) {
-            return Progress::Pending(with_cause(
-                "the controller to verify the database",
-                unmet(database, Ready),
-            ))
-            .unless_blocked(database);
+        if database.status.hand_back_pending == Some(true) || database.may_hide_work {
+            let awaited = with_cause("the controller to verify the database", unmet(database.object, Ready));
+            return Progress::Pending(awaited).unless_blocked(database.object);
         }
-        if text_at(tenant, "/status/databaseRef/uid") != uid(database) || !has_secret(tenant) {
-            return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant, Ready)))
-                .unless_blocked(database);
+        if !database.is_bound_to(&tenant) || !has_secret(&tenant) || tenant.may_hide_work {
+            return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant.object, Ready)))
+                .unless_blocked(database.object);
         }
 
-        let secret = text_at(tenant, "/status/secretName");
-        let not_ready = readiness_note(tenant);
+        let secret = tenant.status.secret_name.unwrap_or_default();
+        let not_ready = readiness_note(tenant.object);
         let delivery = if not_ready.is_some() { "That Tenant has" } else { "Pods can log in with" };
         Progress::Complete {
             result: format!("it belongs to {} again. {delivery} the Secret {secret}.", objects.peer_title()),
@@ -193,19 +193,19 @@ impl Plan for HandBack {
     }
 }
 
-fn has_secret(tenant: &Value) -> bool {
-    matches!(TenantPhase::from_word(phase(tenant)), Some(TenantPhase::Ready | TenantPhase::Provisioning))
+fn has_secret(tenant: &TenantView<'_>) -> bool {
+    let phase = tenant.status.phase.as_deref().and_then(TenantPhase::from_word);
+    matches!(phase, Some(TenantPhase::Ready | TenantPhase::Provisioning))
 }
 
 /// Whether the Tenant's spec describes this Database.
-pub(super) fn asks_for(tenant: &Value, database: &Value) -> bool {
+pub(super) fn asks_for(tenant: &Value, database: &DatabaseView<'_>) -> bool {
     let tenant = EffectiveTenant::of_object(tenant);
-    let at = |pointer| database.pointer(pointer).and_then(Value::as_str);
+    let spec = &database.spec;
     let Some(new) = tenant.source.provision() else {
-        return tenant.source.database_ref() == at("/metadata/name");
+        return tenant.source.database_ref() == spec.name;
     };
-    let names = ["/spec/instanceRef/name", "/spec/database", "/spec/loginRole"].map(at);
     let locale = [new.locale, new.encoding];
-    names == [new.instance, tenant.database(), tenant.login_role()]
-        && (locale == [None, None] || locale == ["/spec/locale", "/spec/encoding"].map(at))
+    [spec.instance, spec.database, spec.login_role] == [new.instance, tenant.database(), tenant.login_role()]
+        && (locale == [None, None] || locale == [spec.locale, spec.encoding])
 }

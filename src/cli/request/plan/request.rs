@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use super::objects::{Objects, Target, current_ready, with_cause};
+use super::objects::{Objects, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
 use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::cli::view::Target;
 
 /// A request that can apply to its object.
 pub(crate) trait Plan {

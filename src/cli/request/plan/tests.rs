@@ -3,12 +3,13 @@
 use serde_json::{Value, json};
 
 use super::hand_back::{self, HandBack, Selection};
-use super::objects::{Objects, Peer, Target};
+use super::objects::{Objects, Peer};
 use super::password::NewPassword;
 use super::reopen::Reopen;
 use super::request::Plan;
 use crate::api::Kind::{self, PostgreSQLDatabase as Database, PostgreSQLTenant as Tenant};
 use crate::api::postgresql_tenant::requests::Request::{Revoke, Rotate};
+use crate::cli::view::Target;
 
 const RELEASED: &str = "pgdb.status.phase=Released pgt.metadata.uid=new pgt.status=null";
 
@@ -110,6 +111,21 @@ fn a_password_request_is_complete_when_the_secret_works() {
             "pgt.status.revocation=git, pgdb.status.revocation=own, pgdb.status.revocation=git pgt.status.revocation=git",
             "Missing",
         ),
+        // Fields that this version cannot read.
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgt.status.credentialURL=3", "Complete"),
+        (
+            Revoke,
+            Tenant,
+            "pgt.@revoke=own pgt.status.login.revoked=own pgt.status.pendingRequests=3",
+            "Pending",
+        ),
+        (Revoke, Tenant, "pgt.status.login.revoked=own pgdb.status.pendingRequests=3", "Settling"),
+        (
+            Revoke,
+            Database,
+            "pgdb.status.revocation=own pgt.status.revocation=own pgt.status.conditions=3",
+            "Settling",
+        ),
     ] {
         let plan = NewPassword::plan(request, "own".to_owned(), &objects(kind, "")).unwrap();
 
@@ -136,6 +152,8 @@ fn only_a_released_database_is_handed_on() {
         ),
         ("pgdb.status.phase=Releasing pgt=null", "is Releasing", "is Releasing", "refused"),
         ("pgdb.@hand-back=now", "being handed back", "applies", "chosen"),
+        ("pgdb.@hand-back=", "being handed back", "applies", "chosen"),
+        ("pgdb.status.release.completed=true pgdb.status.attempt=3", "applies", "applies", "chosen"),
         ("pgdb.spec.tenantRef=null", "not reserved", "not reserved", "unconcerned"),
         ("pgdb.metadata.deletionTimestamp=now", "#undo-a-deletion", "annotation abandon", "unconcerned"),
     ] {
@@ -267,6 +285,10 @@ fn a_hand_back_is_complete_when_the_new_tenant_has_its_secret() {
         (format!("{bound} pgt.status.phase=Bound pgdb.ready=CredentialRefused"), "Blocked"),
         (format!("{bound} pgt.status.phase=Pending pgt.ready=Conflict"), "Pending"),
         (bound.to_owned(), "Complete"),
+        // Fields that this version cannot read.
+        (format!("{bound} pgdb.status.credentialURL=3"), "Complete"),
+        (format!("{bound} pgdb.status.handBackPending=3"), "Pending"),
+        (format!("{bound} pgt.status.conditions=3"), "Pending"),
     ] {
         assert_progress(
             HandBack::plan(&objects(Database, RELEASED), &[]).unwrap(),

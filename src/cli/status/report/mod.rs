@@ -8,14 +8,15 @@ use super::alarm::Alarm;
 use super::commands::command;
 use super::details::Details;
 use super::revocation;
-use crate::api::Kind;
 use crate::api::conditions::{
     Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseCondition, DatabaseReason,
     InstanceReason, PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::api::stored_phrases::DROP_PENDING;
-use crate::cli::json::{conditions, is_deleting};
+use crate::api::{Kind, raw};
+use crate::cli::json::{conditions, generation, is_deleting, name_of};
+use crate::cli::view::{DatabaseView, TenantView, status_of};
 use crate::cli::words;
 use crate::rules::finding::Finding;
 use crate::rules::secret_contract::state::{counts, has_note, message_of_findings};
@@ -66,12 +67,10 @@ pub(super) struct Report {
 impl Report {
     /// Builds the report from an object's status.
     pub(super) fn of(kind: Kind, object: &Value) -> Self {
-        let text_at = |pointer: &str| object.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
         let conditions = conditions(object);
-        let generation = object.pointer("/metadata/generation").and_then(Value::as_i64);
         let ready = conditions.iter().find(|condition| condition.type_ == READY);
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
-        let is_outdated = ready.is_some_and(|ready| generation > ready.observed_generation);
+        let is_outdated = ready.is_some_and(|ready| generation(object) > ready.observed_generation);
 
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
         let is_warned = ready.is_some_and(|ready| ready.message.starts_with(DROP_PENDING));
@@ -86,12 +85,13 @@ impl Report {
 
         let mut report = Self {
             kind: kind.as_str(),
-            namespace: text_at("/metadata/namespace"),
-            name: text_at("/metadata/name").unwrap_or_default(),
+            namespace: raw::text(object.get("metadata"), "namespace").map(str::to_owned),
+            name: name_of(object).to_owned(),
             ready: if is_outdated { ConditionStatus::Unknown } else { stored },
             reason: ready.map(|ready| ready.reason.clone()),
-            phase: text_at("/status/phase"),
-            details: (kind == Kind::PostgreSQLDatabase).then(|| Details::of_database(object)),
+            phase: raw::text(object.get("status"), "phase").map(str::to_owned),
+            details: (kind == Kind::PostgreSQLDatabase)
+                .then(|| Details::of_database(&DatabaseView::of(object))),
             problems,
             notes: conditions
                 .iter()
@@ -145,7 +145,7 @@ impl Report {
 
 /// Returns a problem for each failing condition, followed by those about outdated Pods.
 fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condition) -> Vec<Problem> {
-    let status: SecretContractStatus = crate::status::stored(object);
+    let status: SecretContractStatus = status_of(object);
     let mut problems = Vec::new();
     for (condition, counts_for_ready) in failing(kind, object, conditions, ready) {
         problems.push(Problem {
@@ -236,8 +236,8 @@ fn best_step(
     if let Some(step) = advice::step_of_message(&condition.message) {
         return step;
     }
-    let is_import = object.pointer("/status/imported") == Some(&Value::Bool(true));
-    if is_import && condition.reason == TenantReason::CredentialRefused.as_str() {
+    let is_refused = condition.reason == TenantReason::CredentialRefused.as_str();
+    if is_refused && TenantView::of(object).status.imported {
         return "give the message to the platform team; Covenant never changes the password of an imported database";
     }
     next_step(kind, &condition.reason)

@@ -51,6 +51,9 @@ fn a_revocation_is_open_until_the_server_has_confirmed_it() {
         // These conditions are about an earlier request.
         (undelivered().asking("2"), OPEN),
         (tenant().revoking("NewPasswordPending", "the requested rotation is not done."), OPEN),
+        // Fields that this version cannot read.
+        (tenant().asking("1").set("status", "credentialURL", json!(3)), OPEN),
+        (tenant().asking("1").set("status", "binding", json!(3)), OPEN),
     ]);
 }
 

@@ -99,6 +99,14 @@ fn reopen_cancels_a_drop_and_the_next_tenant_keeps_its_data() {
         assert!(setup.assert_kept(&database)["metadata"]["annotations"][MARK].is_null());
     }
 
+    // So does a resumed drop that is cancelled during its question.
+    world.annotate(DATABASE, &database, "drop-requested", "by a stopped drop");
+    world.until_message(DATABASE, &database, UNFINISHED);
+    let question = admin.start_on_terminal(&format!("drop pgdb/{database}")).until_it_says("this drops");
+    admin.run(&reopen, 0, "its drop is cancelled");
+    question.answer("y").finish(1, "drop-requested is gone");
+    assert!(setup.assert_kept(&database)["metadata"]["annotations"][MARK].is_null());
+
     // Without its Instance, the controller verifies nothing, but the message must still follow the mark.
     let set_secret =
         |name: &str| world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": name}}));

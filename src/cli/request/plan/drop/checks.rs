@@ -2,15 +2,15 @@
 
 use serde_json::Value;
 
-use super::view::DatabaseView;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, DatabaseReason};
-use crate::api::names::ABANDON_ANNOTATION;
+use crate::api::names::{ABANDON_ANNOTATION, CONFIRMED_INSTANCE_ANNOTATION};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::Effect;
-use crate::cli::json::is_deleting;
-use crate::cli::request::plan::objects::{current_ready, uid};
+use crate::cli::json::{annotation, is_deleting, uid};
+use crate::cli::request::plan::objects::{condition, current_ready};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::status::lost_database::{loss, way_out};
+use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
 
 /// What a drop depends on besides the Database.
@@ -22,30 +22,34 @@ pub(crate) struct Surroundings {
 }
 
 /// Whether the holder is leaving, and the controller has yet to release the Database. `tenant` has the holder's name.
-pub(crate) fn is_being_released(database: &DatabaseView, tenant: Option<&Value>) -> bool {
-    let Some(holder) = &database.holder else { return false };
-    let is_in_use = tenant.is_some_and(|tenant| uid(tenant) == holder.uid && !is_deleting(tenant));
-    !is_in_use && !database.is_deleting && database.phase() != DatabasePhase::Released
+pub(crate) fn is_being_released(database: &DatabaseView<'_>, tenant: Option<&Value>) -> bool {
+    let is_in_use = tenant.is_some_and(|tenant| is_used_by(database, tenant));
+    let is_held = database.holder().is_some() && database.phase() != DatabasePhase::Released;
+    is_held && !is_in_use && !database.is_deleting
+}
+
+fn is_used_by(database: &DatabaseView<'_>, tenant: &Value) -> bool {
+    database.holder_uid() == Some(uid(tenant)) && !is_deleting(tenant)
 }
 
 /// Fails unless nobody uses the Database, and the controller would drop its data.
-pub(super) fn check_database(database: &DatabaseView) -> Result<(), String> {
+pub(super) fn check_database(database: &DatabaseView<'_>) -> Result<(), String> {
     let DatabaseView { target, status, .. } = database;
-    if database.effect.is_none() {
+    if Effect::of_object(database.object).is_none() {
         return Err(
             "this version of covenant cannot read its policy or status. Use the version of the controller"
                 .to_owned(),
         );
     }
 
-    if database.wants_hand_back || status.hand_back_pending == Some(true) {
+    if database.wants_hand_back() || status.hand_back_pending == Some(true) {
         return Err(format!(
             "it is being handed back to a Tenant. To follow that: {}",
             target.command("status")
         ));
     }
     if let Some(cause) = loss_of(database) {
-        return Err(format!("{cause} {}", way_out(&target.name, &database.objects.object)));
+        return Err(format!("{cause} {}", way_out(&target.name, database.object)));
     }
     require_unused(database)?;
 
@@ -67,8 +71,8 @@ pub(super) fn check_database(database: &DatabaseView) -> Result<(), String> {
 }
 
 /// The controller's report, if the database of a Database without a Tenant is lost.
-pub(super) fn loss_of(database: &DatabaseView) -> Option<String> {
-    loss(&database.objects.object).as_ref().map(failed_check)
+pub(super) fn loss_of(database: &DatabaseView<'_>) -> Option<String> {
+    loss(database.object).as_ref().map(failed_check)
 }
 
 fn failed_check(condition: &Condition) -> String {
@@ -76,10 +80,10 @@ fn failed_check(condition: &Condition) -> String {
 }
 
 /// Fails unless the Database is Released, Available, or on its way from the one to the other.
-fn require_unused(database: &DatabaseView) -> Result<(), String> {
+fn require_unused(database: &DatabaseView<'_>) -> Result<(), String> {
     let status = &database.status;
     let phase = database.phase();
-    let is_reserved = database.holder.is_some();
+    let is_reserved = database.holder().is_some();
     let is_unused = match phase {
         DatabasePhase::Released if is_reserved => database.release_of_holder().is_some(),
         // The controller has not seen the re-opening yet.
@@ -95,11 +99,10 @@ fn require_unused(database: &DatabaseView) -> Result<(), String> {
     }
 
     let status_command = database.target.command("status");
-    if let Some(holder) = &database.holder {
+    if let Some(holder) = database.holder() {
         return Err(format!(
-            "it belongs to {}, and its phase is {phase}. If the data is to go, have that Tenant deleted first. If it is \
-             gone already, check what is delaying the release: {status_command}",
-            holder.target
+            "it belongs to {holder}, and its phase is {phase}. If the data is to go, have that Tenant deleted first. If it is \
+             gone already, check what is delaying the release: {status_command}"
         ));
     }
     Err(format!(
@@ -107,8 +110,8 @@ fn require_unused(database: &DatabaseView) -> Result<(), String> {
     ))
 }
 
-fn require_unabandoned(database: &DatabaseView) -> Result<(), String> {
-    if !database.is_abandoned {
+fn require_unabandoned(database: &DatabaseView<'_>) -> Result<(), String> {
+    if !database.is_abandoned() {
         return Ok(());
     }
     Err(format!(
@@ -119,15 +122,15 @@ fn require_unabandoned(database: &DatabaseView) -> Result<(), String> {
 }
 
 /// Fails with the way out if the last check of a Released Database has failed. It would not become Available.
-fn require_working_login(database: &DatabaseView) -> Result<(), String> {
-    let Some(login) = database.condition(DatabaseCondition::LoginVerified) else { return Ok(()) };
+fn require_working_login(database: &DatabaseView<'_>) -> Result<(), String> {
+    let Some(login) = condition(database.object, DatabaseCondition::LoginVerified) else { return Ok(()) };
     if login.status == ConditionStatus::True {
         return Ok(());
     }
 
     let target = &database.target;
     let advice = match DatabaseReason::from_word(&login.reason) {
-        Some(DatabaseReason::CredentialRefused) if database.is_import => {
+        Some(DatabaseReason::CredentialRefused) if database.is_import() => {
             "Ask an administrator of the PostgreSQL server to check that the role may log in, and put its current \
              password into the credential that spec.credentialRef names"
                 .to_owned()
@@ -137,14 +140,17 @@ fn require_working_login(database: &DatabaseView) -> Result<(), String> {
              new password before the drop: {}",
             target.command("revoke")
         ),
-        Some(DatabaseReason::DatabaseLost) => way_out(&target.name, &database.objects.object),
+        Some(DatabaseReason::DatabaseLost) => way_out(&target.name, database.object),
         _ => format!("Repair that first. For details: {}", target.command("status")),
     };
-    Err(format!("{} {advice}", failed_check(login)))
+    Err(format!("{} {advice}", failed_check(&login)))
 }
 
 /// Fails if a Tenant wants a Database whose drop has not begun, or if its server cannot be used.
-pub(crate) fn check_surroundings(database: &DatabaseView, surroundings: &Surroundings) -> Result<(), String> {
+pub(crate) fn check_surroundings(
+    database: &DatabaseView<'_>,
+    surroundings: &Surroundings,
+) -> Result<(), String> {
     // Any team can name any Database, so a waiting Tenant must not be able to keep a drop from finishing.
     let waiting = waiting_for(&database.target, &surroundings.tenants);
     if !waiting.is_empty() && !database.is_marked() {
@@ -155,7 +161,7 @@ pub(crate) fn check_surroundings(database: &DatabaseView, surroundings: &Surroun
         ));
     }
 
-    let title = &database.instance;
+    let title = database.instance();
     let Some(instance) = &surroundings.instance else {
         return Err(format!(
             "there is no {title}, which Covenant needs to reach the server. Create it again first"
@@ -168,8 +174,8 @@ pub(crate) fn check_surroundings(database: &DatabaseView, surroundings: &Surroun
         ));
     }
 
-    let trusted = [database.status.instance_uid.as_deref(), database.confirmed_instance_uid.as_deref()];
-    if !trusted.contains(&Some(uid(instance))) {
+    let confirmed = annotation(database.object, CONFIRMED_INSTANCE_ANNOTATION).and_then(Value::as_str);
+    if ![database.status.instance_uid.as_deref(), confirmed].contains(&Some(uid(instance))) {
         return Err(format!(
             "{title} was created again, and may lead to another server. If it is the same server, first set the Database's \
              annotation confirmed-instance-uid; see docs/reference/annotations.md"
@@ -179,18 +185,17 @@ pub(crate) fn check_surroundings(database: &DatabaseView, surroundings: &Surroun
 }
 
 /// For a Database that is being deleted already: fails unless waiting leads to a drop.
-pub(crate) fn check_deletion(database: &DatabaseView, tenants: &[Value]) -> Result<(), String> {
+pub(crate) fn check_deletion(database: &DatabaseView<'_>, tenants: &[Value]) -> Result<(), String> {
     let status_command = database.target.command("status");
-    if let Some(holder) = &database.holder
-        && tenants.iter().any(|tenant| uid(tenant) == holder.uid && !is_deleting(tenant))
+    if let Some(holder) = database.holder()
+        && tenants.iter().any(|tenant| is_used_by(database, tenant))
     {
         return Err(format!(
-            "it is being deleted, but {} still uses it. To see what will happen to the data: {status_command}",
-            holder.target
+            "it is being deleted, but {holder} still uses it. To see what will happen to the data: {status_command}"
         ));
     }
 
-    if database.effect != Some(Effect::Drops) {
+    if Effect::of_object(database.object) != Some(Effect::Drops) {
         return Err(format!(
             "it is being deleted already, with a policy or an annotation that prevents a drop. To follow the \
              deletion: {status_command}"

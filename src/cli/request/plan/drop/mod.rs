@@ -1,7 +1,7 @@
 //! Plans `covenant drop`, which marks and re-opens a Database, sets its policy to Delete, and deletes it.
 //!
 //! `checks` says why it must not, `question` what will be lost, `steps` which write is next, and `outcome` what became of
-//! the data. They all read the Database through `view`.
+//! the data.
 
 #[cfg(test)]
 mod cancellation_tests;
@@ -13,4 +13,3 @@ pub(crate) mod question;
 pub(crate) mod steps;
 #[cfg(test)]
 mod tests;
-pub(crate) mod view;

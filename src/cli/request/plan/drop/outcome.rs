@@ -2,13 +2,13 @@
 
 use serde_json::Value;
 
-use super::view::{DatabaseView, Mark};
 use crate::api::events::{ChangeKind, EventReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::texts::STOP_A_DROP;
 use crate::cli::json::text_at;
 use crate::cli::status::unfinished_drop;
+use crate::cli::view::DatabaseView;
 use crate::format::shell::quote;
 
 /// What the Events of a deleted Database show. That the object is gone proves nothing: a duplicate is spared, for example.
@@ -61,7 +61,7 @@ pub(crate) fn evidence(uid: &str, events: &[Value]) -> Evidence {
 }
 
 /// The state in which the command leaves a Database, and what to do about it.
-pub(crate) fn state(database: &DatabaseView) -> String {
+pub(crate) fn state(database: &DatabaseView<'_>) -> String {
     let target = &database.target;
     let release = database.release_of_holder();
     let is_released_for_drop =
@@ -78,29 +78,31 @@ pub(crate) fn state(database: &DatabaseView) -> String {
         return format!("It is {}, and nothing was dropped. {again}", database.phase());
     }
 
-    let (state, next_step) = if let Some(holder) = &database.holder {
+    let is_closed = database.is_marked() && unfinished_drop::is_reported(database.object);
+    let (state, next_step) = if let Some(holder) = database.holder() {
         let advice = "If that Tenant must not have the data, see docs/databases/move.md#if-another-tenant-got-the-database";
-        (format!("It belongs to {}", holder.target), advice.to_owned())
+        (format!("It belongs to {holder}"), advice.to_owned())
     } else if database.is_marked() {
-        let state = unfinished_drop::state(database.mark == Mark::Reported);
-        (state.to_owned(), unfinished_drop::ways_on(&target.name, &database.objects.object).join(". "))
+        let state = unfinished_drop::state(is_closed);
+        (state.to_owned(), unfinished_drop::ways_on(&target.name, database.object).join(". "))
     } else if database.phase() == DatabasePhase::Available {
         ("It is Available, so any Tenant can take it with its data".to_owned(), again)
     } else {
         ("It is open, so any Tenant can take it with its data once it is Available".to_owned(), again)
     };
 
-    match database.policy_to_replace() {
-        Some(policy) => format!("Nothing was dropped. {state}. Its policy is {policy}. {next_step}"),
-        None if database.mark == Mark::Reported => {
-            format!(
-                "Nothing was dropped. {state}. Its policy is Delete, so deleting it drops the data. {next_step}"
-            )
-        }
-        None => format!(
+    if !database.has_delete_policy() {
+        let policy = database.spec.reclaim_policy.as_str();
+        format!("Nothing was dropped. {state}. Its policy is {policy}. {next_step}")
+    } else if is_closed {
+        format!(
+            "Nothing was dropped. {state}. Its policy is Delete, so deleting it drops the data. {next_step}"
+        )
+    } else {
+        format!(
             "Nothing was dropped. {state}. Its policy is Delete, so deleting it or its Tenant drops the data. To prevent \
              that: kubectl patch pgdb {} --type merge -p '{{\"spec\":{{\"reclaimPolicy\":\"Retain\"}}}}'",
             quote(&target.name)
-        ),
+        )
     }
 }

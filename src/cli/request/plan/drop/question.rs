@@ -3,25 +3,24 @@
 use serde_json::Value;
 
 use super::checks::Surroundings;
-use super::view::DatabaseView;
 use crate::api::Kind;
-use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::cli::json::{is_deleting, text_at};
+use crate::api::postgresql_instance::EffectiveInstance;
+use crate::cli::json::is_deleting;
 use crate::cli::request::plan::hand_back::asks_for;
-use crate::cli::request::plan::objects::Target;
 use crate::cli::request::plan::waiting::{titles, waiting_for};
+use crate::cli::view::{DatabaseView, Target, TenantView};
 
-pub(crate) fn effect(database: &DatabaseView, surroundings: &Surroundings) -> String {
+pub(crate) fn effect(database: &DatabaseView<'_>, surroundings: &Surroundings) -> String {
     let status = &database.status;
     let mut sentences = vec![format!(
         "this drops the database {:?} on {}{}, with all its data, for good.",
-        database.name,
-        database.instance,
+        database.spec.database.unwrap_or_default(),
+        database.instance(),
         surroundings.instance.as_ref().map(address).unwrap_or_default()
     )];
 
-    let role = &database.login_role;
-    sentences.push(if database.is_import {
+    let role = database.spec.login_role.unwrap_or_default();
+    sentences.push(if database.is_import() {
         format!("The imported role {role:?} stays, with its password.")
     } else if let Some(twin) = &status.twin_role {
         format!("The roles {role:?} and {twin:?} are dropped too.")
@@ -57,7 +56,7 @@ pub(crate) fn effect(database: &DatabaseView, surroundings: &Surroundings) -> St
 }
 
 fn address(instance: &Value) -> String {
-    let host = text_at(instance, "/spec/endpoint/host");
+    let host = EffectiveInstance::of_object(instance).host.unwrap_or_default();
     match instance.pointer("/spec/endpoint/port") {
         Some(port) => format!(" ({host}, port {port})"),
         None => format!(" ({host})"),
@@ -65,20 +64,20 @@ fn address(instance: &Value) -> String {
 }
 
 /// The sentences about the last Tenant, and about a recreated one.
-fn former_tenant(database: &DatabaseView, tenants: &[Value]) -> Vec<String> {
+fn former_tenant(database: &DatabaseView<'_>, tenants: &[Value]) -> Vec<String> {
     let release = database.latest_release();
     let Some(former) = release.and_then(|release| release.tenant_ref.as_ref()) else {
         return vec!["No former Tenant is recorded.".to_owned()];
     };
 
-    let former = Target::new(Kind::PostgreSQLTenant, &former.namespace, &former.name);
+    let former = Target::tenant(&former.namespace, &former.name);
     let time = release.and_then(|release| release.released_at.as_deref()).unwrap_or("an unknown time");
     let mut sentences = vec![format!("It belonged to {former} until {time}.")];
 
     let waits = |tenant: &Value| {
         Target::of(Kind::PostgreSQLTenant, tenant) == former
             && !is_deleting(tenant)
-            && asks_for(tenant, &database.objects.object)
+            && asks_for(tenant, database)
     };
     if tenants.iter().any(waits) {
         sentences.push(format!("A new {former} waits for this data, and will start empty instead."));
@@ -87,8 +86,8 @@ fn former_tenant(database: &DatabaseView, tenants: &[Value]) -> Vec<String> {
 }
 
 /// A Tenant with `spec.databaseRef` does not name its Instance, so it counts on any.
-fn may_be_guest(tenant: &Value, database: &DatabaseView) -> bool {
-    let instance = EffectiveTenant::of_object(tenant).instance();
-    text_at(tenant, "/spec/delivery/database") == database.name
-        && instance.is_none_or(|name| name == database.instance.name)
+fn may_be_guest(tenant: &Value, database: &DatabaseView<'_>) -> bool {
+    let tenant = TenantView::of(tenant);
+    tenant.host_database().is_some_and(|name| database.spec.database == Some(name))
+        && tenant.spec.instance().is_none_or(|name| database.spec.instance == Some(name))
 }

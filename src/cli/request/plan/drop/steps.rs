@@ -1,13 +1,13 @@
 //! Decides the next write of a drop.
 
 use super::checks::{check_database, loss_of};
-use super::view::DatabaseView;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::{Release, ServerIdentity};
 use crate::api::stored_phrases::{AWAITS_LOGINS, UNVERIFIED};
-use crate::cli::request::plan::objects::with_cause;
+use crate::cli::request::plan::objects::{condition, current_ready, with_cause};
 use crate::cli::request::plan::request::Progress;
+use crate::cli::view::DatabaseView;
 
 /// The data that the user agrees to drop. If any part changes, the Database may hold other data.
 pub(crate) struct Agreement {
@@ -38,17 +38,17 @@ pub(crate) enum Step {
 
 impl Agreement {
     /// Fails with the reason if the Database must not be dropped.
-    pub(crate) fn of(database: &DatabaseView) -> Result<Self, String> {
+    pub(crate) fn of(database: &DatabaseView<'_>) -> Result<Self, String> {
         check_database(database)?;
         Ok(Self {
-            uid: database.uid.clone(),
+            uid: database.uid.to_owned(),
             release: database.latest_release().cloned(),
             identity: database.status.identity.clone(),
         })
     }
 
     /// Fails with the reason if the command must stop.
-    pub(crate) fn next_step(&self, database: &DatabaseView, stage: Stage) -> Result<Step, String> {
+    pub(crate) fn next_step(&self, database: &DatabaseView<'_>, stage: Stage) -> Result<Step, String> {
         let is_policy_set = stage == Stage::PolicySet;
         self.require_same_data(database, is_policy_set)?;
         // The state that a stopped command prints has the way out, so the cause does not repeat it.
@@ -61,7 +61,7 @@ impl Agreement {
             if stage == Stage::Agreed {
                 return Ok(Step::Mark);
             }
-            let cause = if database.holder.is_some() {
+            let cause = if database.holder().is_some() {
                 "something has put spec.tenantRef back"
             } else {
                 "its annotation drop-requested is gone, as after covenant reopen"
@@ -70,7 +70,7 @@ impl Agreement {
         }
 
         // Without the finalizer, the object would vanish and leave the data.
-        if database.has_finalizer && (is_policy_set || is_available(database)) {
+        if database.has_finalizer() && (is_policy_set || is_available(database)) {
             return Ok(Step::Delete);
         }
         if is_policy_set {
@@ -79,14 +79,14 @@ impl Agreement {
         Ok(Step::Wait(waiting("the controller to verify the database", database)))
     }
 
-    fn require_same_data(&self, database: &DatabaseView, is_policy_set: bool) -> Result<(), String> {
+    fn require_same_data(&self, database: &DatabaseView<'_>, is_policy_set: bool) -> Result<(), String> {
         if database.uid != self.uid || database.is_deleting {
             return Err("someone else has deleted it in the meantime".to_owned());
         }
-        if let Some(holder) = &database.holder
+        if let Some(holder) = database.holder()
             && (is_policy_set || database.release_of_holder().is_none())
         {
-            return Err(format!("{} has taken it in the meantime", holder.target));
+            return Err(format!("{holder} has taken it in the meantime"));
         }
         if database.latest_release() != self.release.as_ref() {
             return Err("a Tenant has used it in the meantime, so it may have other data now".to_owned());
@@ -98,15 +98,15 @@ impl Agreement {
     }
 }
 
-fn is_available(database: &DatabaseView) -> bool {
+fn is_available(database: &DatabaseView<'_>) -> bool {
     database.phase() == DatabasePhase::Available
-        && database.ready.as_ref().is_some_and(|ready| ready.status == ConditionStatus::True)
+        && current_ready(database.object).is_some_and(|ready| ready.status == ConditionStatus::True)
 }
 
 /// What the deletion of the Database with this UID waits for. `None` once the controller has finished with it, even if
 /// another finalizer keeps the object.
-pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView) -> Option<Progress> {
-    if database.uid != deleted_uid || !database.has_finalizer {
+pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView<'_>) -> Option<Progress> {
+    if database.uid != deleted_uid || !database.has_finalizer() {
         return None;
     }
     Some(waiting("the controller to drop the database", database))
@@ -114,8 +114,8 @@ pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView) -> O
 
 /// Waits for `awaited`, and quotes the controller only if something is in the way. The messages of a drop that goes well warn
 /// of the drop that the user has just confirmed.
-fn waiting(awaited: &str, database: &DatabaseView) -> Progress {
-    let Some(ready) = &database.ready else { return Progress::Pending(awaited.to_owned()) };
+fn waiting(awaited: &str, database: &DatabaseView<'_>) -> Progress {
+    let Some(ready) = current_ready(database.object) else { return Progress::Pending(awaited.to_owned()) };
     if ready.message.contains(AWAITS_LOGINS) {
         return Progress::Pending(format!("{awaited}. {AWAITS_LOGINS}"));
     }
@@ -125,8 +125,8 @@ fn waiting(awaited: &str, database: &DatabaseView) -> Progress {
         Some(DatabaseReason::ServerNotObserved) => ready.message.starts_with(UNVERIFIED),
         _ => false,
     };
-    if is_passing && database.condition(DatabaseCondition::PasswordChangePending).is_none() {
+    if is_passing && condition(database.object, DatabaseCondition::PasswordChangePending).is_none() {
         return Progress::Pending(awaited.to_owned());
     }
-    Progress::Pending(with_cause(awaited, Some(ready.clone()))).unless_blocked(&database.objects.object)
+    Progress::Pending(with_cause(awaited, Some(ready))).unless_blocked(database.object)
 }

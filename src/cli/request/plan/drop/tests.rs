@@ -7,19 +7,15 @@ use super::outcome::{Evidence, evidence, latest_uid, state};
 use super::question::effect;
 use super::steps::Stage::{Agreed, Marked, PolicySet};
 use super::steps::{Agreement, deletion_progress};
-use super::view::DatabaseView;
 use crate::api::Kind;
 use crate::api::names::DATABASE_FINALIZER;
 use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_UNFINISHED, UNVERIFIED};
 use crate::cli::request::plan::tests::objects;
+use crate::cli::view::DatabaseView;
 
 const RELEASE: &str = r#"{"policy":"Retain","releasedAt":"noon","completed":true,"tenantRef":{"namespace":"team","name":"shop","uid":"t"}}"#;
 const TAKEN: &str = r#"pgdb.spec.tenantRef={"namespace":"other","name":"rival","uid":"r"}"#;
 pub(super) const MARKED: &str = "pgdb.@drop-requested=now";
-
-fn database(stage: &str, edits: &str) -> DatabaseView {
-    DatabaseView::of(stored(stage, edits))
-}
 
 /// Like [`stored`], with this Ready message.
 pub(super) fn saying(message: &str, stage: &str, edits: &str) -> Value {
@@ -82,6 +78,7 @@ fn only_an_unused_and_verified_database_is_dropped() {
         ("Released", "pgdb.spec.tenantRef=null pgdb.status.release=null", "neither"),
         ("Pending", "pgdb.status.lastRelease=null", "it is Pending"),
         ("Released", "pgdb.@hand-back=now", "handed back"),
+        ("Released", "pgdb.@hand-back=", "handed back"),
         ("Released", "pgdb.spec.tenantRef=null pgdb.status.handBackPending=true", "handed back"),
         ("Released", "pgdb.@abandon=", "annotation abandon"),
         ("Released", &lost, "delete the object: kubectl delete pgdb tenant-t"),
@@ -91,8 +88,9 @@ fn only_an_unused_and_verified_database_is_dropped() {
         ("Released", "pgdb.status.identity=null", "kubectl delete pgdb tenant-t"),
         ("Released", "pgdb.status.identity=null pgdb.status.release.completed=null", "after a restore"),
         ("Released", "pgdb.spec.reclaimPolicy=Archive", "cannot read"),
+        ("Released", "pgdb.status.handBackPending=3", "cannot read"),
     ] {
-        let verdict = verdict(Agreement::of(&database(stage, edits)));
+        let verdict = verdict(Agreement::of(&DatabaseView::of(&stored(stage, edits))));
 
         assert!(verdict.contains(expected), "{stage} {edits}: {verdict}");
     }
@@ -119,8 +117,10 @@ fn a_drop_needs_its_instance_and_no_waiting_tenant() {
         ("pgdb.@confirmed-instance-uid=new", "other", with("/metadata/uid", json!("new")), "applies"),
     ] {
         let tenants = vec![tenant("next", json!({"databaseRef": {"name": wanted}}))];
-        let verdict =
-            verdict(check_surroundings(&database("Released", edits), &Surroundings { tenants, instance }));
+        let verdict = verdict(check_surroundings(
+            &DatabaseView::of(&stored("Released", edits)),
+            &Surroundings { tenants, instance },
+        ));
 
         assert!(verdict.contains(expected), "{expected}: {verdict}");
     }
@@ -143,7 +143,7 @@ fn only_the_release_of_a_deleted_tenant_is_awaited() {
         ("Available", "", None, false),
     ] {
         assert_eq!(
-            is_being_released(&database(stage, edits), tenant),
+            is_being_released(&DatabaseView::of(&stored(stage, edits)), tenant),
             expected,
             "{stage} {edits} {tenant:?}"
         );
@@ -160,14 +160,15 @@ fn a_deletion_is_awaited_only_if_it_leads_to_a_drop() {
         ("Bound", "pgdb.spec.reclaimPolicy=Delete", "applies"),
         ("Bound", "pgdb.spec.reclaimPolicy=Delete pgdb.spec.tenantRef.uid=live", "still uses it"),
     ] {
-        let verdict = verdict(check_deletion(&database(stage, edits), &[tenant("live", json!({}))]));
+        let verdict =
+            verdict(check_deletion(&DatabaseView::of(&stored(stage, edits)), &[tenant("live", json!({}))]));
         assert!(verdict.contains(expected), "{stage} {edits}: {verdict}");
     }
 }
 
 #[test]
 fn only_the_data_that_the_user_agreed_to_is_dropped() {
-    let agreement = Agreement::of(&database("Released", "")).unwrap();
+    let agreement = Agreement::of(&DatabaseView::of(&stored("Released", ""))).unwrap();
 
     for (stage, edits, progress, expected) in [
         ("Released", "", Agreed, "Mark"),
@@ -191,8 +192,8 @@ fn only_the_data_that_the_user_agreed_to_is_dropped() {
         ("Available", "pgdb.@abandon=yes", PolicySet, "annotation abandon"),
         ("Released", "pgdb.@hand-back=now", Agreed, "handed back"),
     ] {
-        let marked = database(stage, &format!("{MARKED} {edits}"));
-        let step = format!("{:?}", agreement.next_step(&marked, progress));
+        let marked = stored(stage, &format!("{MARKED} {edits}"));
+        let step = format!("{:?}", agreement.next_step(&DatabaseView::of(&marked), progress));
 
         assert!(step.contains(expected), "{stage} {edits}: {step}");
     }
@@ -200,7 +201,7 @@ fn only_the_data_that_the_user_agreed_to_is_dropped() {
 
 #[test]
 fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
-    let agreement = Agreement::of(&database("Released", "")).unwrap();
+    let agreement = Agreement::of(&DatabaseView::of(&stored("Released", ""))).unwrap();
     for (stage, progress, expected) in [
         ("Released", Agreed, "Ok(Mark)"),
         ("Pending", Agreed, "Ok(Mark)"),
@@ -209,7 +210,7 @@ fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
         ("Available", Marked, "drop-requested is gone"),
         ("Available", PolicySet, "drop-requested is gone"),
     ] {
-        let step = format!("{:?}", agreement.next_step(&database(stage, ""), progress));
+        let step = format!("{:?}", agreement.next_step(&DatabaseView::of(&stored(stage, "")), progress));
         assert!(step.contains(expected), "{stage} {progress:?}: {step}");
     }
 }
@@ -229,8 +230,8 @@ fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
         ("pgdb.ready=DropBlocked", "Alarm.", true),
         (revoking, &unverified, true),
     ] {
-        let database = DatabaseView::of(saying(message, "Deleting", edits));
-        let progress = format!("{:?}", deletion_progress("d", &database));
+        let database = saying(message, "Deleting", edits);
+        let progress = format!("{:?}", deletion_progress("d", &DatabaseView::of(&database)));
 
         assert_eq!(progress.contains("Alarm"), is_quoted, "{edits}: {progress}");
     }
@@ -244,7 +245,7 @@ fn a_deletion_is_finished_when_the_finalizer_is_gone() {
         (r#"pgdb.metadata.finalizers=["example.com/hold"]"#, "None"),
         ("pgdb.metadata.uid=other", "None"),
     ] {
-        let progress = format!("{:?}", deletion_progress("d", &database("Deleting", edits)));
+        let progress = format!("{:?}", deletion_progress("d", &DatabaseView::of(&stored("Deleting", edits))));
         assert!(progress.starts_with(expected), "{edits}: {progress}");
     }
 }
@@ -259,9 +260,9 @@ fn the_question_names_what_is_lost_and_whom_it_concerns() {
     ];
     let surroundings = Surroundings { tenants, instance: Some(instance()) };
     for stage in ["Released", "Available"] {
-        let database = database(stage, r#"pgdb.status.twinRole=_shop pgdb.status.guestRoles=["reports"]"#);
+        let database = stored(stage, r#"pgdb.status.twinRole=_shop pgdb.status.guestRoles=["reports"]"#);
         assert_eq!(
-            effect(&database, &surroundings),
+            effect(&DatabaseView::of(&database), &surroundings),
             "this drops the database \"shop\" on PostgreSQLInstance main (db.example, port 5432), with all its data, for \
              good. The roles \"shop\" and \"_shop\" are dropped too. It belonged to PostgreSQLTenant team/shop until \
              noon. A new PostgreSQLTenant team/shop waits for this data, and will start empty instead. These Tenants \
@@ -271,11 +272,12 @@ fn the_question_names_what_is_lost_and_whom_it_concerns() {
     }
 
     let tenants = vec![tenant("next", json!({"databaseRef": {"name": "tenant-t"}}))];
-    let unfinished = effect(&database("Available", MARKED), &Surroundings { tenants, instance: None });
+    let unfinished =
+        effect(&DatabaseView::of(&stored("Available", MARKED)), &Surroundings { tenants, instance: None });
     assert!(unfinished.ends_with("get nothing if you drop it: PostgreSQLTenant team/next."), "{unfinished}");
 
-    let import = database("Available", "pgdb.spec.source=Import pgdb.status.lastRelease=null");
-    let effect = effect(&import, &Surroundings { tenants: Vec::new(), instance: None });
+    let import = stored("Available", "pgdb.spec.source=Import pgdb.status.lastRelease=null");
+    let effect = effect(&DatabaseView::of(&import), &Surroundings { tenants: Vec::new(), instance: None });
     assert!(effect.ends_with("stays, with its password. No former Tenant is recorded."), "{effect}");
 }
 
@@ -329,7 +331,7 @@ fn a_stopped_drop_says_who_can_get_the_data() {
         ("Available", "pgdb.metadata.deletionTimestamp=now", "Its deletion goes on"),
         ("Released", "pgdb.status.release.policy=Delete", "Its deletion goes on"),
     ] {
-        let state = state(&database(stage, edits));
+        let state = state(&DatabaseView::of(&stored(stage, edits)));
 
         assert!(state.contains(expected), "{stage} {edits}: {state}");
     }
@@ -345,7 +347,7 @@ fn a_stopped_drop_says_that_the_data_is_closed_only_if_the_controller_does() {
         ("It is free.", MARKED, false, "covenant drop pgdb/tenant-t"),
         ("It is free.", &deletes, false, r#"{"reclaimPolicy":"Retain"}}'"#),
     ] {
-        let state = state(&DatabaseView::of(saying(message, "Available", edits)));
+        let state = state(&DatabaseView::of(&saying(message, "Available", edits)));
         assert_eq!(state.contains("no Tenant can bind"), is_closed, "{state}");
         assert_eq!(state.contains("any Tenant can take"), !is_closed, "{state}");
         assert!(state.ends_with(ending), "{state}");

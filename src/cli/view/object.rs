@@ -1,0 +1,73 @@
+//! What the views of all kinds share.
+//!
+//! An older or newer controller may have written the status. A field that this version cannot read is therefore left out,
+//! and the others stay.
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::target::Target;
+use crate::api::{Kind, raw};
+use crate::cli::json::{is_deleting, uid};
+
+/// The fields of a Tenant's or Database's status that show unfinished work, or lead to it.
+pub(super) const WORK_FIELDS: &[&str] = &[
+    "conditions",
+    "databaseRef",
+    "grants",
+    "handBackPending",
+    "hasGrants",
+    "login",
+    "pendingRequests",
+    "revocation",
+    "rotation",
+];
+
+/// One version of an object.
+pub(crate) struct View<'a, Spec, Status> {
+    pub(crate) object: &'a Value,
+    pub(crate) target: Target,
+    pub(crate) uid: &'a str,
+    pub(crate) is_deleting: bool,
+    pub(crate) spec: Spec,
+    pub(crate) status: Status,
+    /// Whether one of [`WORK_FIELDS`] cannot be read. The status then does not prove that anything is complete.
+    pub(crate) may_hide_work: bool,
+}
+
+impl<'a, Spec, Status: DeserializeOwned + Default> View<'a, Spec, Status> {
+    pub(super) fn new(kind: Kind, object: &'a Value, spec: Spec) -> Self {
+        let (status, may_hide_work) = read_status(object);
+        let target = Target::of(kind, object);
+        let is_deleting = is_deleting(object);
+        Self { object, target, uid: uid(object), is_deleting, spec, status, may_hide_work }
+    }
+}
+
+/// The readable fields of the status. This is all that a contract or an Instance needs beside its effective spec.
+pub(crate) fn status_of<Status: DeserializeOwned + Default>(object: &Value) -> Status {
+    read_status(object).0
+}
+
+/// Returns the readable fields of the status, and whether the others may hide work.
+fn read_status<Status: DeserializeOwned + Default>(object: &Value) -> (Status, bool) {
+    let Some(stored) = raw::field(Some(object), "status") else { return (Status::default(), false) };
+    if let Ok(status) = Status::deserialize(stored) {
+        return (status, false);
+    }
+
+    let mut readable = stored.clone();
+    remove_unreadable(&mut readable, &|status| Status::deserialize(status).is_ok());
+    let Ok(status) = Status::deserialize(&readable) else { return (Status::default(), true) };
+    (status, WORK_FIELDS.iter().any(|field| readable.get(field) != stored.get(field)))
+}
+
+/// Removes each field of `value`, at any depth, that `can_read` rejects by itself. A list stays or goes as a whole.
+fn remove_unreadable(value: &mut Value, can_read: &dyn Fn(&Value) -> bool) {
+    let Value::Object(fields) = value else { return };
+    fields.retain(|name, field| {
+        let can_read_field = |field: &Value| can_read(&json!({name: field}));
+        remove_unreadable(field, &can_read_field);
+        can_read_field(field)
+    });
+}
