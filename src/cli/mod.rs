@@ -6,6 +6,7 @@
 
 pub mod args;
 pub mod check;
+mod ciphertext;
 mod config;
 mod connect;
 pub mod crds;

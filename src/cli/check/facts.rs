@@ -1,7 +1,7 @@
 //! Indexes the *facts* in the input by kind, namespace and name. A fact is an object that a SecretContract can refer to: a
 //! Secret, SealedSecret, ExternalSecret or workload. Facts are parsed only when a contract needs them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::classify::is_fact;
 use super::names::Names;
@@ -9,7 +9,7 @@ use crate::api::names::DATABASE_GROUP;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::cli::input::object::Object;
-use crate::cli::secret;
+use crate::cli::{ciphertext, secret};
 use crate::format::is_dns_label;
 use crate::rules::facts::{ContractFacts, ExternalSecretFacts, Lookup, WorkloadFacts};
 use crate::rules::scan::makers::{self, Maker, Makers};
@@ -45,6 +45,8 @@ pub struct InputFacts {
     other_makers: BTreeMap<Key, Object>,
     /// The manifests of the remaining makers of known kinds, such as Ingresses. They are looked up only if a key is missing.
     uncompared_makers: BTreeMap<ObjectRef, Object>,
+    /// What the contracts in the input [refer to](referred).
+    pub references: HashSet<Key>,
 }
 
 /// An object that contracts may refer to.
@@ -164,11 +166,16 @@ impl InputFacts {
             .or_else(external)
     }
 
-    /// Whether the input replaces this Secret with values that cannot be evaluated: it was rendered before decryption, or its
-    /// manifest is malformed. The values in the cluster say nothing about those.
+    /// Whether the input replaces this Secret with values that cannot be evaluated: nothing can decrypt them, or the manifest
+    /// is malformed. The values in the cluster say nothing about those.
     pub fn hides_values(&self, namespace: &str, name: &str) -> bool {
-        self.get("Secret", namespace, name)
-            .is_some_and(|fact| !fact.is_readable || !secret::undecrypted_keys(&fact.object).is_empty())
+        let Some(Fact { object, is_readable, .. }) = self.get("Secret", namespace, name) else {
+            return false;
+        };
+        if !is_readable {
+            return true;
+        }
+        secret::parse(object).is_ok_and(|values| !ciphertext::undecryptable_keys(object, &values).is_empty())
     }
 
     /// Whether any object in the input creates this Secret.
@@ -197,13 +204,14 @@ impl InputFacts {
         self.facts.get(&key(kind, namespace, name))
     }
 
-    /// Finds an object of this kind and name in a different namespace. Returns that namespace and the object.
+    /// Finds an object of this kind and name in a different namespace. Returns that namespace and the object. Skips an object
+    /// that has a contract of its own, and so is where it belongs.
     pub fn elsewhere(&self, kind: &str, namespace: &str, name: &str) -> Option<(&str, &Object)> {
         let same = self
             .facts
             .range(key(kind, "", name)..)
             .take_while(|((of, named, _), _)| of == kind && named == name);
-        let mut others = same.filter(|((_, _, other), _)| other != namespace);
+        let mut others = same.filter(|(key, _)| key.2 != namespace && !self.references.contains(*key));
         others.next().map(|((_, _, other), fact)| (other.as_str(), &fact.object))
     }
 

@@ -5,13 +5,12 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use super::ciphertext;
 use crate::cli::check::classify::misspelled_fact;
 use crate::cli::input::builds;
 use crate::cli::input::object::{Item, Object, Place};
 use crate::cli::input::yaml::{self, repeated_keys};
 use crate::cli::report::{Entry, Finding};
-use crate::cli::secret;
+use crate::cli::{ciphertext, secret};
 use crate::rules::facts::SecretFacts;
 use crate::rules::scan::collect::Facts;
 use crate::rules::scan::handling::{Deployment, Installer};

@@ -8,7 +8,6 @@
 //! one `report`, which `text`, `markdown` and the formats shared with `check` print.
 
 mod changes;
-mod ciphertext;
 mod cluster;
 mod collect;
 mod contracts;

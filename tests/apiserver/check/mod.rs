@@ -3,5 +3,6 @@
 mod affected;
 mod caller;
 mod commit;
+mod deployed;
 mod imports;
 mod refused_reads;

@@ -1,6 +1,7 @@
 //! Runs the real `covenant check` binary, and tests its messages, output formats and exit codes.
 
 mod bad_input;
+mod clusters;
 mod common_mistakes;
 mod deployed_folders;
 mod facts;

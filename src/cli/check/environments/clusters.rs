@@ -2,10 +2,15 @@
 //!
 //! The environments are those of the scan, such as `clusters/prod` with all that it deploys. One environment can deploy to
 //! several destinations, and each of those is a cluster.
+//!
+//! The deployers decide first. Only where they leave it open does a common object show that two roots are for different
+//! clusters.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
+use super::definitions::Definitions;
+use crate::cli::repository::Root;
 use crate::rules::scan::roots::{self, Destination, Environment, Inventory};
 
 /// A destination of an environment.
@@ -16,15 +21,29 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    fn key(&self) -> (usize, Destination) {
+    pub fn key(&self) -> (usize, Destination) {
         (self.environment.entry, self.destination.clone())
     }
 
-    fn is(&self, other: &Self) -> bool {
+    /// Whether both are written the same way in one environment.
+    fn is_written_as(&self, other: &Self) -> bool {
         self.environment.entry == other.environment.entry && self.destination == other.destination
     }
 
-    fn may_be(&self, other: &Self) -> bool {
+    /// Whether the deployers say that both are one cluster.
+    fn is_surely(&self, other: &Self) -> bool {
+        match self.destination {
+            // Each folder of deployers may have its own Argo CD or Flux.
+            Destination::Local | Destination::KubeConfig(_) => self.is_written_as(other),
+            Destination::Name(_) | Destination::Server(_) => {
+                self.destination == other.destination && self.may_be(other)
+            }
+            // Two generators may select different clusters.
+            Destination::Unknown(_) => false,
+        }
+    }
+
+    pub fn may_be(&self, other: &Self) -> bool {
         !self.environment.excludes(&other.environment) && self.destination.may_be(&other.destination)
     }
 }
@@ -36,6 +55,14 @@ pub struct Placement {
     /// Whether another root defines any of the same objects.
     pub has_alternative: bool,
     objects: Inventory,
+    /// Empty if the root has no alternative.
+    definitions: Definitions,
+}
+
+impl Placement {
+    pub fn may_go_to(&self, cluster: &Cluster) -> bool {
+        self.clusters.is_empty() || self.clusters.iter().any(|it| it.may_be(cluster))
+    }
 }
 
 /// The placement of each root. Roots are named by their index.
@@ -45,41 +72,51 @@ pub struct Clusters {
 }
 
 impl Clusters {
-    /// `outlines` starts with one root for each of `destinations`. The others are not placed, but may deploy those.
-    pub fn new(mut outlines: Vec<roots::Root>, destinations: &[&BTreeSet<Destination>]) -> Self {
+    /// `outlines` starts with one outline for each of `placed`. The others are not placed, but may deploy those. `namespace`
+    /// is the default namespace.
+    pub fn new(mut outlines: Vec<roots::Root>, placed: &[&Root], namespace: &str) -> Self {
         roots::assign_environments(&mut outlines);
-        outlines.truncate(destinations.len());
+        outlines.truncate(placed.len());
         let have_alternatives = Inventory::have_alternatives(outlines.iter().map(|root| &root.inventory));
 
         let mut placements = Vec::new();
-        for ((root, destinations), has_alternative) in
-            outlines.into_iter().zip(destinations).zip(have_alternatives)
-        {
+        for ((outline, root), has_alternative) in outlines.into_iter().zip(placed).zip(have_alternatives) {
             let mut clusters = Vec::new();
-            for environment in &root.environments {
-                clusters.extend(destinations.iter().map(|destination| Cluster {
+            for environment in &outline.environments {
+                clusters.extend(root.destinations.iter().map(|destination| Cluster {
                     environment: Rc::clone(environment),
                     destination: destination.clone(),
                 }));
             }
-            placements.push(Placement { clusters, has_alternative, objects: root.inventory });
+
+            let definitions =
+                if has_alternative { Definitions::of(root, namespace) } else { Definitions::default() };
+            placements.push(Placement { clusters, has_alternative, objects: outline.inventory, definitions });
         }
         Self { placements, lenders: HashMap::new() }
     }
 
-    /// The roots whose objects count in `cluster`: those that may go there, and have no alternative that may too. A root that
-    /// surely goes there counts in spite of an alternative that only may.
+    /// Whether the roots can be for more than one cluster.
+    pub fn may_be_several(&self) -> bool {
+        let mut clusters = self.placements.iter().flat_map(|root| &root.clusters);
+        let Some(first) = clusters.next() else { return false };
+        clusters.any(|other| !other.is_written_as(first))
+    }
+
+    /// The roots whose objects count in `cluster`. The less is known about where a root goes, the less it takes for another
+    /// root to be its rival, which keeps both out.
     pub fn lenders(&mut self, cluster: &Cluster) -> Rc<BTreeSet<usize>> {
         if let Some(lenders) = self.lenders.get(&cluster.key()) {
             return Rc::clone(lenders);
         }
 
-        let mut lenders = self.without_rival(|root| root.clusters.iter().any(|it| it.is(cluster)));
+        let mut lenders = self.without_contradiction(cluster);
+        lenders.extend(self.without_rival(|root| root.clusters.iter().any(|it| it.is_written_as(cluster))));
         lenders.extend(self.without_rival(|root| {
             if root.clusters.is_empty() {
                 return !root.has_alternative;
             }
-            root.clusters.iter().any(|it| it.may_be(cluster))
+            root.may_go_to(cluster)
         }));
 
         let lenders = Rc::new(lenders);
@@ -87,15 +124,26 @@ impl Clusters {
         lenders
     }
 
+    /// The roots that surely go to `cluster`, and that no other of them contradicts.
+    fn without_contradiction(&self, cluster: &Cluster) -> BTreeSet<usize> {
+        let roots = self.select(|root| root.clusters.iter().any(|it| it.is_surely(cluster)));
+        let are_contradicted = Definitions::are_contradicted(roots.iter().map(|(_, root)| &root.definitions));
+        unmarked(&roots, &are_contradicted)
+    }
+
     /// The roots that are `selected`, and are no alternative to another of them.
     fn without_rival(&self, selected: impl Fn(&Placement) -> bool) -> BTreeSet<usize> {
-        let roots: Vec<_> = self.placements.iter().enumerate().filter(|(_, root)| selected(root)).collect();
+        let roots = self.select(selected);
         let have_rivals = Inventory::have_alternatives(roots.iter().map(|(_, root)| &root.objects));
-        roots
-            .iter()
-            .zip(have_rivals)
-            .filter(|(_, has_rival)| !has_rival)
-            .map(|((index, _), _)| *index)
-            .collect()
+        unmarked(&roots, &have_rivals)
     }
+
+    fn select(&self, selected: impl Fn(&Placement) -> bool) -> Vec<(usize, &Placement)> {
+        self.placements.iter().enumerate().filter(|(_, root)| selected(root)).collect()
+    }
+}
+
+/// The indices of those `roots` whose mark is false.
+fn unmarked(roots: &[(usize, &Placement)], marks: &[bool]) -> BTreeSet<usize> {
+    roots.iter().zip(marks).filter(|(_, is_marked)| !**is_marked).map(|((index, _), _)| *index).collect()
 }

@@ -49,8 +49,17 @@ impl Merged {
         self.common_roots.insert(entry.identity(), root.to_owned());
     }
 
-    pub fn add_common(&mut self, report: Report) {
-        self.common = report;
+    /// Adds the results of one view of the shared objects. Skips those that an earlier view has given.
+    pub fn add_common(&mut self, mut report: Report) {
+        if !self.common.results.is_empty() {
+            let key = |entry: &Entry| (entry.identity(), outcome(entry));
+            let known: HashSet<_> = self.common.results.iter().map(key).collect();
+            report.results.retain(|entry| !known.contains(&key(entry)));
+        }
+
+        self.common.results.append(&mut report.results);
+        self.common.summary.skipped += report.summary.skipped;
+        self.common.suggests_affected |= report.suggests_affected;
     }
 
     /// Adds the results of the overlay named `root`. Skips results that `self.common` already has, so that an object that is

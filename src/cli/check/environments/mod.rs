@@ -6,19 +6,23 @@
 //!
 //! The objects in all other roots and files are *shared objects*, and are added to every environment that may be in their
 //! cluster. An environment also *borrows* the objects of the other alternatives in its cluster, but does not report on them.
-//! The `merge` module combines the results into one report.
+//! The `views` module keeps the shared roots of different clusters apart, and `merge` combines the results into one report.
 
 mod clusters;
+mod definitions;
 mod merge;
 mod pool;
 mod read;
+mod views;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::PathBuf;
 
 use self::clusters::{Clusters, Placement};
+use self::definitions::{identity, insert_tenants_as_written};
 use self::merge::Merged;
 use self::pool::{Lender, Lent, Pool};
+use self::views::View;
 use super::inventory::Inventory;
 use super::report::{Entry, Report};
 use crate::cli::exit::Failure;
@@ -83,17 +87,35 @@ impl Environments {
         if server.is_some() {
             let named: Vec<_> = outlines.iter().map(|root| (root.name.as_str(), &root.inventory)).collect();
             require_one_environment("--server", &named)?;
+        } else {
+            for (outline, (_, root)) in outlines.iter_mut().zip(&self.roots) {
+                insert_tenants_as_written(&mut outline.inventory, root);
+            }
         }
 
         outlines.append(&mut self.other_deployers);
-        let destinations: Vec<_> = self.roots.iter().map(|(_, root)| &root.destinations).collect();
-        let mut clusters = Clusters::new(outlines, &destinations);
-        let pool = self.pool(&clusters.placements);
+        let placed: Vec<_> = self.roots.iter().map(|(_, root)| root).collect();
+        let mut clusters = Clusters::new(outlines, &placed, &self.namespace);
+        if server.is_some() {
+            self.require_tenants_of_one_cluster(&clusters.placements)?;
+        }
+
+        // With `--server`, the whole input is for that server's cluster.
+        let has_alternatives = clusters.placements.iter().any(|placement| placement.has_alternative);
+        let is_divided = server.is_none() && (has_alternatives || clusters.may_be_several());
+        let pool = if is_divided { self.pool(&clusters.placements) } else { Pool::new(&self.namespace) };
 
         // First check the shared objects alone. Without alternatives, they are the whole input.
         let mut merged = Merged::new(&self.namespace);
-        let shared = self.take_shared_objects(&clusters.placements, &mut merged);
-        merged.add_common(check(shared, server)?);
+        let shared = pool.shared();
+        let (full, narrow) = View::split(&shared, &clusters.placements, None);
+        let inventory = self.take_shared_objects(&clusters.placements, &full, &mut merged);
+        merged.add_common(check(inventory, server)?);
+        for view in &narrow {
+            let mut inventory = self.inventory_of_view(view, shared.iter().copied());
+            self.add_previous(&mut inventory, &RootKey::default());
+            merged.add_common(check(inventory, None)?);
+        }
 
         // Then check each alternative, together with copies of the objects that it needs.
         for (index, (key, root)) in self.roots.iter().enumerate() {
@@ -103,15 +125,14 @@ impl Environments {
 
             let own: Vec<_> = root.objects().collect();
             let relevant = pool.relevant_to(&own);
-            for (round, lenders) in lenders_by_cluster(&mut clusters, index, &relevant).iter().enumerate() {
-                let (lent, omitted): (Vec<&Lent>, Vec<&Lent>) =
-                    relevant.iter().partition(|it| lenders.contains(&it.lender));
-                let mut inventory = self.inventory_of_alternative(key, root, &own, &lent);
+            for (round, view) in views_of_alternative(&mut clusters, index, &relevant).iter().enumerate() {
+                let mut inventory = self.inventory_of_alternative(key, root, &own, view, &relevant);
                 if round > 0 {
                     inventory.skipped = 0;
                 }
 
-                let has_all_shared = !omitted.iter().any(|it| matches!(it.lender, Lender::Shared(_)));
+                let mut omitted = relevant.iter().filter(|it| !view.lenders.contains(&it.lender));
+                let has_all_shared = !omitted.any(|it| matches!(it.lender, Lender::Shared(_)));
                 merged.add_root(check(inventory, None)?, &root.name, has_all_shared);
             }
         }
@@ -120,13 +141,29 @@ impl Environments {
         Ok(merged.finish(self.gaps.errors().chain(notes).chain(self.notes)))
     }
 
-    /// Copies the objects that an alternative may need from elsewhere.
+    /// Fails if two roots take the same Tenant to different clusters. In the cluster of `--server`, the two would conflict.
+    fn require_tenants_of_one_cluster(&self, placements: &[Placement]) -> Result<(), Failure> {
+        let mut earlier: Vec<(&str, roots::Inventory, &Placement)> = Vec::new();
+        for ((_, root), placement) in self.roots.iter().zip(placements) {
+            let mut tenants = roots::Inventory::default();
+            insert_tenants_as_written(&mut tenants, root);
+            if tenants.is_empty() || placement.clusters.is_empty() {
+                continue;
+            }
+
+            for (name, others, other) in &earlier {
+                if !placement.clusters.iter().any(|cluster| other.may_go_to(cluster)) {
+                    require_one_environment("--server", &[(name, others), (&root.name, &tenants)])?;
+                }
+            }
+            earlier.push((&root.name, tenants, placement));
+        }
+        Ok(())
+    }
+
+    /// Copies the objects that an alternative or a narrow view may need from elsewhere.
     fn pool(&self, placements: &[Placement]) -> Pool {
         let mut pool = Pool::new(&self.namespace);
-        if !placements.iter().any(|placement| placement.has_alternative) {
-            return pool;
-        }
-
         let plain = self.plain.iter().filter_map(|item| match item {
             Item::Object(object) => Some(object),
             _ => None,
@@ -149,19 +186,29 @@ impl Environments {
     }
 
     /// Collects the plain files and the shared roots into one inventory. Tells `merged` which root has built each object.
-    fn take_shared_objects(&mut self, placements: &[Placement], merged: &mut Merged) -> Inventory {
+    fn take_shared_objects(
+        &mut self,
+        placements: &[Placement],
+        view: &View,
+        merged: &mut Merged,
+    ) -> Inventory {
         // The report names a root only if the input has something else to tell it from.
         let names_roots = self.roots.len() + usize::from(!self.plain.is_empty()) > 1;
 
         let mut inventory = std::mem::take(&mut self.common);
         std::mem::take(&mut self.plain).into_iter().for_each(|item| inventory.add(item));
 
-        for ((_, root), _) in self.roots.iter().zip(placements).filter(|(_, it)| !it.has_alternative) {
+        let roots = self.roots.iter().zip(placements).enumerate();
+        for (index, ((_, root), _)) in roots.filter(|(_, (_, it))| !it.has_alternative) {
             for object in root.objects() {
                 if names_roots {
                     merged.set_root(&object, &root.name);
                 }
-                inventory.add_object(object, root.variant_of.is_some());
+                if view.reports(Lender::Shared(index), &object) {
+                    inventory.add_object(object, root.variant_of.is_some());
+                } else {
+                    inventory.add_borrowed(object, root.variant_of.is_some());
+                }
             }
         }
 
@@ -169,27 +216,45 @@ impl Environments {
         inventory
     }
 
-    /// Collects the objects of one environment: the objects `own` of `root`, and those that are `lent` to it.
+    /// Collects those of the objects `lent` that are in `view`.
+    fn inventory_of_view<'a>(&self, view: &View, lent: impl Iterator<Item = &'a Lent>) -> Inventory {
+        let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
+        for Lent { lender, object, is_sample } in lent.filter(|it| view.lenders.contains(&it.lender)) {
+            if view.reports(*lender, object) {
+                inventory.add_object(object.clone(), *is_sample);
+            } else {
+                inventory.add_borrowed(object.clone(), *is_sample);
+            }
+        }
+
+        // The checks of their own roots count the skipped objects.
+        inventory.skipped = 0;
+        inventory
+    }
+
+    /// Collects the objects of one environment: the objects `own` of `root`, and those of `relevant` that are in `view`.
     fn inventory_of_alternative(
         &self,
         key: &RootKey,
         root: &Root,
         own: &[Object],
-        lent: &[&Lent],
+        view: &View,
+        relevant: &[&Lent],
     ) -> Inventory {
-        let (borrowed, shared): (Vec<&Lent>, Vec<&Lent>) =
-            lent.iter().partition(|it| matches!(it.lender, Lender::Alternative(_)));
+        // Another root in the cluster may have an equal copy of an object.
+        let defined: HashSet<_> = own.iter().map(|object| identity(object, &self.namespace)).collect();
+        let is_copy = |lent: &Lent| {
+            matches!(lent.lender, Lender::Alternative(_))
+                && defined.contains(&identity(&lent.object, &self.namespace))
+        };
+        let mut inventory = self.inventory_of_view(view, relevant.iter().copied().filter(|it| !is_copy(it)));
 
-        let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
-        for Lent { object, is_sample, .. } in shared {
-            inventory.add_object(object.clone(), *is_sample);
-        }
-        inventory.add_borrowed(borrowed.into_iter().map(|it| (it.object.clone(), it.is_sample)));
-
-        // The checks of the other roots count their skipped objects.
-        inventory.skipped = 0;
         for object in own {
-            inventory.add_object(object.clone(), root.variant_of.is_some());
+            if view.is_narrow {
+                inventory.add_borrowed(object.clone(), root.variant_of.is_some());
+            } else {
+                inventory.add_object(object.clone(), root.variant_of.is_some());
+            }
         }
         self.add_previous(&mut inventory, key);
         inventory
@@ -208,32 +273,29 @@ impl Environments {
     }
 }
 
-/// For each cluster of the alternative `root`, the lenders of `relevant` that count there. Clusters with the same lenders
-/// give the same result, and so are listed once.
-fn lenders_by_cluster(
-    clusters: &mut Clusters,
-    root: usize,
-    relevant: &[&Lent],
-) -> BTreeSet<BTreeSet<Lender>> {
-    let candidates: BTreeSet<Lender> = relevant.iter().map(|it| it.lender).collect();
+/// The views of `relevant` in the clusters of the alternative `root`, starting with a full one. Equal views give the same
+/// result, and so are listed once.
+fn views_of_alternative(clusters: &mut Clusters, root: usize, relevant: &[&Lent]) -> BTreeSet<View> {
+    let mut views = BTreeSet::new();
     let own_clusters = clusters.placements.get(root).map(|it| it.clusters.clone()).unwrap_or_default();
-    if own_clusters.is_empty() || candidates.is_empty() {
-        let shared = candidates.into_iter().filter(|it| !matches!(it, Lender::Alternative(_)));
-        return BTreeSet::from([shared.collect()]);
+    if own_clusters.is_empty() || relevant.is_empty() {
+        let shared = relevant.iter().copied().filter(|it| !matches!(it.lender, Lender::Alternative(_)));
+        let (full, narrow) = View::split(&shared.collect::<Vec<_>>(), &clusters.placements, None);
+        views.insert(full);
+        views.extend(narrow);
+        return views;
     }
 
-    let mut all = BTreeSet::new();
     for cluster in &own_clusters {
         let in_cluster = clusters.lenders(cluster);
-        let counts = |lender: &Lender| match lender {
-            Lender::File => true,
-            Lender::Shared(other) | Lender::Alternative(other) => {
-                *other != root && in_cluster.contains(other)
-            }
-        };
-        all.insert(candidates.iter().copied().filter(counts).collect());
+        let counts =
+            |lent: &&Lent| lent.lender.root().is_none_or(|it| it != root && in_cluster.contains(&it));
+        let lent: Vec<_> = relevant.iter().copied().filter(counts).collect();
+        let (full, narrow) = View::split(&lent, &clusters.placements, Some(cluster));
+        views.insert(full);
+        views.extend(narrow);
     }
-    all
+    views
 }
 
 #[cfg(test)]

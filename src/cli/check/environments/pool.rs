@@ -1,6 +1,6 @@
 //! Copies of the objects that an environment may need from other roots and files.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use crate::api::Kind;
 use crate::cli::check::classify::kind_of;
@@ -21,6 +21,16 @@ pub enum Lender {
     Alternative(usize),
 }
 
+impl Lender {
+    /// The index of the root, unless the lender is a file.
+    pub const fn root(self) -> Option<usize> {
+        match self {
+            Self::File => None,
+            Self::Shared(index) | Self::Alternative(index) => Some(index),
+        }
+    }
+}
+
 pub struct Lent {
     pub lender: Lender,
     pub object: Object,
@@ -31,7 +41,7 @@ pub struct Lent {
 pub struct Pool {
     /// The default namespace.
     namespace: String,
-    objects: HashMap<Scope, Vec<Lent>>,
+    objects: BTreeMap<Scope, Vec<Lent>>,
     /// The namespaces that have a contract among the shared objects.
     with_shared_contract: HashSet<Scope>,
     /// The scopes that have any of Covenant's objects.
@@ -42,7 +52,7 @@ impl Pool {
     pub fn new(namespace: &str) -> Self {
         Self {
             namespace: namespace.to_owned(),
-            objects: HashMap::new(),
+            objects: BTreeMap::new(),
             with_shared_contract: HashSet::new(),
             evaluated: HashSet::new(),
         }
@@ -66,6 +76,11 @@ impl Pool {
             self.with_shared_contract.insert(scope.clone());
         }
         self.objects.entry(scope).or_default().push(Lent { lender, object: object.clone(), is_sample });
+    }
+
+    /// Selects the shared objects.
+    pub fn shared(&self) -> Vec<&Lent> {
+        self.objects.values().flatten().filter(|it| !matches!(it.lender, Lender::Alternative(_))).collect()
     }
 
     /// Selects the objects that may be needed to evaluate the root that has the objects `own`.

@@ -1,0 +1,70 @@
+//! Compares the objects of roots, beyond the names that the scan compares.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use serde_json::json;
+
+use crate::api::Kind;
+use crate::cli::check::classify::{is_fact, kind_of};
+use crate::cli::check::facts::{Key, key};
+use crate::cli::input::object::Object;
+use crate::cli::repository::Root;
+use crate::rules::scan::roots::Inventory;
+
+/// A hash of each of a root's objects that `check` evaluates.
+#[derive(Default)]
+pub struct Definitions(HashMap<Key, u64>);
+
+impl Definitions {
+    /// `namespace` is the default namespace.
+    pub fn of(root: &Root, namespace: &str) -> Self {
+        let mut hashes = HashMap::new();
+        for object in root.objects() {
+            if kind_of(&object).is_some() || is_fact(object.api_version(), object.kind()) {
+                let mut hasher = DefaultHasher::new();
+                object.value.hash(&mut hasher);
+                hashes.insert(identity(&object, namespace), hasher.finish());
+            }
+        }
+        Self(hashes)
+    }
+
+    /// Returns one flag per root. The flag is true if another root defines one of its objects differently.
+    pub fn are_contradicted<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
+        let mut first = HashMap::new();
+        let mut disputed = HashSet::new();
+        for (object, hash) in roots.clone().flat_map(|root| &root.0) {
+            if *first.entry(object).or_insert(hash) != hash {
+                disputed.insert(object);
+            }
+        }
+        roots.map(|root| root.0.keys().any(|object| disputed.contains(object))).collect()
+    }
+}
+
+/// Identifies `object` in a cluster. `namespace` is the default namespace.
+pub fn identity(object: &Object, namespace: &str) -> Key {
+    key(object.kind(), object.namespace().unwrap_or(namespace), object.name().unwrap_or_default())
+}
+
+/// Adds the Tenants of a plain folder that state no namespace to `inventory`, by their names alone.
+///
+/// Two folders with the same such Tenant are usually one application's `dev` and `prod`, whatever namespaces their
+/// Applications give them. Only Tenants need this, because no other namespaced object conflicts across namespaces.
+pub fn insert_tenants_as_written(inventory: &mut Inventory, root: &Root) {
+    if root.is_kustomized {
+        return;
+    }
+
+    for tenant in root.objects().filter(|object| kind_of(object) == Some(Kind::PostgreSQLTenant)) {
+        let source = tenant.place_of(["metadata", "namespace"]);
+        let is_from_deployer = source.file != tenant.place.file || source.document != tenant.place.document;
+        if let Some(name) = tenant.name()
+            && (tenant.namespace().is_none() || is_from_deployer)
+        {
+            let written = json!({"apiVersion": tenant.api_version(), "kind": tenant.kind(), "metadata": {"name": name}});
+            inventory.insert(&written, "", &BTreeMap::new());
+        }
+    }
+}
