@@ -21,7 +21,7 @@ pub(super) struct Login {
 }
 
 /// A key that is missing or unfit. It does not hold the value.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct BadKey {
     pub(super) key: &'static str,
     /// Completes the sentence "The key must hold".
@@ -30,21 +30,28 @@ pub(super) struct BadKey {
 
 impl Login {
     /// Reads the single keys. `uri` is of no use here, because it can name a CA file that exists only in Pods.
-    pub(super) fn of(secret: &StoredSecret) -> Result<Self, BadKey> {
-        let host = read(secret, "host", "one DNS name or IP address", |text| is_host(text).then_some(text))?;
-        let port = read(secret, "port", "one port number", parse_port)?;
+    pub(super) fn of(secret: &StoredSecret) -> Result<Self, Vec<BadKey>> {
+        let host = read(secret, "host", "one DNS name or IP address", |text| is_host(text).then_some(text));
+        let port = read(secret, "port", "one port number", parse_port);
 
         // libpq's programs can take a database's name for a connection string, whose options write files.
         let database = read(secret, "database", "the plain name of a database", |text| {
             is_identifier(text).then_some(text)
-        })?;
+        });
         let username =
-            read(secret, "username", "the plain name of a role", |text| is_role(text).then_some(text))?;
-        let password = read(secret, "password", "a password", |text| is_password(text).then_some(text))?;
+            read(secret, "username", "the plain name of a role", |text| is_role(text).then_some(text));
+        let password = read(secret, "password", "a password", |text| is_password(text).then_some(text));
 
-        let ssl_mode = read(secret, "sslmode", "disable, require, verify-ca or verify-full", parse_ssl_mode)?;
-        let certificates = if verifies(ssl_mode) { certificates(secret)? } else { None };
+        let ssl_mode = read(secret, "sslmode", "disable, require, verify-ca or verify-full", parse_ssl_mode);
+        let certificates = if ssl_mode.is_ok_and(verifies) { certificates(secret) } else { Ok(None) };
 
+        let (Ok(host), Ok(port), Ok(database), Ok(username), Ok(password), Ok(ssl_mode), Ok(certificates)) =
+            (host, port, database, username, password, ssl_mode, certificates.clone())
+        else {
+            let errors =
+                [host.err(), port.err(), database.err(), username.err(), password.err(), ssl_mode.err()];
+            return Err(errors.into_iter().flatten().chain(certificates.err()).collect());
+        };
         Ok(Self {
             address: Address { host: host.to_owned(), port },
             database: database.to_owned(),

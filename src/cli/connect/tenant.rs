@@ -51,8 +51,10 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
         ));
     }
 
-    Login::of(&secret).map_err(|BadKey { key, expected }| {
-        Failure::new(format!("the key {key:?} of {secret_title} does not hold {expected}"), remedy)
+    Login::of(&secret).map_err(|bad_keys| {
+        let describe = |BadKey { key, expected }| format!("the key {key:?} does not hold {expected}");
+        let errors: Vec<String> = bad_keys.into_iter().map(describe).collect();
+        Failure::new(format!("in {secret_title}, {}", errors.join(", and ")), remedy)
     })
 }
 

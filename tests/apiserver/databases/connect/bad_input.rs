@@ -32,7 +32,7 @@ pub fn an_unfit_key_starts_no_program(team: &Team<'_>) {
         ("ca.crt", Some("hunter2")),
     ] {
         team.with_keys(&json!({key: value}), || {
-            let message = team.assert_refused("pgt/orders", &format!("the key \"{key}\" of Secret"));
+            let message = team.assert_refused("pgt/orders", &format!("the key \"{key}\" does not hold"));
 
             assert!(!message.contains(password), "{key}");
             if let Some(value) = value.filter(|value| !value.is_empty()) {
@@ -40,6 +40,11 @@ pub fn an_unfit_key_starts_no_program(team: &Team<'_>) {
             }
         });
     }
+
+    team.with_keys(&json!({"port": "none", "password": ""}), || {
+        let message = team.assert_refused("pgt/orders", "the key \"port\"");
+        assert!(message.contains("the key \"password\""), "{message}");
+    });
 
     team.with_keys(&json!({"uri": "no URL", "hostaddr": "no address", "sslrootcert": "missing"}), || {
         assert_eq!(team.query("orders", "TABLE items"), "tea");
