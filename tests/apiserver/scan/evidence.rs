@@ -45,8 +45,7 @@ fn scan(namespace: &str, input: &[Value]) -> Run {
 
 /// The kubeconfig of a new account that may get and list only `resources`, and only in `namespace`.
 fn reader_of(namespace: &str, name: &str, resources: &[&str]) -> PathBuf {
-    let rules =
-        json!([{"apiGroups": ["", "apps", "batch"], "resources": resources, "verbs": ["get", "list"]}]);
+    let rules = json!([{"apiGroups": ["*"], "resources": resources, "verbs": ["get", "list"]}]);
     let binding = json!({"roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name},
         "subjects": [{"kind": "ServiceAccount", "namespace": namespace, "name": name}]});
     create(namespace, object("v1", "ServiceAccount", name, json!({})));
@@ -157,6 +156,10 @@ fn the_secret_of_a_tenant_that_is_not_ready_is_a_warning_if_it_is_in_use() {
     assert_contains(&messages, &[&command]);
     let status = covenant(cluster().kubeconfig(), &command.split(' ').skip(1).collect::<Vec<_>>(), "");
     assert_contains(&unwrapped(&status.out), &["CredentialRefused"]);
+
+    let viewer = reader_of(namespace, "viewer", &["deployments", "postgresqltenants"]);
+    let run = covenant(&viewer, &["scan", "--server", "--strict", "-n", namespace], "");
+    run.assert_code(1).assert_prints("is not Ready (CredentialRefused)");
 
     // Manifests get the warning too, unless they change the Tenant, which may be the repair.
     let user = deployment("new", "refused");

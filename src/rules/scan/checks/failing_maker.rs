@@ -34,7 +34,8 @@ pub(super) fn unready_tenants(&Scope { facts, rows, .. }: &Scope<'_>) -> Vec<Fin
     for (name, reason) in &facts.tenants.unready {
         let Some(stored) = facts.tenants.stored.get(name) else { continue };
         let Some(row) = row_of(rows, &stored.target()) else { continue };
-        if row.presence != Presence::Stored {
+        // The role `view` may read the Tenant, but not its Secret.
+        if !matches!(row.presence, Presence::Stored | Presence::Unread) {
             continue;
         }
 
