@@ -11,9 +11,10 @@ use std::sync::LazyLock;
 use covenant::api::Kind;
 use covenant::api::conditions::Health::{self, Degraded, Healthy, Progressing};
 use covenant::cli::input::yaml;
+use covenant::process::clock;
 use harness::environment::Command;
 use harness::go;
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 fn recipe(name: &str) -> Value {
@@ -115,7 +116,7 @@ fn cases() -> Vec<Case> {
 
 /// The same cases, with conditions that last changed `minutes` ago. With `None`, they do not say when.
 fn cases_aged(minutes: Option<i64>) -> Vec<Case> {
-    let time = minutes.map(|minutes| Timestamp::now() - SignedDuration::from_mins(minutes));
+    let time = minutes.map(|minutes| clock::now() - SignedDuration::from_mins(minutes));
     let time = time.map(|time| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
 
     let mut cases = cases();

@@ -4,9 +4,10 @@ use std::fs;
 use std::path::Path;
 
 use covenant::pki::Authority;
+use covenant::process::clock;
 use harness::lab::{INSTANCE, TENANT};
 use harness::wait_until;
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::json;
 
 use super::Team;
@@ -16,7 +17,7 @@ const LOG_IN: &str = "covenant connect pgt/orders -- psql -Atc 'TABLE items'";
 
 /// A CA that has not signed the server's certificate.
 fn other_ca() -> Authority {
-    let now = Timestamp::now();
+    let now = clock::now();
     Authority::new("other", now, now + SignedDuration::from_hours(1)).unwrap()
 }
 
