@@ -19,7 +19,7 @@ pub(super) fn advise(mut error: clap::Error, first: &str) -> clap::Error {
 fn tip(first: &str, word: &str) -> Option<&'static str> {
     Some(match (first, word) {
         ("version", "version") => "to print the version, use 'covenant --version'",
-        ("get" | "describe", "get" | "describe") => {
+        ("get" | "list" | "describe", "get" | "list" | "describe") => {
             "to list or describe Covenant's objects, use 'covenant status'"
         }
         ("-A" | "--all-namespaces", _) => "put it after the subcommand, as in 'covenant status -A'",
@@ -45,6 +45,7 @@ mod tests {
         for (line, ending) in [
             ("version", "'version'; to print the version, use 'covenant --version'"),
             ("get pgt", "use 'covenant status'"),
+            ("list", "use 'covenant status'"),
             ("-n shop describe pgt/orders", "use 'covenant status'"),
             ("-A status", "'-A' found; put it after the subcommand, as in 'covenant status -A'"),
             ("status --as bob", impersonate),
