@@ -175,6 +175,7 @@ fn how_to_drop(database: &Value) -> Option<String> {
     let database = DatabaseView::of(database);
     if database.phase() != DatabasePhase::Released
         || database.status.hand_back_pending == Some(true)
+        || database.may_hide_work
         || database.status.was_released_unverified()
         || database.is_deleting
         || database.is_marked()
@@ -216,6 +217,14 @@ mod tests {
 
     fn found(kind: Kind, field: &str, key: &str, value: &str) -> Vec<Mistake> {
         mistakes(kind, &json!({"metadata": {"name": "orders", field: {key: value}}}))
+    }
+
+    #[test]
+    fn no_drop_is_advised_if_a_hand_back_may_be_pending() {
+        let released = |pending| json!({"metadata": {"name": "orders"}, "status": {"phase": "Released", "handBackPending": pending}});
+
+        assert!(how_to_drop(&released(json!(false))).is_some());
+        assert_eq!(how_to_drop(&released(json!("unreadable"))), None);
     }
 
     #[test]

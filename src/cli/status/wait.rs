@@ -187,7 +187,8 @@ fn awaited_password(
     for contracts in contracts.chunk_by(|one, next| one.report.namespace == next.report.namespace) {
         let namespace = contracts.first().and_then(|first| first.report.namespace.as_deref());
         let delivers = |tenant: &Value| {
-            let Some(secret) = TenantView::of(tenant).status.secret_name else { return false };
+            let tenant = TenantView::of(tenant);
+            let Some(secret) = tenant.status.secret_name else { return tenant.may_hide_work };
             contracts.iter().any(|one| EffectiveContract::of_object(&one.object).secret_name == Some(&secret))
         };
         let listed = if_visible(server.list(Kind::PostgreSQLTenant, namespace))?;

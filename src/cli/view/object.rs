@@ -21,6 +21,8 @@ pub(super) const WORK_FIELDS: &[&str] = &[
     "pendingRequests",
     "revocation",
     "rotation",
+    "secretName",
+    "twinRole",
 ];
 
 /// One version of an object.

@@ -174,11 +174,14 @@ impl Plan for HandBack {
             return if was_written { progress.unless_blocked(database.object) } else { progress };
         }
 
-        if database.status.hand_back_pending == Some(true) || database.may_hide_work {
+        if database.may_hide_work || tenant.may_hide_work {
+            return Progress::Pending("a status that this version of covenant can read".to_owned());
+        }
+        if database.status.hand_back_pending == Some(true) {
             let awaited = with_cause("the controller to verify the database", unmet(database.object, Ready));
             return Progress::Pending(awaited).unless_blocked(database.object);
         }
-        if !database.is_bound_to(&tenant) || !has_secret(&tenant) || tenant.may_hide_work {
+        if !database.is_bound_to(&tenant) || !has_secret(&tenant) {
             return Progress::Pending(with_cause("the Tenant's Secret", unmet(tenant.object, Ready)))
                 .unless_blocked(database.object);
         }

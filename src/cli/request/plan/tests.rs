@@ -241,6 +241,17 @@ fn the_question_of_a_reopening_names_the_tenants_that_wait() {
 }
 
 #[test]
+fn an_unreadable_twin_keeps_a_reopening_from_calling_the_password_revoked() {
+    for (edits, is_revoked) in [("", true), ("pgdb.status.twinRole=3", false)] {
+        let released = objects(Database, &format!("{RELEASED} pgdb.status.formerPassword=Revoked {edits}"));
+
+        let effect = Reopen::plan(&released, None, None).unwrap().effect(&released);
+
+        assert_eq!(effect.contains("password is revoked"), is_revoked, "{effect}");
+    }
+}
+
+#[test]
 fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
     let recorded = "pgdb.status.lastRelease.tenantRef.uid=t";
     let free = format!("{recorded} pgdb.spec.tenantRef=null pgdb.status.phase=Available");
