@@ -377,8 +377,10 @@ fn the_label_of_the_sync_guard_needs_update_on_the_secret() {
     let namespace = namespace("author-guard");
     let mut rules = rules(None);
     let reader = User::new("guard-reader").with_rules(&namespace, &rules);
-    rules[1]["verbs"] = json!(["get", "update"]);
+    let rule_for_the_secret = &mut rules[1];
+    rule_for_the_secret["verbs"] = json!(["get", "update"]);
     let writer = User::new("guard-writer").with_rules(&namespace, &rules);
+
     let mut labelled = contract(&namespace, "web", &full_spec());
     labelled["metadata"]["labels"] = json!({LABEL: "true"});
     let create = |user: &User| user.kubectl(&["create", "-f", "-"], &labelled.to_string());
@@ -389,11 +391,15 @@ fn the_label_of_the_sync_guard_needs_update_on_the_secret() {
 
     assert!(create(&reader).stderr.contains(refusal));
     create(&writer).success();
+
+    // While the label is set, the spec decides which syncs are refused, so it is protected too.
     assert!(
         patch(&reader, json!({"spec": {"policy": {"requireExternalSecretReady": true}}}))
             .stderr
             .contains(refusal)
     );
+
+    // A reader may set other labels and turn the guard off, but not turn it on again.
     patch(&reader, json!({"metadata": {"labels": {"team": "web"}}})).success();
     patch(&reader, json!({"metadata": {"labels": {LABEL: null}}})).success();
     assert!(patch(&reader, json!({"metadata": {"labels": {LABEL: "true"}}})).stderr.contains(refusal));

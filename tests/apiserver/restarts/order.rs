@@ -101,8 +101,11 @@ fn with_unfinished_restart_by_zone() -> Application {
 #[test]
 #[ignore = "slow"]
 fn a_new_leader_knows_that_the_restart_of_another_contract_is_unfinished() {
+    // The other contract is `zone`. The contract under test lists that Deployment first, and then the StatefulSet `ledger`.
     let app = with_unfinished_restart_by_zone();
+
     let _second = app.start_controller(&app.flags_with_long_interval());
+
     app.until_message("for a rollout to end");
     app.assert_ledger_is_held();
 }

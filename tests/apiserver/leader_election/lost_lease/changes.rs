@@ -142,6 +142,7 @@ fn a_former_leader_neither_begins_nor_ends_a_grant() {
     world.until_usable("reports");
 
     // The groups are prepared again. The Lease is lost during the owner's login, and then during the last, empty batch.
+    // `user\0shop\0` is part of the startup packet of that login.
     for texts in
         [["COMMENT ON ROLE", "user\0shop\0"], ["GRANT USAGE ON SCHEMA \"public\"", "SELECT backend_xid"]]
     {

@@ -141,11 +141,15 @@ fn a_revocation_that_waits_for_a_login_leaves_room_for_the_advice_about_public()
 fn a_database_that_never_became_ready_is_to_be_deleted_unless_it_points_to_data() {
     let advice = |database: Database| {
         let former = database.tenant_ref.clone().unwrap();
-        texts::released(&database, &former, &database.status, false, None)
+        let is_awaited = false;
+        texts::released(&database, &former, &database.status, is_awaited, None)
     };
-    let unused = || made().on_record("t1").released("Retain", true);
+    let is_completed = true;
+    let unused = || made().on_record("t1").released("Retain", is_completed);
 
     assert!(advice(unused()).ends_with("kubectl delete pgdb tenant-t1"), "{}", advice(unused()));
+
+    // These two fields point to the data of an earlier Database.
     for database in [
         Database { credential_uid: Some("d0".into()), ..unused() },
         Database { former_uid: Some("d0".into()), ..unused() },
