@@ -1,6 +1,6 @@
 //! Lenient accessors for raw JSON: `null` and values of the wrong type are treated as absent.
 //!
-//! The `effective` module of each kind uses them. Reporting wrong types is left to the validation in `rules`.
+//! The `effective` modules, the rules and the commands use them. Reporting wrong types is left to the validation in `rules`.
 
 use serde_json::Value;
 
@@ -57,6 +57,49 @@ pub fn items<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = 
 /// Iterates over the strings in the list `name`, each with its original index. Items of other types are skipped.
 pub fn texts<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = Indexed<&'a str>> {
     items(parent, name).filter_map(|item| Some(Indexed { index: item.index, value: item.value.as_str()? }))
+}
+
+/// Like [`text`], but an empty string counts as absent.
+pub(crate) fn word<'a>(parent: Option<&'a Value>, name: &str) -> Option<&'a str> {
+    text(parent, name).filter(|text| !text.is_empty())
+}
+
+/// A copy of [`word`].
+pub(crate) fn owned_word(parent: Option<&Value>, name: &str) -> Option<String> {
+    word(parent, name).map(str::to_owned)
+}
+
+/// A copy of a string field. An absent field becomes an empty string, because the API server does not distinguish the two.
+pub(crate) fn string(parent: Option<&Value>, name: &str) -> String {
+    text(parent, name).unwrap_or_default().to_owned()
+}
+
+/// `metadata.name`, or an empty string.
+pub(crate) fn name_of(object: &Value) -> &str {
+    text(object.get("metadata"), "name").unwrap_or_default()
+}
+
+/// `metadata.namespace`. Empty for a cluster-scoped object.
+pub(crate) fn namespace_of(object: &Value) -> &str {
+    text(object.get("metadata"), "namespace").unwrap_or_default()
+}
+
+/// `metadata.uid`, or an empty string.
+pub(crate) fn uid(object: &Value) -> &str {
+    text(object.get("metadata"), "uid").unwrap_or_default()
+}
+
+pub(crate) fn resource_version(object: &Value) -> &str {
+    text(object.get("metadata"), "resourceVersion").unwrap_or_default()
+}
+
+pub(crate) fn generation(object: &Value) -> Option<i64> {
+    object.get("metadata")?.get("generation")?.as_i64()
+}
+
+/// Whether the object's deletion has begun.
+pub(crate) fn is_deleting(object: &Value) -> bool {
+    word(object.get("metadata"), "deletionTimestamp").is_some()
 }
 
 #[cfg(test)]

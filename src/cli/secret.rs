@@ -72,11 +72,11 @@ pub fn parse(object: &Object) -> Result<SecretFacts, Vec<Finding>> {
 
     let secret = Some(&object.value);
     let metadata = raw::object(secret, "metadata");
-    let type_ = string(secret, "type");
+    let type_ = raw::string(secret, "type");
     Ok(SecretFacts {
-        name: string(metadata, "name"),
-        uid: string(metadata, "uid"),
-        resource_version: string(metadata, "resourceVersion"),
+        name: raw::string(metadata, "name"),
+        uid: raw::string(metadata, "uid"),
+        resource_version: raw::string(metadata, "resourceVersion"),
         type_: if type_.is_empty() { SecretFacts::DEFAULT_TYPE.to_owned() } else { type_ },
         annotations,
         terminating: raw::field(metadata, "deletionTimestamp").is_some(),
@@ -166,12 +166,8 @@ pub fn errors(object: &Object) -> Vec<Finding> {
     errors
 }
 
-fn string(object: Option<&Value>, field: &str) -> String {
-    raw::text(object, field).unwrap_or_default().to_owned()
-}
-
 fn owner(reference: &Value) -> OwnerReference {
-    let string = |field| string(Some(reference), field);
+    let string = |field| raw::string(Some(reference), field);
     OwnerReference {
         api_version: string("apiVersion"),
         kind: string("kind"),

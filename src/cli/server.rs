@@ -184,10 +184,7 @@ impl Server {
     /// Reads whether the webhook injects variables into the Pods of `namespace`. Returns `None` if the read fails. That is
     /// common, because usually only administrators may read the webhook configuration.
     pub fn injection_coverage(&self, namespace: &str) -> Option<Coverage> {
-        match self.wait(injection::coverage(&self.client, namespace)) {
-            Lookup::Found(coverage) => Some(coverage),
-            _ => None,
-        }
+        self.wait(injection::coverage(&self.client, namespace)).found().copied()
     }
 
     /// Calls `each` for the objects of a resource, in a namespace or in all of them, page by page.

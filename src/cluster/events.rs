@@ -13,12 +13,13 @@ use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
 use super::objects;
-use super::request::{RequestError, bounded};
+use super::request::RequestError;
 #[cfg(feature = "controller")]
 use crate::api::Kind;
 use crate::api::events::Reason;
 use crate::api::raw;
 use crate::process::clock;
+use crate::rules::commands::bounded;
 
 /// The maximum length of an Event's `note` that the API server accepts, in bytes.
 const NOTE_BYTES: usize = 1024;

@@ -15,7 +15,7 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 use super::repeat;
 use super::retry::Policy;
-use crate::rules::commands;
+use crate::rules::commands::bounded;
 use crate::rules::facts::{Lookup, ReadFailure};
 
 /// The timeout of a request outside a [`Policy`]. It must be under 5 s, so that an old leader's requests end before a new
@@ -320,12 +320,6 @@ fn chain(error: &dyn std::error::Error) -> String {
         next = cause.source();
     }
     text
-}
-
-/// Puts `text` on one line, and truncates it to `limit` bytes at a character boundary.
-pub(super) fn bounded(text: &str, limit: usize) -> String {
-    let clean: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-    commands::cut(clean, limit)
 }
 
 #[cfg(test)]

@@ -39,6 +39,11 @@ pub fn escape(text: &str) -> Zeroizing<String> {
     escaped
 }
 
+/// Percent-encodes each segment of a path.
+pub(crate) fn escape_path(path: &str) -> String {
+    escape(path).replace("%2F", "/")
+}
+
 fn is_http(scheme: &str) -> bool {
     scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https")
 }

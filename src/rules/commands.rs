@@ -71,6 +71,11 @@ pub(crate) fn cut(mut message: String, limit: usize) -> String {
     message + text::ELLIPSIS
 }
 
+/// Puts external text on one line by replacing its control characters, and [`cut`]s it to `limit` bytes.
+pub(crate) fn bounded(text: &str, limit: usize) -> String {
+    cut(text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect(), limit)
+}
+
 /// The notes that follow `message`. A quoted name cannot begin or end one.
 pub(crate) fn notes(message: &str) -> Vec<&str> {
     let mut notes = Vec::new();

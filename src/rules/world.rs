@@ -115,9 +115,8 @@ impl World for Objects {
 }
 
 fn name(object: &Value) -> Option<Name> {
-    let metadata = raw::object(Some(object), "metadata");
-    let namespace = raw::text(metadata, "namespace").unwrap_or_default();
-    Some((namespace.to_owned(), raw::text(metadata, "name")?.to_owned()))
+    let name = raw::text(object.get("metadata"), "name")?;
+    Some((raw::namespace_of(object).to_owned(), name.to_owned()))
 }
 
 #[cfg(test)]

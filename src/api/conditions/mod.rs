@@ -93,6 +93,12 @@ pub struct Condition {
     pub message: String,
 }
 
+impl Condition {
+    pub(crate) fn find<'a>(conditions: &'a [Self], type_: &str) -> Option<&'a Self> {
+        conditions.iter().find(|condition| condition.type_ == type_)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

@@ -310,9 +310,7 @@ closed_words! {
 impl PostgreSQLDatabaseStatus {
     /// The release, if it names the Tenant with this UID.
     pub(crate) fn release_of(&self, uid: &str) -> Option<&Release> {
-        let release = self.release.as_ref()?;
-        let released = release.tenant_ref.as_ref()?;
-        (released.uid == uid).then_some(release)
+        self.release.as_ref().filter(|release| release.tenant_uid() == Some(uid))
     }
 
     /// Whether Covenant saw the first Tenant being deleted before provisioning began.
@@ -377,4 +375,10 @@ pub struct Release {
     /// Tenant and provisioning never started.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub completed: Option<bool>,
+}
+
+impl Release {
+    pub(crate) fn tenant_uid(&self) -> Option<&str> {
+        Some(&self.tenant_ref.as_ref()?.uid)
+    }
 }

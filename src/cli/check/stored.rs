@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::report::{CheckReason, Finding};
 use crate::api::Kind;
 use crate::api::conditions::READY;
-use crate::cli::json::conditions;
+use crate::cli::json::{conditions, generation};
 use crate::cli::words;
 use crate::rules::finding::Severity;
 
@@ -31,10 +31,9 @@ pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
         "in the cluster Ready is {} since {}: {}",
         ready.status, ready.last_transition_time, ready.message
     );
-    let generation = stored.pointer("/metadata/generation").and_then(Value::as_i64);
     let limit = if !contains_fields(stored.get("spec"), object.get("spec")) {
         "that status describes the spec in the cluster, which differs from this manifest"
-    } else if ready.observed_generation < generation {
+    } else if ready.observed_generation < generation(stored) {
         "that status describes an older spec; the controller has not evaluated the current spec yet"
     } else {
         ""

@@ -8,7 +8,7 @@ use super::source;
 use super::yaml::{
     Document, Lines, MISSING_SPACE, Node, RepeatedKey, Root, Tree, lacks_space, repeated_keys,
 };
-use crate::api::Message;
+use crate::api::{Message, raw};
 use crate::cli::json::text_at;
 use crate::format::is_secret_key;
 
@@ -83,14 +83,12 @@ impl Object {
 
     /// `metadata.name`, if there is one.
     pub fn name(&self) -> Option<&str> {
-        let name = text_at(&self.value, "/metadata/name");
-        if name.is_empty() { None } else { Some(name) }
+        raw::word(self.value.get("metadata"), "name")
     }
 
     /// `metadata.namespace`, if there is one.
     pub fn namespace(&self) -> Option<&str> {
-        let namespace = text_at(&self.value, "/metadata/namespace");
-        if namespace.is_empty() { None } else { Some(namespace) }
+        raw::word(self.value.get("metadata"), "namespace")
     }
 
     /// The value at `path`, if it exists.

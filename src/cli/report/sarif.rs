@@ -132,15 +132,15 @@ fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
         return physical(&cause.file, cause.line, files);
     }
     let path = [&entry.namespace, &entry.kind, &entry.name].into_iter().flatten();
-    let path: Vec<_> = path.map(|segment| encoded(segment)).collect();
+    let path: Vec<_> = path.map(|segment| uri::escape_path(segment)).collect();
     json!({"artifactLocation": {"uri": format!("cluster/{}", path.join("/"))}, "region": {"startLine": 1}})
 }
 
 fn physical(file: &str, line: u32, files: &FileNames) -> Value {
     let artifact = match files.name(file) {
         None => json!({"uri": "stdin"}),
-        Some(name) if name.starts_with('/') => json!({"uri": format!("file://{}", encoded(&name))}),
-        Some(name) => json!({"uri": encoded(&name), "uriBaseId": ROOT}),
+        Some(name) if name.starts_with('/') => json!({"uri": format!("file://{}", uri::escape_path(&name))}),
+        Some(name) => json!({"uri": uri::escape_path(&name), "uriBaseId": ROOT}),
     };
     json!({"artifactLocation": artifact, "region": {"startLine": line}})
 }
@@ -197,11 +197,6 @@ fn message(text: &str) -> Value {
     json!({"text": text.replace('{', "{{").replace('}', "}}").replace("](", "\\](")})
 }
 
-/// Percent-encodes a path as an RFC 3986 URI reference.
-fn encoded(path: &str) -> String {
-    uri::escape(path).replace("%2F", "/")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -214,7 +209,7 @@ mod tests {
 
     #[test]
     fn paths_are_percent_encoded() {
-        assert_eq!(encoded("a b/ü:%.yaml"), "a%20b/%C3%BC%3A%25.yaml");
+        assert_eq!(uri::escape_path("a b/ü:%.yaml"), "a%20b/%C3%BC%3A%25.yaml");
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::advice::Problem;
+use super::advice::{self, Problem};
 use crate::api::Kind;
 use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, PasswordChangeReason, READY};
 use crate::api::stored_phrases::{AWAITS_DELIVERY, LOGINS_CLOSED, MAY_STILL_WORK};
@@ -86,10 +86,8 @@ pub(super) fn unreported(kind: Kind, object: &Value) -> Option<String> {
 pub(super) fn problem(warning: String) -> Problem {
     Problem {
         condition: PENDING.to_owned(),
-        status: ConditionStatus::Unknown,
         reason: PasswordChangeReason::RevocationPending.to_string(),
         counts_for_ready: false,
-        faults: vec![warning],
-        remedy: None,
+        ..advice::pending(warning)
     }
 }

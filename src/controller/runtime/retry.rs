@@ -1,10 +1,10 @@
 //! Retry delays: exponential backoff by failure class, with jitter.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
 use crate::cluster::backoff::doubled;
 use crate::cluster::request::FailureClass;
+use crate::rules::hash_of;
 
 /// Returns the delay before the next retry, or `None` if a retry cannot help. `failures` counts the consecutive failures,
 /// and is at least 1. `seed` identifies the object, so that different objects get different jitter.
@@ -24,9 +24,7 @@ pub(crate) fn pause(class: FailureClass, failures: u32, seed: &str) -> Option<Du
 
 /// Lengthens `duration` by a jitter of up to the fraction `share` (0.2 is 20%). The same `seed` gives the same jitter.
 pub(crate) fn spread(duration: Duration, share: f64, seed: &str) -> Duration {
-    let mut hasher = DefaultHasher::new();
-    seed.hash(&mut hasher);
-    let part = u32::try_from(hasher.finish() % 1000).unwrap_or_default();
+    let part = u32::try_from(hash_of(seed) % 1000).unwrap_or_default();
     duration.mul_f64(1.0 + share * f64::from(part) / 1000.0)
 }
 

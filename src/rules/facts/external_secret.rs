@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::api::raw;
+use crate::api::raw::{self, owned_word};
 use crate::go::duration;
 
 /// The relevant fields of an ExternalSecret, in any allowed API version. An empty name or enum value becomes `None`.
@@ -63,24 +63,24 @@ impl ExternalSecretFacts {
             .find(|item| raw::text(Some(item.value), "type") == Some("Ready"));
 
         Self {
-            uid: word(metadata, "uid"),
+            uid: owned_word(metadata, "uid"),
             generation: raw::integer(metadata, "generation"),
             terminating: raw::text(metadata, "deletionTimestamp").is_some(),
-            target_name: word(target, "name"),
-            creation_policy: word(target, "creationPolicy"),
+            target_name: owned_word(target, "name"),
+            creation_policy: owned_word(target, "creationPolicy"),
             target_manifest: is_of_another_kind(raw::object(target, "manifest")),
-            refresh_policy: word(spec, "refreshPolicy"),
+            refresh_policy: owned_word(spec, "refreshPolicy"),
             // Keep an empty `refreshInterval`, so that it is treated as an invalid duration. The other fields turn an empty
             // string into `None`.
             refresh_interval: raw::text(spec, "refreshInterval").map(str::to_owned),
             sync_windows: raw::items(raw::object(spec, "syncWindows"), "windows").next().is_some(),
-            bound_name: word(raw::object(status, "binding"), "name"),
+            bound_name: owned_word(raw::object(status, "binding"), "name"),
             ready: ready.map(|condition| ReadyCondition {
-                status: word(Some(condition.value), "status"),
-                reason: word(Some(condition.value), "reason"),
+                status: owned_word(Some(condition.value), "status"),
+                reason: owned_word(Some(condition.value), "reason"),
             }),
-            refresh_time: word(status, "refreshTime"),
-            synced_resource_version: word(status, "syncedResourceVersion"),
+            refresh_time: owned_word(status, "refreshTime"),
+            synced_resource_version: owned_word(status, "syncedResourceVersion"),
         }
     }
 
@@ -110,8 +110,8 @@ fn is_of_another_kind(manifest: Option<&Value>) -> bool {
 pub fn produced_keys(object: &Value, secret: &str) -> Option<BTreeSet<String>> {
     let spec = raw::object(Some(object), "spec");
     let target = raw::object(spec, "target");
-    let name = word(target, "name").or_else(|| word(raw::object(Some(object), "metadata"), "name"));
-    let policy = word(target, "creationPolicy");
+    let name = owned_word(target, "name").or_else(|| owned_word(object.get("metadata"), "name"));
+    let policy = owned_word(target, "creationPolicy");
     let is_sole_writer = matches!(policy.as_deref(), None | Some("Owner" | "Orphan"));
     if name.as_deref() != Some(secret) || !is_sole_writer || raw::object(target, "manifest").is_some() {
         return None;
@@ -129,7 +129,7 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
     let mut keys: BTreeSet<String> = templated.into_iter().flat_map(|data| data.keys().cloned()).collect();
 
     let has_template = !keys.is_empty() || has(template, "templateFrom");
-    let merges = word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
+    let merges = owned_word(template, "mergePolicy").is_some_and(|policy| policy != "Replace");
     // Decide whether the Secret can get keys that the spec does not list. For example, a key name with `{{` is a Go
     // template, so the final name is not known until the template is rendered.
     let has_unknown_keys = has(template, "templateFrom")
@@ -137,14 +137,10 @@ pub(crate) fn written_keys(object: &Value) -> (BTreeSet<String>, bool) {
         || if has_template { merges } else { has(spec, "dataFrom") };
 
     if merges || !has_template {
-        keys.extend(raw::items(spec, "data").filter_map(|item| word(Some(item.value), "secretKey")));
+        keys.extend(raw::items(spec, "data").filter_map(|item| owned_word(Some(item.value), "secretKey")));
     }
     let is_complete = !has_unknown_keys && !keys.is_empty();
     (keys, is_complete)
-}
-
-fn word(parent: Option<&Value>, name: &str) -> Option<String> {
-    raw::text(parent, name).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
 #[cfg(test)]

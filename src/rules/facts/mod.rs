@@ -43,6 +43,11 @@ pub enum Lookup<T> {
 }
 
 impl<T> Lookup<T> {
+    /// The value, if it was found. `None` does not mean that the object is absent.
+    pub(crate) const fn found(&self) -> Option<&T> {
+        if let Self::Found(found) = self { Some(found) } else { None }
+    }
+
     /// Maps the found value and passes other results through.
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Lookup<U> {
         self.and_then(|found| Lookup::Found(change(found)))

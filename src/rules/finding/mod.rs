@@ -6,7 +6,6 @@
 use serde_json::Value;
 
 use std::fmt::Write as _;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 mod list;
 mod shown;
@@ -19,6 +18,7 @@ use super::id::RuleId;
 use crate::api::Message;
 use crate::api::words::closed_words;
 use crate::go::quote;
+use crate::rules::hash_of;
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -258,9 +258,7 @@ impl Finding {
     /// Attaches a hash of a value that the message does not show.
     #[must_use]
     pub fn about(mut self, value: &Value) -> Self {
-        let mut hasher = DefaultHasher::new();
-        value.hash(&mut hasher);
-        self.value = Some(hasher.finish());
+        self.value = Some(hash_of(value));
         self
     }
 

@@ -70,7 +70,7 @@ pub fn tenant(object: &Value, world: &dyn World) -> Findings {
             database: ("spec.provision.database", tenant.database()),
             login_role: ("spec.provision.loginRole", tenant.login_role()),
         };
-        check_claim(object, &claim, stored::uid(object), world, &mut findings);
+        check_claim(object, &claim, raw::uid(object), world, &mut findings);
         check_instance_ref(&claim, world, &mut findings);
     } else if let Some(name) = tenant.source.database_ref() {
         check_database_ref(object, &tenant, name, world, &mut findings);
@@ -97,7 +97,7 @@ pub fn instance(object: &Value, world: &dyn World) -> Findings {
     if own.is_empty() || texts::RESERVED_DATABASES.contains(&own) {
         return Findings::new();
     }
-    let key = Key::Database(stored::name(object).to_owned(), own.to_owned());
+    let key = Key::Database(raw::name_of(object).to_owned(), own.to_owned());
     let holders = world.having(Kind::PostgreSQLDatabase, &key).chain(unbound_tenants(&key, world));
     let rule = RuleId::InstanceOwnDatabase;
     let field = "spec.endpoint.database";
@@ -133,10 +133,10 @@ type MakeKey = fn(String, String) -> Key;
 fn check_claim(object: &Value, claim: &Claim<'_>, own: &str, world: &dyn World, findings: &mut Findings) {
     let is_own = |uid: &str| !own.is_empty() && uid == own;
     let is_other_database = |&other: &&Value| {
-        let made_for = stored::name(other).strip_prefix(TENANT_DATABASE_PREFIX).unwrap_or_default();
+        let made_for = raw::name_of(other).strip_prefix(TENANT_DATABASE_PREFIX).unwrap_or_default();
         !is_same(object, other) && !is_own(stored::tenant_uid(other)) && !is_own(made_for)
     };
-    let is_other_tenant = |&other: &&Value| !is_same(object, other) && !is_own(stored::uid(other));
+    let is_other_tenant = |&other: &&Value| !is_same(object, other) && !is_own(raw::uid(other));
 
     let (_, instance) = claim.instance;
     for ((field, name), key, in_use_detail, terminating_detail) in [
@@ -181,9 +181,9 @@ fn duplicate<'a>(
     let mut finding = Finding::duplicate(rule, FieldPath::dotted(field), Shown::text(value));
     finding.detail = detail;
     finding.holder = Some(Holder {
-        kind: raw::text(Some(holder), "kind").unwrap_or_default().to_owned(),
-        namespace: stored::namespace(holder).to_owned(),
-        name: stored::name(holder).to_owned(),
+        kind: raw::string(Some(holder), "kind"),
+        namespace: raw::namespace_of(holder).to_owned(),
+        name: raw::name_of(holder).to_owned(),
     });
     Some(if stored::is_leaving(holder) { finding.as_warning() } else { finding })
 }
@@ -224,11 +224,11 @@ fn check_database_ref(
     let database = world.find(Kind::PostgreSQLDatabase, "", name);
     let is_free = database.is_some_and(|database| {
         let bound_to = stored::tenant_uid(database);
-        let is_own = !bound_to.is_empty() && bound_to == stored::uid(object);
+        let is_own = !bound_to.is_empty() && bound_to == raw::uid(object);
         let is_available = bound_to.is_empty()
             && stored::phase(database) == DatabasePhase::Available.as_str()
             && !is_marked_for_drop(database)
-            && !stored::is_deleting(database);
+            && !raw::is_deleting(database);
         is_own || is_available
     });
 
@@ -280,7 +280,7 @@ fn check_delivery_is_free(object: &Value, tenant: &EffectiveTenant<'_>, world: &
     let taken = |name_of: fn(&EffectiveTenant<'_>, &dyn World) -> Option<String>, field, detail| {
         let name = name_of(tenant, world)?;
         let has_it = |other| name_of(&EffectiveTenant::of_object(other), world).as_ref() == Some(&name);
-        let others = candidates(stored::namespace(object), &name, world).into_iter();
+        let others = candidates(raw::namespace_of(object), &name, world).into_iter();
         let holders = others.filter(|&other| !is_same(object, other) && has_it(other));
         duplicate(RuleId::TenantDuplicateDelivery, field, &name, detail, holders)
     };
@@ -305,6 +305,6 @@ fn is_same(one: &Value, other: &Value) -> bool {
         _ => true,
     };
     same_kind
-        && stored::name(one) == stored::name(other)
-        && stored::namespace(one) == stored::namespace(other)
+        && raw::name_of(one) == raw::name_of(other)
+        && raw::namespace_of(one) == raw::namespace_of(other)
 }

@@ -39,7 +39,7 @@ pub struct Refusal {
 
 /// Validates deleting the stored `object`. `None` means that it is allowed.
 pub fn protect(kind: Kind, object: &Value, world: &dyn World) -> Option<Refusal> {
-    if stored::is_deleting(object) {
+    if raw::is_deleting(object) {
         return None;
     }
     match kind {
@@ -50,15 +50,15 @@ pub fn protect(kind: Kind, object: &Value, world: &dyn World) -> Option<Refusal>
 }
 
 fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
-    let uid = stored::uid(object);
+    let uid = raw::uid(object);
     if uid.is_empty() || stored::release(object).is_some() {
         return None;
     }
 
     let users: Vec<&str> = world
         .having(Kind::PostgreSQLTenant, &Key::RecordedDatabase(uid.to_owned()))
-        .filter(|&tenant| !stored::is_deleting(tenant))
-        .map(stored::uid)
+        .filter(|&tenant| !raw::is_deleting(tenant))
+        .map(raw::uid)
         .collect();
     if users.is_empty() {
         return None;
@@ -80,7 +80,7 @@ fn database(object: &Value, world: &dyn World) -> Option<Refusal> {
         rule: RuleId::DatabaseDeletion,
         message: format!(
             "PostgreSQLDatabase {:?} is bound and in use. {} {whom}, and then this Database if it remains",
-            stored::name(object),
+            raw::name_of(object),
             policy_advice(object)
         ),
     })
@@ -107,7 +107,7 @@ fn policy_advice(database: &Value) -> String {
 /// or if Covenant knows that there is none.
 pub(crate) fn kept_data_warning(object: &Value) -> Option<Finding> {
     // The drop of a Database that is being deleted may have started.
-    if stored::is_deleting(object) || Effect::of_object(object)? == Effect::Drops {
+    if raw::is_deleting(object) || Effect::of_object(object)? == Effect::Drops {
         return None;
     }
 
@@ -149,10 +149,10 @@ fn is_revoked(database: &Value, status: &PostgreSQLDatabaseStatus) -> bool {
 }
 
 fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
-    let name = stored::name(object);
+    let name = raw::name_of(object);
     let on_instance = Key::Instance(name.to_owned());
     let databases: Vec<&str> =
-        world.having(Kind::PostgreSQLDatabase, &on_instance).map(stored::name).collect();
+        world.having(Kind::PostgreSQLDatabase, &on_instance).map(raw::name_of).collect();
     let tenants =
         world.having(Kind::PostgreSQLTenant, &on_instance).filter(|tenant| is_waiting(tenant, world)).count();
     if databases.is_empty() && tenants == 0 {
@@ -183,7 +183,7 @@ fn instance(object: &Value, world: &dyn World) -> Option<Refusal> {
 
 /// Whether a Tenant is still waiting for its Database.
 fn is_waiting(tenant: &Value, world: &dyn World) -> bool {
-    !stored::is_deleting(tenant)
+    !raw::is_deleting(tenant)
         && stored::phase(tenant) != TenantPhase::Lost.as_str()
         && stored::recorded_uid(tenant, "databaseRef").is_empty()
         && stored::database_of(tenant, world).is_none()

@@ -1,4 +1,4 @@
-//! Accessors for the metadata and status fields of stored objects.
+//! Accessors for the spec and status fields of stored objects.
 
 use serde_json::Value;
 
@@ -6,30 +6,6 @@ use crate::api::phases::DatabasePhase::{Deleting, Released, Releasing};
 use crate::api::phases::TenantPhase;
 use crate::api::{Kind, raw};
 use crate::rules::world::{Key, World};
-
-fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
-    raw::text(raw::object(Some(object), "metadata"), field).unwrap_or_default()
-}
-
-/// `metadata.name`, or an empty string.
-pub(super) fn name(object: &Value) -> &str {
-    metadata(object, "name")
-}
-
-/// `metadata.namespace`, or an empty string.
-pub(super) fn namespace(object: &Value) -> &str {
-    metadata(object, "namespace")
-}
-
-/// `metadata.uid`, or an empty string.
-pub(super) fn uid(object: &Value) -> &str {
-    metadata(object, "uid")
-}
-
-/// Whether the object is being deleted.
-pub(super) fn is_deleting(object: &Value) -> bool {
-    !metadata(object, "deletionTimestamp").is_empty()
-}
 
 pub(super) fn spec(object: &Value) -> Option<&Value> {
     raw::object(Some(object), "spec")
@@ -63,15 +39,15 @@ pub(super) fn tenant_uid(database: &Value) -> &str {
 /// Whether the Database's `spec.tenantRef` has the namespace and name of `tenant`. The UID is not compared.
 pub(super) fn names_tenant(database: &Value, tenant: &Value) -> bool {
     let reference = raw::object(spec(database), "tenantRef");
-    raw::text(reference, "namespace") == Some(namespace(tenant))
-        && raw::text(reference, "name") == Some(name(tenant))
+    raw::text(reference, "namespace") == Some(raw::namespace_of(tenant))
+        && raw::text(reference, "name") == Some(raw::name_of(tenant))
 }
 
 /// Whether the object is going away, so that another object may request its database and role names. This is true for any
 /// object that is being deleted. It is also true for a Database whose Tenant was deleted.
 pub(super) fn is_leaving(object: &Value) -> bool {
     let leaving = [Releasing.as_str(), Released.as_str(), Deleting.as_str()];
-    is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
+    raw::is_deleting(object) || release(object).is_some() || leaving.contains(&phase(object))
 }
 
 /// Whether a Database's identifying fields are immutable. They become immutable when the Database is linked to a Tenant, or
@@ -88,7 +64,7 @@ pub(super) fn has_begun(tenant: &Value) -> bool {
 
 /// Finds the Database whose `spec.tenantRef` has the UID of `tenant`.
 pub(super) fn database_of<'a>(tenant: &Value, world: &'a dyn World) -> Option<&'a Value> {
-    let wanted = uid(tenant);
+    let wanted = raw::uid(tenant);
     if wanted.is_empty() {
         return None;
     }

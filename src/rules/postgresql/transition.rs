@@ -58,7 +58,7 @@ fn is_target(tenant: &Value, database: &Value) -> bool {
     let tenant = EffectiveTenant::of_object(tenant);
     let effective = EffectiveDatabase::of_object(database);
     if let Some(name) = tenant.source.database_ref() {
-        return name == stored::name(database);
+        return name == raw::name_of(database);
     }
     tenant.instance() == effective.instance
         && tenant.database() == effective.database
@@ -118,7 +118,7 @@ fn check_policy_change(old: &Value, world: &dyn World) -> Option<Finding> {
     let orphaned =
         world.knows_absence() && !bound_to.is_empty() && stored::tenant_of(bound_to, world).is_none();
 
-    let text = if stored::is_deleting(old) {
+    let text = if raw::is_deleting(old) {
         Message::new("cannot be changed while the database is being deleted", texts::STOP_A_DROP)
     } else if stored::release(old).is_some() {
         texts::FROZEN_POLICY
@@ -181,7 +181,7 @@ fn check_binding(
         return Some(refused_binding(text));
     }
 
-    if stored::is_deleting(old) {
+    if raw::is_deleting(old) {
         return Some(refused_binding(Message::new("cannot be set while the database is being deleted", "")));
     }
     // Skip the Tenant lookup if `world` may be incomplete. Also skip it if the update restores the `tenantRef` from the
@@ -192,11 +192,11 @@ fn check_binding(
 
     let uid = tenant.uid?;
     let live = world.find(Kind::PostgreSQLTenant, tenant.namespace?, tenant.name?);
-    match live.filter(|&live| stored::uid(live) == uid) {
-        Some(live) if stored::is_deleting(live) => {
+    match live.filter(|&live| raw::uid(live) == uid) {
+        Some(live) if raw::is_deleting(live) => {
             Some(refused_binding(Message::new("cannot be set to a tenant that is being deleted", "")))
         }
-        Some(live) if asks_for(live, stored::name(object)) => None,
+        Some(live) if asks_for(live, raw::name_of(object)) => None,
         // The Tenant does not exist or asks for another Database. One answer for both reveals nothing about other namespaces.
         _ => {
             let field = FieldPath::dotted("spec.tenantRef.uid");
@@ -212,7 +212,7 @@ fn asks_for(tenant: &Value, name: &str) -> bool {
         Some(wanted) => wanted == name,
         None => {
             effective.source.provision().is_some()
-                && name.strip_prefix(TENANT_DATABASE_PREFIX) == Some(stored::uid(tenant))
+                && name.strip_prefix(TENANT_DATABASE_PREFIX) == Some(raw::uid(tenant))
         }
     }
 }
@@ -226,7 +226,7 @@ fn check_reopening(object: &Value, old: &Value, world: &dyn World) -> Option<Fin
     let released =
         raw::text(raw::object(stored::release(old), "tenantRef"), "uid").is_some_and(|record| record == uid);
 
-    let text = if stored::is_deleting(old) {
+    let text = if raw::is_deleting(old) {
         Message::new("cannot be removed while the database is being deleted", texts::STOP_A_DROP)
     } else if !released && !bypassed_admission(old, uid, world) {
         Message::new(
@@ -283,7 +283,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
 /// Returns false if that Tenant's status names this Database. Otherwise, returns true if the Database's status names another
 /// Tenant, or another Tenant's status names this Database.
 fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
-    let own = stored::uid(old);
+    let own = raw::uid(old);
     let has_it = |tenant: &Value| !own.is_empty() && stored::recorded_uid(tenant, "databaseRef") == own;
     if stored::tenant_of(uid, world).is_some_and(has_it) {
         return false;
@@ -291,7 +291,7 @@ fn bypassed_admission(old: &Value, uid: &str, world: &dyn World) -> bool {
     let recorded = stored::recorded_uid(old, "tenantRef");
     let others = || world.having(Kind::PostgreSQLTenant, &Key::RecordedDatabase(own.to_owned()));
     (!recorded.is_empty() && recorded != uid)
-        || (!own.is_empty() && others().any(|other| stored::uid(other) != uid))
+        || (!own.is_empty() && others().any(|other| raw::uid(other) != uid))
 }
 
 fn only_tenant_ref_differs(object: &Value, old: &Value) -> bool {

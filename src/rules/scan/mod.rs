@@ -50,7 +50,8 @@ pub use self::finding::{Finding, ScanReason};
 use self::pointer::step;
 pub(crate) use self::pointer::steps;
 pub(crate) use self::similar::without_hash;
-use crate::api::{Kind, raw};
+use crate::api::Kind;
+use crate::api::raw::{self, word};
 use crate::go::quote::{quote_bounded, visible};
 
 /// Namespace and name of a Secret.
@@ -104,12 +105,11 @@ impl ObjectRef {
     /// Creates a reference to `object`. `namespace` is the default for an object that does not set one.
     pub fn new(object: &Value, namespace: &str, id: usize) -> Self {
         let metadata = raw::object(Some(object), "metadata");
-        let own = |parent, field| word(parent, field).unwrap_or_default().to_owned();
         Self {
             namespace: word(metadata, "namespace").unwrap_or(namespace).to_owned(),
-            kind: own(Some(object), "kind"),
-            name: word(metadata, "name").map_or_else(|| own(metadata, "generateName"), str::to_owned),
-            api_version: own(Some(object), "apiVersion"),
+            kind: raw::string(Some(object), "kind"),
+            name: word(metadata, "name").map_or_else(|| raw::string(metadata, "generateName"), str::to_owned),
+            api_version: raw::string(Some(object), "apiVersion"),
             id,
         }
     }
@@ -146,11 +146,6 @@ impl fmt::Display for ObjectRef {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} {}", visible(&self.kind), quote_bounded(self.printable_name()))
     }
-}
-
-/// The string field `name` of `parent`; `None` if it is missing or empty.
-fn word<'a>(parent: Option<&'a Value>, name: &str) -> Option<&'a str> {
-    raw::text(parent, name).filter(|text| !text.is_empty())
 }
 
 /// The string at a JSON pointer; `None` if it is missing or empty.

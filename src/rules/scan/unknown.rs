@@ -7,9 +7,10 @@
 //! known ends stays, as a warning if a skipped step could change it.
 
 use std::collections::BTreeSet;
-use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::hash::Hash;
 
 use super::SecretName;
+use crate::rules::hash_of;
 
 /// The key that stands for all further keys of a Secret, such as those of a file that was not read.
 pub const UNLISTED_KEYS: &str = "${keys}";
@@ -106,9 +107,7 @@ pub struct Unknowns(BTreeSet<(Unknown, u64)>);
 impl Unknowns {
     /// Adds an entry. `cause` must be the same in every revision that skips the same file or step.
     pub fn insert(&mut self, unknown: Unknown, cause: &impl Hash) {
-        let mut hasher = DefaultHasher::new();
-        cause.hash(&mut hasher);
-        self.0.insert((unknown, hasher.finish()));
+        self.0.insert((unknown, hash_of(cause)));
     }
 
     /// Adds all entries of `other`.

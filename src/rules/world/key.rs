@@ -31,10 +31,9 @@ pub enum Key {
 impl Key {
     /// Returns all keys under which `object` is indexed.
     pub(super) fn all(kind: Kind, object: &Value) -> Vec<Self> {
-        let metadata = raw::object(Some(object), "metadata");
         let mut keys = Vec::new();
         let mut add = |key: Option<Self>| keys.extend(key);
-        add(text(metadata, "uid").map(Self::Uid));
+        add(raw::owned_word(object.get("metadata"), "uid").map(Self::Uid));
 
         match kind {
             Kind::PostgreSQLDatabase => {
@@ -52,7 +51,7 @@ impl Key {
                 let tenant = EffectiveTenant::of_object(object);
                 on_server(tenant.instance(), tenant.database(), tenant.login_role(), &mut add);
                 let status = raw::object(Some(object), "status");
-                add(text(raw::object(status, "databaseRef"), "uid").map(Self::RecordedDatabase));
+                add(raw::owned_word(raw::object(status, "databaseRef"), "uid").map(Self::RecordedDatabase));
                 let namespace = tenant.namespace.unwrap_or_default().to_owned();
                 add(tenant.declared_secret_name.map(|name| Self::Secret(namespace, name.to_owned())));
             }
@@ -60,10 +59,6 @@ impl Key {
         }
         keys
     }
-}
-
-fn text(object: Option<&Value>, field: &str) -> Option<String> {
-    raw::text(object, field).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
 fn on_server(

@@ -1,7 +1,6 @@
 //! Compares the objects of roots, beyond the names that the scan compares.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use serde_json::json;
 
@@ -10,6 +9,7 @@ use crate::cli::check::classify::{is_fact, kind_of};
 use crate::cli::check::facts::{Key, key};
 use crate::cli::input::object::Object;
 use crate::cli::repository::Root;
+use crate::rules::hash_of;
 use crate::rules::scan::roots::Inventory;
 
 /// A hash of each of a root's objects that `check` evaluates.
@@ -22,9 +22,7 @@ impl Definitions {
         let mut hashes = HashMap::new();
         for object in root.objects() {
             if kind_of(&object).is_some() || is_fact(object.api_version(), object.kind()) {
-                let mut hasher = DefaultHasher::new();
-                object.value.hash(&mut hasher);
-                hashes.insert(identity(&object, namespace), hasher.finish());
+                hashes.insert(identity(&object, namespace), hash_of(&object.value));
             }
         }
         Self(hashes)

@@ -1,7 +1,7 @@
 //! The state of one kustomize build, and the limits on its memory and CPU time.
 
 use std::collections::{BTreeSet, HashMap};
-use std::hash::{DefaultHasher, Hash, Hasher as _};
+use std::hash::Hash;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -11,6 +11,7 @@ use crate::cli::input::object::Place;
 use crate::cli::input::yaml::{MAX_DEPTH, Node};
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::cli::repository::resource::Resource;
+use crate::rules::hash_of;
 
 const MAX_OBJECTS: usize = 20_000;
 const TOO_MANY_OBJECTS: Message = Message::new("the build has more than 20,000 objects", SPLIT);
@@ -104,9 +105,7 @@ impl Build {
     }
 
     fn hash_input(&mut self, input: impl Hash) {
-        let mut hasher = DefaultHasher::new();
-        (self.inputs, input).hash(&mut hasher);
-        self.inputs = hasher.finish();
+        self.inputs = hash_of((self.inputs, input));
     }
 
     /// Reports an error, but only if no unsupported step has been skipped so far. For example, skipping a remote base leaves

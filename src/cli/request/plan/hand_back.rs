@@ -11,7 +11,6 @@ use crate::api::conditions::DatabaseCondition::Ready;
 use crate::api::names::{HAND_BACK_ANNOTATION, TENANT_DATABASE_PREFIX};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
-use crate::api::postgresql_tenant::effective::EffectiveTenant;
 use crate::cli::json::{is_deleting, uid};
 use crate::cli::view::{DatabaseView, Target, TenantView};
 use crate::status::stored;
@@ -54,7 +53,7 @@ pub(crate) fn select(objects: &Objects, tenants: &[Value]) -> Selection {
         if database.holder_uid() == Some(tenant.uid) {
             return Selection::Unconcerned;
         }
-        if !has_secret(&tenant) || asks_for(tenant.object, &database) {
+        if !has_secret(&tenant) || asks_for(&tenant, &database) {
             return Selection::Refused(why);
         }
     }
@@ -100,7 +99,7 @@ impl HandBack {
             _ => return Err(format!("no Tenant waits for it. Create {title} again first")),
         };
 
-        if !asks_for(tenant.object, &database) {
+        if !asks_for(&tenant, &database) {
             return Err(format!(
                 "{title} asks for another database. The Tenant's Instance, database, role, locale and encoding must \
                  match this Database"
@@ -202,8 +201,8 @@ fn has_secret(tenant: &TenantView<'_>) -> bool {
 }
 
 /// Whether the Tenant's spec describes this Database.
-pub(super) fn asks_for(tenant: &Value, database: &DatabaseView<'_>) -> bool {
-    let tenant = EffectiveTenant::of_object(tenant);
+pub(super) fn asks_for(tenant: &TenantView<'_>, database: &DatabaseView<'_>) -> bool {
+    let tenant = &tenant.spec;
     let spec = &database.spec;
     let Some(new) = tenant.source.provision() else {
         return tenant.source.database_ref() == spec.name;

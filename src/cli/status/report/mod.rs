@@ -68,7 +68,7 @@ impl Report {
     /// Builds the report from an object's status.
     pub(super) fn of(kind: Kind, object: &Value) -> Self {
         let conditions = conditions(object);
-        let ready = conditions.iter().find(|condition| condition.type_ == READY);
+        let ready = Condition::find(&conditions, READY);
         let stored = ready.map_or(ConditionStatus::Unknown, |ready| ready.status);
         let is_outdated = ready.is_some_and(|ready| generation(object) > ready.observed_generation);
 
@@ -160,7 +160,7 @@ fn problems(kind: Kind, object: &Value, conditions: &[Condition], ready: &Condit
 
     let namespace = object.pointer("/metadata/namespace").and_then(Value::as_str).unwrap_or("default");
     for type_ in TRUE_WHEN_WRONG {
-        let Some(condition) = conditions.iter().find(|condition| condition.type_ == type_.as_str()) else {
+        let Some(condition) = Condition::find(conditions, type_.as_str()) else {
             continue;
         };
         if condition.status == ConditionStatus::True {

@@ -52,6 +52,18 @@ impl Object {
         }
     }
 
+    fn as_tenant(&self) -> Option<&Tenant> {
+        if let Self::Tenant(tenant) = self { Some(tenant) } else { None }
+    }
+
+    fn as_database(&self) -> Option<&Database> {
+        if let Self::Database(database) = self { Some(database) } else { None }
+    }
+
+    pub(super) fn as_lease(&self) -> Option<&Lease> {
+        if let Self::Lease(lease) = self { Some(lease) } else { None }
+    }
+
     /// Whether the plan for `other` may depend on this object.
     fn concerns(&self, other: &Self) -> bool {
         match (self, other) {
@@ -242,18 +254,12 @@ impl Graph {
 
     /// The Tenants that are indexed under `link`.
     pub(super) fn tenants_by(&self, link: Link) -> impl Iterator<Item = &Tenant> {
-        self.linked(Resource::Tenant, &link).filter_map(|object| match object {
-            Object::Tenant(tenant) => Some(tenant.as_ref()),
-            _ => None,
-        })
+        self.linked(Resource::Tenant, &link).filter_map(Object::as_tenant)
     }
 
     /// The Databases that are indexed under `link`.
     pub(super) fn databases_by(&self, link: Link) -> impl Iterator<Item = &Database> {
-        self.linked(Resource::Database, &link).filter_map(|object| match object {
-            Object::Database(database) => Some(database.as_ref()),
-            _ => None,
-        })
+        self.linked(Resource::Database, &link).filter_map(Object::as_database)
     }
 
     /// The Databases on the Instance of this name.
@@ -279,10 +285,7 @@ impl Graph {
 
     /// All Databases, sorted by name.
     pub fn databases(&self) -> impl Iterator<Item = &Database> {
-        self.objects(Resource::Database).filter_map(|object| match object {
-            Object::Database(database) => Some(database.as_ref()),
-            _ => None,
-        })
+        self.objects(Resource::Database).filter_map(Object::as_database)
     }
 
     /// For a new import, the names of the other Instances on which a Database has the same database or role name.
@@ -295,17 +298,11 @@ impl Graph {
     }
 
     pub(super) fn tenant(&self, namespace: &str, name: &str) -> Option<&Tenant> {
-        match self.objects.get(&(Resource::Tenant, ObjectName::new(namespace, name))) {
-            Some(Object::Tenant(tenant)) => Some(tenant),
-            _ => None,
-        }
+        self.objects.get(&(Resource::Tenant, ObjectName::new(namespace, name)))?.as_tenant()
     }
 
     pub(super) fn database(&self, name: &str) -> Option<&Database> {
-        match self.objects.get(&Resource::Database.key(name)) {
-            Some(Object::Database(database)) => Some(database),
-            _ => None,
-        }
+        self.objects.get(&Resource::Database.key(name))?.as_database()
     }
 
     /// Whether the cached version of the Database is marked for a drop, so that no Tenant may bind it.
@@ -314,10 +311,7 @@ impl Graph {
     }
 
     pub(super) fn lease(&self, name: &str) -> Option<&Lease> {
-        match self.objects.get(&Resource::Lease.key(name)) {
-            Some(Object::Lease(lease)) => Some(lease),
-            _ => None,
-        }
+        self.objects.get(&Resource::Lease.key(name))?.as_lease()
     }
 
     /// The Instance of this name.

@@ -13,6 +13,7 @@ use crate::api::names;
 use crate::api::phases::InstancePhase;
 use crate::api::postgresql_instance::PostgreSQLInstanceStatus;
 use crate::controller::database::objects::{Instance, Tenant};
+use crate::rules::commands;
 
 /// The CRD's length limits for `status.postgresqlVersion` (in bytes) and `status.systemIdentifier` (in characters).
 const VERSION_BYTES: usize = 128;
@@ -126,7 +127,7 @@ fn status_from_inspection(
         if let Some(known) = conflicting_identifier(instance, &found) {
             identity_changed(texts::instance::another_server(&instance.metadata.name, known, &found))
         } else {
-            fields.postgresql_version = Some(texts::sanitize_within(version, VERSION_BYTES));
+            fields.postgresql_version = Some(commands::bounded(version, VERSION_BYTES));
             fields.system_identifier = Some(found);
             fields.available_extensions.clone_from(extensions);
             let ready = Ready::yes(InstanceReason::Ready, texts::instance::SERVER_READY);

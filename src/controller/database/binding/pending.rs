@@ -75,13 +75,12 @@ impl PendingChange {
 
 /// The condition PasswordChangePending, if it is set.
 pub(super) fn find(conditions: &[Condition]) -> Option<&Condition> {
-    conditions.iter().find(|condition| condition.type_ == TYPE)
+    Condition::find(conditions, TYPE)
 }
 
 /// The Ready message without the note about a pending change.
 pub(super) fn plain_message(conditions: &[Condition]) -> String {
-    let ready = conditions.iter().find(|condition| condition.type_ == READY);
-    let message = ready.map_or("", |ready| &ready.message);
+    let message = Condition::find(conditions, READY).map_or("", |ready| &ready.message);
     let plain = find(conditions)
         .and_then(|pending| message.strip_suffix(&pending.message)?.strip_suffix(NOTE_SEPARATOR));
     plain.unwrap_or(message).to_owned()

@@ -60,9 +60,8 @@ impl Graph {
     /// that Lease: a restored Lease has no owner reference, so Kubernetes never garbage collects it.
     pub(super) fn restored_claim(&self, database: &Database) -> Option<&Lease> {
         let Metadata { name, uid, .. } = &database.metadata;
-        self.linked(Resource::Lease, &Link::Database(name.clone())).find_map(|object| match object {
-            Object::Lease(lease) if lease.holder != *uid => Some(&**lease),
-            _ => None,
-        })
+        self.linked(Resource::Lease, &Link::Database(name.clone()))
+            .filter_map(Object::as_lease)
+            .find(|lease| lease.holder != *uid)
     }
 }

@@ -55,14 +55,7 @@ impl Conflict<'_> {
 
 /// Sanitizes external text: replaces control characters and truncates it.
 pub(super) fn sanitize(message: &str) -> String {
-    sanitize_within(message, QUOTE_BYTES)
-}
-
-/// Replaces control characters in external text, and truncates it to `limit` bytes.
-pub(super) fn sanitize_within(message: &str, limit: usize) -> String {
-    let plain: String =
-        message.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-    commands::cut(plain, limit)
+    commands::bounded(message, QUOTE_BYTES)
 }
 
 fn database(name: &str) -> String {

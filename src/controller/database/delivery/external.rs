@@ -86,7 +86,7 @@ impl ExternalSecret<'_> {
         // Stop if a Secret of this name exists and belongs to neither this Tenant nor this ExternalSecret. The operator
         // would overwrite it.
         let owns_secret = |external_secret: &Value| {
-            secret.as_ref().is_some_and(|secret| is_owned(secret, metadata(external_secret, "uid")))
+            secret.as_ref().is_some_and(|secret| is_owned(secret, raw::uid(external_secret)))
         };
         if let SecretStep::Leave(why) = self.delivery.step(secret.as_ref(), &data)
             && !found.as_ref().is_some_and(owns_secret)
@@ -140,8 +140,8 @@ impl ExternalSecret<'_> {
             Ok(_) | Err(DeliveryError::Refused(_)) => return Ok(()),
             Err(error) => return Err(error),
         };
-        let uid = metadata(&found, "uid");
-        let version = metadata(&found, "resourceVersion");
+        let uid = raw::uid(&found);
+        let version = raw::resource_version(&found);
         let deleted = objects::delete(client, &self.collection(), self.name, uid, version).await;
         deleted.map_err(|refusal| to_error(&self.to_string(), &refusal))
     }
@@ -267,10 +267,6 @@ fn template(pieces: &[Piece]) -> String {
 /// Escapes `text` for a Go template. Even a single `{` is escaped, because it could form `{{` with the text that follows.
 fn literal(text: &str) -> String {
     text.replace('{', r#"{{ "{" }}"#)
-}
-
-fn metadata<'a>(object: &'a Value, field: &str) -> &'a str {
-    raw::text(object.get("metadata"), field).unwrap_or_default()
 }
 
 /// Returns the ExternalSecret to write in place of `found`. It is `wanted`, plus the labels, annotations, finalizers and

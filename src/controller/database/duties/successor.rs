@@ -37,21 +37,17 @@ pub(super) fn tenant_locked_out_by_rotation<'a>(
     // Only a rotation creates the second login role (twin).
     let has_rotated = cluster.tenant.is_some() && server.ownership.twin.is_ours();
     if has_rotated && cluster.is_password_replaced_since(server.login()?, deletion) {
-        tenant_uid(deletion)
+        deletion.tenant_uid()
     } else {
         None
     }
-}
-
-fn tenant_uid(release: &Release) -> Option<&str> {
-    Some(&release.tenant_ref.as_ref()?.uid)
 }
 
 impl<'a> ClusterView<'a> {
     /// Whether the password that the former Tenant of a re-opened Database had still works.
     pub(crate) fn is_password_inherited(&self, login: StoredLogin<'_>) -> bool {
         self.former_tenant_deletion().is_some_and(|release| {
-            login.rotation.locked_out.as_deref() != tenant_uid(release)
+            login.rotation.locked_out.as_deref() != release.tenant_uid()
                 && !self.is_password_replaced_since(login, release)
         })
     }

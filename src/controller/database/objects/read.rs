@@ -2,7 +2,6 @@
 //! because validation reports it.
 
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::{Database, Instance, Metadata, Resource, Target, Tenant, grants};
@@ -17,13 +16,14 @@ use crate::api::{names, raw};
 use crate::controller::database::server::Locale;
 use crate::rules::finding::{Finding, Findings};
 use crate::rules::id::RuleId;
+use crate::status;
 
 impl Metadata {
     /// Parses an object's metadata. Returns `None` if the name, UID or resourceVersion is missing; the API server always
     /// sets them.
     pub fn of_object(resource: Resource, object: &Value) -> Option<Self> {
         let metadata = raw::object(Some(object), "metadata");
-        let text = |name| raw::text(metadata, name).filter(|text| !text.is_empty()).map(str::to_owned);
+        let text = |name| raw::owned_word(metadata, name);
         let namespace = if resource == Resource::Tenant { text("namespace") } else { None };
 
         Some(Self {
@@ -67,7 +67,7 @@ impl Tenant {
             fault = Some("spec: Invalid value: names no target".to_owned());
         }
 
-        let status: PostgreSQLTenantStatus = parse_status(object);
+        let status: PostgreSQLTenantStatus = status::stored(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Tenant, object)?,
             extensions: effective.extensions.iter().map(|extension| extension.value.to_owned()).collect(),
@@ -103,7 +103,7 @@ impl Database {
             uid: text(tenant.uid),
         });
 
-        let status: PostgreSQLDatabaseStatus = parse_status(object);
+        let status: PostgreSQLDatabaseStatus = status::stored(object);
         Some(Self {
             metadata: Metadata::of_object(Resource::Database, object)?,
             instance: text(effective.instance),
@@ -147,7 +147,7 @@ impl Instance {
             spec: object.get("spec").and_then(|spec| Deserialize::deserialize(spec).ok()).unwrap_or_default(),
             own_database: EffectiveInstance::of_object(object).database.to_owned(),
             confirmed_server: annotation(object, names::CONFIRMED_SERVER_ANNOTATION),
-            status: parse_status(object),
+            status: status::stored(object),
         })
     }
 }
@@ -163,11 +163,6 @@ pub(crate) fn annotation(object: &Value, name: &str) -> Option<String> {
 /// The validation errors as one message, or `None` if there are none.
 fn join_errors(findings: &Findings) -> Option<String> {
     findings.has_errors().then(|| findings.errors().map(Finding::line).collect::<Vec<_>>().join("; "))
-}
-
-/// Parses the object's status. A missing or malformed status is read as empty.
-fn parse_status<S: DeserializeOwned + Default>(object: &Value) -> S {
-    object.get("status").and_then(|status| S::deserialize(status).ok()).unwrap_or_default()
 }
 
 #[cfg(test)]

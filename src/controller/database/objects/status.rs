@@ -4,10 +4,6 @@ use super::{Database, Instance, Tenant};
 use crate::api::conditions::{Condition, DatabaseReason, InstanceReason, READY, TenantReason};
 use crate::api::phases::{DatabasePhase, InstancePhase, TenantPhase};
 
-fn stored_ready(conditions: &[Condition]) -> Option<&Condition> {
-    conditions.iter().find(|condition| condition.type_ == READY)
-}
-
 impl Tenant {
     /// The parsed `status.phase`, or `None` if it is missing or unknown to this version of Covenant.
     pub(crate) fn phase(&self) -> Option<TenantPhase> {
@@ -22,7 +18,7 @@ impl Tenant {
 
     /// The reason of the Ready condition in the stored status.
     pub(crate) fn reason(&self) -> Option<TenantReason> {
-        TenantReason::from_word(&stored_ready(&self.status.conditions)?.reason)
+        TenantReason::from_word(&Condition::find(&self.status.conditions, READY)?.reason)
     }
 }
 
@@ -34,24 +30,24 @@ impl Database {
 
     /// The reason of the Ready condition in the stored status.
     pub(crate) fn reason(&self) -> Option<DatabaseReason> {
-        DatabaseReason::from_word(&stored_ready(&self.status.conditions)?.reason)
+        DatabaseReason::from_word(&Condition::find(&self.status.conditions, READY)?.reason)
     }
 
     /// The message of the Ready condition in the stored status.
     pub(crate) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
+        Some(&Condition::find(&self.status.conditions, READY)?.message)
     }
 }
 
 impl Instance {
     /// The reason of the Ready condition in the stored status.
     pub(crate) fn reason(&self) -> Option<InstanceReason> {
-        InstanceReason::from_word(&stored_ready(&self.status.conditions)?.reason)
+        InstanceReason::from_word(&Condition::find(&self.status.conditions, READY)?.reason)
     }
 
     /// The message of the Ready condition in the stored status.
     pub(crate) fn message(&self) -> Option<&str> {
-        Some(&stored_ready(&self.status.conditions)?.message)
+        Some(&Condition::find(&self.status.conditions, READY)?.message)
     }
 
     /// Whether the status has the phase Deleting.

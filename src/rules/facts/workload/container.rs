@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use serde_json::Value;
 
 use super::reference::{Reference, references};
-use super::{objects, optional, text};
+use super::{objects, optional};
 use crate::api::raw;
 
 /// A regular or an init container.
@@ -96,7 +96,7 @@ impl Container {
     pub(super) fn of_item(item: &Value, context: Option<&Value>, is_labelled: bool) -> Self {
         let item = Some(item);
         Self {
-            name: text(item, "name"),
+            name: raw::string(item, "name"),
             env: read_env_vars(item, is_labelled),
             env_from: objects(item, "envFrom").filter_map(EnvFrom::of_item).collect(),
             volume_mounts: objects(item, "volumeMounts").map(VolumeMount::of_item).collect(),
@@ -143,8 +143,8 @@ impl EnvSource {
         let from = raw::object(Some(item), "valueFrom");
         let secret = raw::object(from, "secretKeyRef");
         if secret.is_some() {
-            let name = text(secret, "name");
-            let key = text(secret, "key");
+            let name = raw::string(secret, "name");
+            let key = raw::string(secret, "key");
             return Self::SecretKey { name, key, optional: optional(secret) };
         }
         let is_optional = |source| optional(raw::object(from, source));
@@ -157,14 +157,14 @@ impl EnvFrom {
         let config_map = raw::object(Some(item), "configMapRef");
         let source = config_map.or_else(|| raw::object(Some(item), "secretRef"));
         source?;
-        let name = text(source, "name");
+        let name = raw::string(source, "name");
         Some(Self {
             source: if config_map.is_some() {
                 EnvFromSource::ConfigMap(name)
             } else {
                 EnvFromSource::Secret(name)
             },
-            prefix: text(Some(item), "prefix"),
+            prefix: raw::string(Some(item), "prefix"),
             optional: optional(source),
         })
     }
@@ -173,12 +173,11 @@ impl EnvFrom {
 impl VolumeMount {
     fn of_item(item: &Value) -> Self {
         let item = Some(item);
-        let filled = |name| raw::text(item, name).filter(|path| !path.is_empty()).map(str::to_owned);
         Self {
-            name: text(item, "name"),
-            mount_path: text(item, "mountPath"),
-            sub_path: filled("subPath"),
-            sub_path_expr: filled("subPathExpr"),
+            name: raw::string(item, "name"),
+            mount_path: raw::string(item, "mountPath"),
+            sub_path: raw::owned_word(item, "subPath"),
+            sub_path_expr: raw::owned_word(item, "subPathExpr"),
         }
     }
 }

@@ -96,7 +96,7 @@ impl WorkloadFacts {
                 volumes: volumes.filter(|volume| !claims.contains(volume.name.as_str())).collect(),
                 fs_group: raw::integer(context, "fsGroup").is_some(),
                 image_pull_secrets: objects(pod, "imagePullSecrets")
-                    .map(|secret| text(Some(secret), "name"))
+                    .map(|secret| raw::string(Some(secret), "name"))
                     .collect(),
                 injection,
             },
@@ -114,11 +114,6 @@ impl PodTemplate {
 /// Iterates over the list field `name` of `parent`, and skips items that are not JSON objects.
 fn objects<'a>(parent: Option<&'a Value>, name: &str) -> impl Iterator<Item = &'a Value> {
     raw::items(parent, name).map(|item| item.value).filter(|item| item.is_object())
-}
-
-/// Reads a string field. An absent field becomes an empty string, because the API server does not distinguish the two.
-fn text(parent: Option<&Value>, name: &str) -> String {
-    raw::text(parent, name).unwrap_or_default().to_owned()
 }
 
 /// Reads the `optional` field of a Secret or ConfigMap reference. The default is false.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{objects, optional, text};
+use super::{objects, optional};
 use crate::api::raw;
 
 /// One entry of `volumes`.
@@ -85,7 +85,7 @@ impl Volume {
             VolumeSource::Other
         };
 
-        Self { name: text(item, "name"), source }
+        Self { name: raw::string(item, "name"), source }
     }
 }
 
@@ -109,12 +109,12 @@ impl SecretSource {
     /// projected source.
     fn of_object(object: Option<&Value>, name: &str, mode: Option<i64>) -> Self {
         let item = |item| KeyToPath {
-            key: text(Some(item), "key"),
-            path: text(Some(item), "path"),
+            key: raw::string(Some(item), "key"),
+            path: raw::string(Some(item), "path"),
             mode: raw::integer(Some(item), "mode"),
         };
         Self {
-            name: text(object, name),
+            name: raw::string(object, name),
             items: objects(object, "items").map(item).collect(),
             optional: optional(object),
             mode,
@@ -135,7 +135,7 @@ impl ProjectedSource {
         let mut paths: Vec<String> = listed
             .into_iter()
             .flat_map(|source| objects(source, "items"))
-            .map(|item| text(Some(item), "path"))
+            .map(|item| raw::string(Some(item), "path"))
             .collect();
         let open = config_map.is_some() && paths.is_empty();
 

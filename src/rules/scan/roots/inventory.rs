@@ -3,10 +3,10 @@
 //! Two roots are *alternatives* if they define the same object, as the staging and production overlays of one base do.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use serde_json::Value;
 
+use crate::rules::hash_of;
 use crate::rules::scan::ObjectRef;
 use crate::rules::scan::unknown::is_unknown;
 
@@ -72,7 +72,5 @@ impl Inventory {
 }
 
 fn digest(object: &ObjectRef) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    [object.group(), &object.kind, &object.namespace, &object.name].hash(&mut hasher);
-    hasher.finish()
+    hash_of([object.group(), &object.kind, &object.namespace, &object.name])
 }

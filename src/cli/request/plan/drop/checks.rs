@@ -7,7 +7,7 @@ use crate::api::names::{ABANDON_ANNOTATION, CONFIRMED_INSTANCE_ANNOTATION};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::Effect;
 use crate::cli::json::{annotation, is_deleting, uid};
-use crate::cli::request::plan::objects::{condition, current_ready};
+use crate::cli::request::plan::objects::{current_ready, unmet};
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::status::lost_database::{loss, way_out};
 use crate::cli::view::DatabaseView;
@@ -123,10 +123,7 @@ fn require_unabandoned(database: &DatabaseView<'_>) -> Result<(), String> {
 
 /// Fails with the way out if the last check of a Released Database has failed. It would not become Available.
 fn require_working_login(database: &DatabaseView<'_>) -> Result<(), String> {
-    let Some(login) = condition(database.object, DatabaseCondition::LoginVerified) else { return Ok(()) };
-    if login.status == ConditionStatus::True {
-        return Ok(());
-    }
+    let Some(login) = unmet(database.object, DatabaseCondition::LoginVerified) else { return Ok(()) };
 
     let target = &database.target;
     let advice = match DatabaseReason::from_word(&login.reason) {

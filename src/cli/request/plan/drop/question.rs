@@ -3,9 +3,7 @@
 use serde_json::Value;
 
 use super::checks::Surroundings;
-use crate::api::Kind;
 use crate::api::postgresql_instance::EffectiveInstance;
-use crate::cli::json::is_deleting;
 use crate::cli::request::plan::hand_back::asks_for;
 use crate::cli::request::plan::waiting::{titles, waiting_for};
 use crate::cli::view::{DatabaseView, Target, TenantView};
@@ -40,8 +38,9 @@ pub(crate) fn effect(database: &DatabaseView<'_>, surroundings: &Surroundings) -
     let guests: Vec<Target> = surroundings
         .tenants
         .iter()
+        .map(TenantView::of)
         .filter(|tenant| may_be_guest(tenant, database))
-        .map(|tenant| Target::of(Kind::PostgreSQLTenant, tenant))
+        .map(|tenant| tenant.target)
         .collect();
     if !guests.is_empty() {
         sentences
@@ -74,20 +73,17 @@ fn former_tenant(database: &DatabaseView<'_>, tenants: &[Value]) -> Vec<String> 
     let time = release.and_then(|release| release.released_at.as_deref()).unwrap_or("an unknown time");
     let mut sentences = vec![format!("It belonged to {former} until {time}.")];
 
-    let waits = |tenant: &Value| {
-        Target::of(Kind::PostgreSQLTenant, tenant) == former
-            && !is_deleting(tenant)
-            && asks_for(tenant, database)
+    let waits = |tenant: TenantView<'_>| {
+        tenant.target == former && !tenant.is_deleting && asks_for(&tenant, database)
     };
-    if tenants.iter().any(waits) {
+    if tenants.iter().map(TenantView::of).any(waits) {
         sentences.push(format!("A new {former} waits for this data, and will start empty instead."));
     }
     sentences
 }
 
 /// A Tenant with `spec.databaseRef` does not name its Instance, so it counts on any.
-fn may_be_guest(tenant: &Value, database: &DatabaseView<'_>) -> bool {
-    let tenant = TenantView::of(tenant);
+fn may_be_guest(tenant: &TenantView<'_>, database: &DatabaseView<'_>) -> bool {
     tenant.host_database().is_some_and(|name| database.spec.database == Some(name))
         && tenant.spec.instance().is_none_or(|name| database.spec.instance == Some(name))
 }

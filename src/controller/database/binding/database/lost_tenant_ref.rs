@@ -52,7 +52,5 @@ pub(crate) fn restore_tenant_record(
 fn records_a_tenant(database: &Database, tenant: &TenantRef) -> bool {
     let status = &database.status;
     let mut releases = [&status.release, &status.last_release].into_iter().flatten();
-    database.recorded_tenant().is_some()
-        || releases
-            .any(|release| release.tenant_ref.as_ref().is_some_and(|released| released.uid == tenant.uid))
+    database.recorded_tenant().is_some() || releases.any(|release| release.tenant_uid() == Some(&tenant.uid))
 }

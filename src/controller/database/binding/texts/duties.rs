@@ -1,11 +1,11 @@
 //! The notes about a Database's blocked duties.
 
 use super::deletion::with_abandon_command;
-use super::sanitize_within;
 use crate::api::conditions::PasswordChangeReason;
 use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::controller::database::binding::pending::PendingChange;
 use crate::controller::database::objects::Database;
+use crate::rules::commands;
 
 pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old password may still work";
 
@@ -30,7 +30,7 @@ pub(in super::super) fn blocked_duty(
         PasswordChangeReason::RetirementPending => "an old role stays enabled",
     };
 
-    let cause = sanitize_within(cause, CAUSE_BYTES);
+    let cause = commands::bounded(cause, CAUSE_BYTES);
     let is_repeated = message.contains(cause.trim_end_matches(['.', '…']));
     PendingChange::new(
         reason,

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::{Credential, Owner, StoreError};
 use crate::cluster::fence::Fence;
-use crate::format::uri::escape;
+use crate::format::uri::escape_path;
 use crate::process::exit::StartError;
 pub use flags::OpenBaoFlags;
 use session::{Reply, Session};
@@ -90,7 +90,7 @@ impl OpenBao {
         credential: &Credential,
     ) -> Result<Entry, StoreError> {
         let body = json!({"options": {"cas": entry.version}, "data": record::data(owner, credential)});
-        let reply = self.0.request(Method::POST, &escaped(&entry.key), Some(&body)).await?;
+        let reply = self.0.request(Method::POST, &escape_path(&entry.key), Some(&body)).await?;
         // Require a version in the reply. A KV version 1 mount also accepts the write, but ignores `cas` and returns no
         // version.
         match (reply.status, reply.body.pointer("/data/version").and_then(Value::as_u64)) {
@@ -115,7 +115,7 @@ impl OpenBao {
             return Ok(());
         }
         let key = self.entry_path("metadata", uid);
-        let reply = self.0.request(Method::DELETE, &escaped(&key), None).await?;
+        let reply = self.0.request(Method::DELETE, &escape_path(&key), None).await?;
         if reply.status == 204 { Ok(()) } else { Err(self.to_error(&reply, "delete", &key)) }
     }
 
@@ -127,7 +127,7 @@ impl OpenBao {
     /// Reads the latest version of a KV entry. The JSON value has its `data` and `metadata`, and is `None` if the entry is
     /// missing or deleted.
     async fn get(&self, key: String) -> Result<(Entry, Option<Value>), StoreError> {
-        let path = escaped(&key);
+        let path = escape_path(&key);
         let mut reply = self.0.request(Method::GET, &path, None).await?;
         let version = reply.body.pointer("/data/metadata/version").and_then(Value::as_u64);
         let (version, secret) = match (reply.status, version) {
@@ -153,11 +153,7 @@ impl OpenBao {
         } else {
             "the mount must be a KV secrets engine of version 2".to_owned()
         };
-        reply.to_error(&format!("the controller cannot {capability} {}", self.0.url(&escaped(key))), &remedy)
+        let url = self.0.url(&escape_path(key));
+        reply.to_error(&format!("the controller cannot {capability} {url}"), &remedy)
     }
-}
-
-/// Percent-encodes each segment of a KV path.
-fn escaped(key: &str) -> String {
-    escape(key).replace("%2F", "/")
 }

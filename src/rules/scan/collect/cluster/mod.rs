@@ -55,10 +55,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub fn content(&self, secret: &SecretName) -> Option<&Content> {
-        match self.secrets.get(secret)? {
-            Lookup::Found(content) => Some(content),
-            _ => None,
-        }
+        self.secrets.get(secret)?.found()
     }
 
     /// Records the status of a SecretContract.

@@ -32,10 +32,8 @@ pub(super) struct Injected<'a> {
 
 impl<'a> Injector<'a> {
     pub(super) fn new(contract: &'a EffectiveContract<'a>, facts: &'a InjectionFacts) -> Self {
-        let others = facts.contracts.iter().filter_map(|(name, other)| match other {
-            Lookup::Found(other) => Some((name.clone(), other.clone())),
-            _ => None,
-        });
+        let others =
+            facts.contracts.iter().filter_map(|(name, other)| Some((name.clone(), other.found()?.clone())));
         let own = Contract::of_valid(contract).map(|own| (contract.name.unwrap_or_default().to_owned(), own));
         Self { contract, facts, contracts: others.chain(own).collect() }
     }
