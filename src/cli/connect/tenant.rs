@@ -1,18 +1,14 @@
 //! Reads a Tenant and its Secret from the cluster.
 
-use serde_json::Value;
-
 use super::login::{BadKey, Login};
 use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, READY};
+use crate::api::conditions::{Condition, ConditionStatus, READY};
 use crate::cli::exit::{Failure, tell};
-use crate::cli::json::{conditions, uid};
 use crate::cli::read_errors::{not_found, unreadable};
 use crate::cli::server::{Server, failed_read};
 use crate::cli::view::TenantView;
 use crate::cluster::stored_secret::{self, StoredSecret};
 use crate::cluster::tenant_secret;
-use crate::format::shell::quote;
 use crate::rules::facts::Lookup;
 
 const KIND: Kind = Kind::PostgreSQLTenant;
@@ -24,29 +20,31 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
         .get(KIND, Some(namespace), name)
         .map_err(|failure| unreadable(KIND, "get", Some(namespace), failure))?
         .ok_or_else(|| not_found(KIND, Some(namespace), name))?;
-    let title = format!("{KIND} {namespace}/{name}");
-    let status = format!("covenant status pgt/{} --namespace {}", quote(name), quote(namespace));
-    let not_ready = why_not_ready(&tenant);
+    let TenantView { target, uid, status: stored, .. } = TenantView::of(&tenant);
+    let status = target.command("status");
+    let not_ready = why_not_ready(&stored.conditions);
 
-    let Some(secret_name) = TenantView::of(&tenant).status.secret_name else {
+    let Some(secret_name) = stored.secret_name else {
         let reason = not_ready.map(|reason| format!(" ({reason})")).unwrap_or_default();
         return Err(Failure::new(
-            format!("{title} has no Secret yet{reason}"),
+            format!("{target} has no Secret yet{reason}"),
             format!("to see what it waits for, run: {status}"),
         ));
     };
     if let Some(reason) = not_ready {
-        tell(format!("{title} is not Ready ({reason}), so the login may fail; for the cause, run: {status}"));
+        tell(format!(
+            "{target} is not Ready ({reason}), so the login may fail; for the cause, run: {status}"
+        ));
     }
 
     let remedy = format!("if the controller does not repair that in a moment, run: {status}");
     let secret_title = format!("Secret {namespace}/{secret_name}");
     let Some(secret) = read_secret(server, namespace, &secret_name)? else {
-        return Err(Failure::new(format!("{secret_title} of {title} does not exist"), remedy));
+        return Err(Failure::new(format!("{secret_title} of {target} does not exist"), remedy));
     };
-    if !tenant_secret::belongs_to(&secret, uid(&tenant), None) {
+    if !tenant_secret::belongs_to(&secret, uid, None) {
         return Err(Failure::new(
-            format!("{secret_title} does not belong to {title}, so its login is not used"),
+            format!("{secret_title} does not belong to {target}, so its login is not used"),
             format!("to see what to do, run: {status}"),
         ));
     }
@@ -59,11 +57,9 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
 }
 
 /// The reason of the condition Ready, unless that is True.
-fn why_not_ready(tenant: &Value) -> Option<String> {
-    let Some(ready) = conditions(tenant).into_iter().find(|condition| condition.type_ == READY) else {
-        return Some("it has no status".to_owned());
-    };
-    (ready.status != ConditionStatus::True).then_some(ready.reason)
+fn why_not_ready(conditions: &[Condition]) -> Option<&str> {
+    let Some(ready) = Condition::find(conditions, READY) else { return Some("it has no status") };
+    (ready.status != ConditionStatus::True).then_some(&ready.reason)
 }
 
 /// Returns `None` if the Secret does not exist.
