@@ -196,7 +196,9 @@ impl Environments {
         let names_roots = self.roots.len() + usize::from(!self.plain.is_empty()) > 1;
 
         let mut inventory = std::mem::take(&mut self.common);
-        std::mem::take(&mut self.plain).into_iter().for_each(|item| inventory.add(item));
+        for item in std::mem::take(&mut self.plain) {
+            inventory.add(item);
+        }
 
         let roots = self.roots.iter().zip(placements).enumerate();
         for (index, ((_, root), _)) in roots.filter(|(_, (_, it))| !it.has_alternative) {
