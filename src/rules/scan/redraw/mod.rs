@@ -60,7 +60,7 @@ impl Updater {
         match self {
             Self::ArgoCd(ignored) => {
                 let timing = schedule.argo;
-                // Each sync creates a hook anew, whatever is ignored. A hook that is deleted afterwards keeps no value.
+                // Each sync recreates a hook, whatever is ignored. A hook that is deleted afterwards keeps no value.
                 if timing.is_hook {
                     return !timing.phases.is_empty() && !timing.is_deleted_on_success;
                 }

@@ -106,7 +106,7 @@ impl Failures {
     }
 }
 
-/// Whether the object exists only to write a Secret. A kind without a row in the table is judged by its name.
+/// Whether the object exists only to write a Secret. For a kind without a row in the table, its name decides.
 fn reports_on_its_secret(object: &ObjectRef) -> bool {
     rows_of(&object.kind).any(|row| row.purpose == Purpose::Secret) || object.kind.ends_with("Secret")
 }
