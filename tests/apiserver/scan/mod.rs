@@ -64,7 +64,7 @@ mod nightly {
             ),
             ("orders", "mail-token", "create the Secret, or correct the name"),
             ("main-orders-postgresql", "user", "it has only \"username\", "),
-            ("main-orders-postgresql", "user", &format!("did you mean \"username\"? Otherwise, {add}")),
+            ("main-orders-postgresql", "pasword", "did you mean \"password\"?"),
             ("main-orders-postgresql", "connection", &format!("→ {add}")),
         ] {
             let namespace = &namespace("slips");

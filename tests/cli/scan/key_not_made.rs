@@ -1,8 +1,8 @@
 //! Tests `KeyNotMade`: a reference names a key that its Secret lacks.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::objects::{external, external_mail, found, scan, taking, web, workload};
+use super::objects::{external, external_mail, found, scan, taking, tenant, web, workload};
 use super::{expected, scan_file};
 use crate::manifests::{self, deployment};
 use crate::repository::Repository;
@@ -90,4 +90,41 @@ fn the_worst_use_of_a_missing_key_decides_the_severity() {
 
     assert_eq!(found(&[], &objects), "error KeyNotMade");
     scan(&["-o", "json"], &objects).assert_prints("Its Pods cannot start");
+}
+
+/// A Pod that took `database` instead would start with the database's name as its URL or password.
+#[test]
+fn a_key_of_a_tenant_is_suggested_only_for_a_typo() {
+    let scan_taking = |key| scan(&[], &[tenant(Value::Null), web(taking("db", &[key]))]);
+
+    for key in ["DATABASE_URL", "database-password"] {
+        scan_taking(key)
+            .assert_prints("add the key to spec.delivery.keys")
+            .assert_stdout_lacks("did you mean");
+    }
+    scan_taking("pasword").assert_prints("did you mean \"password\"?");
+}
+
+#[test]
+fn optional_is_offered_only_where_it_helps() {
+    let mounting = |items: &Value, sub_path: &str| {
+        let mount = json!({"name": "v", "mountPath": "/a", "subPath": sub_path});
+        web(json!({"containers": [{"name": "app", "volumeMounts": [mount]}],
+            "volumes": [{"name": "v", "secret": {"secretName": "mail", "items": items}}]}))
+    };
+    let items = json!([{"key": "login", "path": "login"}]);
+    let ingress = json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "a"},
+        "spec": {"tls": [{"secretName": "mail"}]}});
+
+    for (what, user, is_offered) in [
+        ("a variable", web(taking("mail", &["login"])), true),
+        ("items", mounting(&items, ""), true),
+        ("a subPath", mounting(&Value::Null, "login"), false),
+        ("a subPath of items", mounting(&items, "login"), false),
+        ("an Ingress", ingress, false),
+    ] {
+        let run = scan(&[], &[external_mail(), user]);
+        run.assert_prints("add the key where the Secret is made");
+        assert_eq!(run.out.contains("mark it as optional"), is_offered, "{what}");
+    }
 }

@@ -35,9 +35,8 @@ fn check_secret(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
 
 /// Whether something outside this root may make the Secret. Nothing orders that, so the Secret may be there in time.
 fn may_come_from_elsewhere(scope: &Scope<'_>, row: &Row<'_>) -> bool {
-    let is_declared = scope.facts.settings.made_elsewhere.iter().any(|it| it.covers(row.secret));
     let mut others = scope.roots.iter().filter(|other| !std::ptr::eq(*other, scope.root));
-    is_declared
+    scope.facts.is_declared(row.secret)
         || scope.facts.is_presumed(row.secret)
         || others
             .any(|other| !other.facts().own_makers(row.secret).is_empty() && scope.root.borrows_from(other))

@@ -51,6 +51,11 @@ fn a_root_of_two_clusters_needs_a_maker_in_both() {
 
     let text = repository.run(&["scan", "."]).out;
     assert!(text.contains("clusters/prod deploys makes Secret \"mail\""), "{text}");
+    assert!(
+        text.contains("its own, with its own values, or declare the Secret with --made-elsewhere"),
+        "{text}"
+    );
+    assert_eq!(repository.scan(&["--made-elsewhere", "mail", "--complete"]), expected(0, ""));
 }
 
 #[test]
