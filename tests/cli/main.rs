@@ -9,6 +9,8 @@ mod connection;
 mod demo;
 mod docs;
 mod health;
+#[cfg(feature = "demo")]
+mod layouts;
 mod manifests;
 mod prerequisites;
 #[cfg(feature = "demo")]

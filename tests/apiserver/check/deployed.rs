@@ -81,3 +81,31 @@ fn the_same_tenant_for_two_clusters_is_two_environments() {
         assert_eq!(run.err.contains("--server needs one environment"), code == 2, "{}", run.err);
     }
 }
+
+#[test]
+fn one_cluster_of_a_repository_is_checked_against_the_server() {
+    let namespace = &application();
+    let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract", "metadata": {"name": "web"},
+        "spec": {"secretRef": {"name": "web"}, "requiredKeys": [{"name": "password"}]}})
+    .to_string();
+    let [dev, prod] = ["dev", "prod"].map(|cluster| {
+        json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": cluster}, "spec": {
+            "source": {"repoURL": "https://git.example.com/shop", "path": cluster},
+            "destination": {"name": cluster, "namespace": namespace}}})
+        .to_string()
+    });
+    let mut files = vec![
+        ("dev/contract.yaml", contract.as_str()),
+        ("prod/contract.yaml", &contract),
+        ("apps/dev.yaml", &dev),
+        ("apps/prod.yaml", &prod),
+    ];
+
+    let run = check(namespace, &files);
+    assert!(run.err.contains("--server needs one environment"), "{}", run.err);
+
+    files.push((".covenant.yaml", "check: {exclude: [dev/, dev.yaml]}\n"));
+    let run = check(namespace, &files);
+    assert_eq!(run.code, 0, "{}{}", run.out, run.err);
+    assert!(run.out.contains("1 Ready"), "{}", run.out);
+}

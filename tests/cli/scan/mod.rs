@@ -32,6 +32,7 @@ mod roots;
 mod sealed_secret;
 mod secret_as_config_map;
 mod template_field;
+mod unknown_keys;
 mod username_not_taken;
 mod variable_overridden;
 

@@ -50,9 +50,12 @@ fn a_new_key_one_edit_from_a_key_that_is_still_taken_is_a_warning() {
     let take = |user: &str, key| {
         repository.file(&format!("app/{user}.yaml"), &deployment(user, "shop-database", key))
     };
-    assert_eq!(take("web", "username").scan(&BASE), expected(0, ""));
+    assert_eq!(take("web", "username").scan(&BASE), expected(0, "note KeyNotMade app/web.yaml:10 [app]"));
     assert_eq!(take("web", "pasword").scan(&BASE), expected(0, "warning KeyNotMade app/web.yaml:10 [app]"));
-    assert_eq!(take("worker", "pasword").scan(&BASE), expected(0, ""));
+
+    // Once nothing takes the old key, it was renamed.
+    let notes = "note KeyNotMade app/web.yaml:10 [app]; note KeyNotMade app/worker.yaml:10 [app]";
+    assert_eq!(take("worker", "pasword").scan(&BASE), expected(0, notes));
 }
 
 #[test]
