@@ -38,7 +38,16 @@ impl Address {
             Ok(address) => address.ip().to_string(),
             Err(_) => host.to_ascii_lowercase(),
         };
-        if is_host(&host) { Ok(Self { host, port }) } else { Err(RULE) }
+        if !is_host(&host) {
+            return Err(RULE);
+        }
+        // The resolver would read the number as an IPv4 address, and the program would take the login there.
+        if host.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Err(
+                "must begin with a host, not a number. For kubectl port-forward PORT:5432, write localhost:PORT",
+            );
+        }
+        Ok(Self { host, port })
     }
 
     /// Looks the host up, because libpq's `hostaddr` takes no name.
@@ -72,8 +81,9 @@ impl Address {
 
         Err(Failure::new(
             format!("cannot reach the PostgreSQL server {self} from here: {why}"),
-            "if it is reachable only inside the cluster, open a tunnel, for example with kubectl port-forward, and pass \
-             its local end as --address localhost:PORT. Otherwise ask the platform team whether the server is running",
+            "if it is reachable only inside the cluster, start the relay in Covenant's manifests/recipes/tunnel.yaml, \
+             forward a port to it, and pass --address localhost:PORT (see docs/databases/connect.md#open-a-tunnel). \
+             Otherwise ask the platform team whether the server is running",
         ))
     }
 
@@ -120,7 +130,7 @@ mod tests {
 
     #[test]
     fn an_address_is_one_host_and_one_port() {
-        for text in ["localhost:15432", "db.example.com:1", "127.0.0.1:65535", "[::1]:5432"] {
+        for text in ["localhost:15432", "1db.example.com:1", "127.0.0.1:65535", "[::1]:5432"] {
             assert_eq!(Address::parse(text).unwrap().to_string(), text);
         }
         for text in

@@ -1,11 +1,12 @@
 //! `covenant connect`: runs `psql` or another program, logged in to a Tenant's database.
 //!
 //! `tenant` reads the Tenant's Secret, and `login` validates its keys. `address` finds the way to the server, and `trust`
-//! the CA file. `environment` turns all that into libpq's variables. Then this process becomes the program, so signals and
-//! the exit code are the program's.
+//! the CA file. `environment` turns all that into libpq's variables. `inherited_url` finds the caller's own URL in the
+//! arguments. Then this process becomes the program, so signals and the exit code are the program's.
 
 mod address;
 mod environment;
+mod inherited_url;
 mod login;
 mod tenant;
 mod trust;
@@ -22,7 +23,7 @@ use self::login::Login;
 use self::trust::Trust;
 use super::exit::{Code, Failure, tell};
 use super::flags::{ClusterFlags, namespace};
-use super::kinds::parse_object;
+use super::kinds::{kind, parse_object};
 use super::server::Server;
 use crate::api::Kind;
 
@@ -77,12 +78,12 @@ pub(super) fn run(flags: &Flags) -> ExitCode {
     };
 
     let error = command.exec();
-    let program = command.get_program();
+    let program = inherited_url::hide(&command.get_program().to_string_lossy());
     if error.kind() == io::ErrorKind::NotFound {
-        tell(not_found(program));
+        tell(not_found(&program));
         return PROGRAM_NOT_FOUND.into();
     }
-    tell(format!("cannot run \"{}\": {error}; name a program that you may execute", program.display()));
+    tell(format!("cannot run \"{program}\": {error}; name a program that you may execute"));
     Code::Unusable.into()
 }
 
@@ -105,7 +106,14 @@ fn prepare(flags: &Flags) -> Result<Command, Failure> {
     command.args(words);
     environment::set(&mut command, &login, tunnel, &trust);
 
-    if io::stderr().is_terminal() {
+    // This is no error, because a script may pass its own URL on purpose, as the source of a copy.
+    if inherited_url::is_in(&flags.program, &environment::url(&login, tunnel, &trust)) {
+        tell(
+            "warning: an argument contains your own DATABASE_URL, so the program may use that database instead of the \
+             Tenant's. To pass the Tenant's URL, put the command in single quotes, as in: \
+             covenant connect pgt/NAME -- sh -c 'psql \"$DATABASE_URL\"'",
+        );
+    } else if io::stderr().is_terminal() {
         let Login { database, address, username, .. } = &login;
         let route = tunnel.map(|tunnel| format!(" through {tunnel}")).unwrap_or_default();
         tell(format!("connecting to the database {database} on {address}{route} as {username}"));
@@ -115,22 +123,36 @@ fn prepare(flags: &Flags) -> Result<Command, Failure> {
 
 fn tenant_name(flags: &Flags) -> Result<String, Failure> {
     let words = [std::slice::from_ref(&flags.target), &flags.rest].concat();
-    let Some((_, name)) = parse_object(&words, &[Kind::PostgreSQLTenant]) else {
-        return Err(Failure::new(
-            format!("this command cannot take {:?}", words.join(" ")),
-            "name one Tenant, and put any program after --, as in: covenant connect pgt/NAME -- psql",
-        ));
+    if let Some((_, name)) = parse_object(&words, &[Kind::PostgreSQLTenant]) {
+        return Ok(name.to_owned());
+    }
+
+    let object_words = if kind(&flags.target).is_ok() { 2 } else { 1 };
+    let remedy = if words.len() > object_words {
+        "name one Tenant, and put any program after --, as in: covenant connect pgt/NAME -- psql"
+    } else {
+        "name one Tenant, and give any namespace separately, as in: covenant connect pgt/NAME --namespace NAMESPACE"
     };
-    Ok(name.to_owned())
+    Err(Failure::new(format!("this command cannot take {:?}", inherited_url::hide(&words.join(" "))), remedy))
 }
 
-fn not_found(program: &OsStr) -> String {
+fn not_found(program: &str) -> String {
+    // The value is left out, because it may be a password.
+    if let Some((variable, _)) = program.split_once('=')
+        && variable.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+    {
+        return format!(
+            "the program \"{variable}=…\" was not found; to set a variable, put env before it, as in: \
+             covenant connect pgt/NAME -- env {variable}=VALUE PROGRAM"
+        );
+    }
+
     let remedy = if program == "psql" {
         "install PostgreSQL's client programs, or name another program after --"
-    } else if program.as_encoded_bytes().starts_with(b"-") {
+    } else if program.starts_with('-') {
         "after --, name the program before its flags, as in: covenant connect pgt/NAME -- psql -l"
     } else {
         "install it, or correct its name. The first word after -- is the program, and no shell reads it"
     };
-    format!("the program \"{}\" was not found; {remedy}", program.display())
+    format!("the program \"{program}\" was not found; {remedy}")
 }

@@ -2,7 +2,7 @@
 
 use super::login::{BadKey, Login};
 use crate::api::Kind;
-use crate::api::conditions::{Condition, ConditionStatus, READY};
+use crate::api::conditions::{Condition, ConditionStatus, READY, TenantReason};
 use crate::cli::exit::{Failure, tell};
 use crate::cli::read_errors::{not_found, unreadable};
 use crate::cli::server::{Server, failed_read};
@@ -12,6 +12,7 @@ use crate::cluster::tenant_secret;
 use crate::rules::facts::Lookup;
 
 const KIND: Kind = Kind::PostgreSQLTenant;
+const NO_STATUS: &str = "it has no status";
 
 /// Reads the login from the Tenant's Secret. A Tenant that is not Ready only gets a warning, because its login may work, and
 /// may be needed for the repair.
@@ -26,10 +27,12 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
 
     let Some(secret_name) = stored.secret_name else {
         let reason = not_ready.map(|reason| format!(" ({reason})")).unwrap_or_default();
-        return Err(Failure::new(
-            format!("{target} has no Secret yet{reason}"),
-            format!("to see what it waits for, run: {status}"),
-        ));
+        let remedy = if not_ready.is_some_and(is_being_created) {
+            format!("it is being created. To wait for it, run: {status} --wait 2m")
+        } else {
+            format!("to see what it waits for, run: {status}")
+        };
+        return Err(Failure::new(format!("{target} has no Secret yet{reason}"), remedy));
     };
     if let Some(reason) = not_ready {
         tell(format!(
@@ -58,8 +61,13 @@ pub(super) fn read_login(server: &Server, namespace: &str, name: &str) -> Result
 
 /// The reason of the condition Ready, unless that is True.
 fn why_not_ready(conditions: &[Condition]) -> Option<&str> {
-    let Some(ready) = Condition::find(conditions, READY) else { return Some("it has no status") };
+    let Some(ready) = Condition::find(conditions, READY) else { return Some(NO_STATUS) };
     (ready.status != ConditionStatus::True).then_some(&ready.reason)
+}
+
+/// Whether every new Tenant passes through this reason.
+fn is_being_created(reason: &str) -> bool {
+    [NO_STATUS, TenantReason::Binding.as_str(), TenantReason::BindingComplete.as_str()].contains(&reason)
 }
 
 /// Returns `None` if the Secret does not exist.

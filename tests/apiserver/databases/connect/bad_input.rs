@@ -95,6 +95,25 @@ pub fn what_is_missing_is_named(team: &Team<'_>) {
     team.assert_refused("pgt/orders", "does not exist");
     team.assert_refused("pgt/orders -n default", "you may not get postgresqltenants");
     team.assert_refused("pgdb/orders", "name one Tenant");
+    for name in ["shop/orders", "pgt/shop/orders", "PostgreSQLTenant shop/orders"] {
+        team.assert_refused(name, "--namespace NAMESPACE");
+    }
     team.assert_refused("pgt/orders --address 15432", "must be a host and a port");
     viewer.assert_refused("pgt/reports", "you may not get Secret");
+}
+
+pub fn only_a_tenant_that_is_being_created_is_worth_a_wait(team: &Team<'_>) {
+    let lab = &team.world.lab;
+    let status = format!("covenant status pgt/new --namespace {}", lab.namespace);
+    let wait = format!("it is being created. To wait for it, run: {status} --wait 2m\n");
+    let look = format!("to see what it waits for, run: {status}\n");
+    team.assert_refused("pgt/new", &wait);
+
+    for (reason, advice) in [("Binding", &wait), ("BindingComplete", &wait), ("InstanceNotFound", &look)] {
+        let ready = json!({"type": "Ready", "status": "False", "reason": reason, "message": "made up",
+            "lastTransitionTime": "2020-01-01T00:00:00Z"});
+        lab.patch_status(TENANT, "new", &json!({"conditions": [ready]}));
+
+        team.assert_refused("pgt/new", advice);
+    }
 }

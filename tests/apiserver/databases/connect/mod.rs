@@ -32,6 +32,10 @@ fn a_team_connects_to_its_database() {
     sessions::a_guest_is_warned_until_it_has_a_grant(&team);
     variables::the_password_is_only_in_its_variable(&team);
     variables::only_harmless_settings_of_the_user_are_kept(&team);
+    variables::gss_encryption_is_disabled_only_where_that_is_safe(&team);
+    variables::the_users_own_url_in_an_argument_gets_a_warning(&team);
+    variables::other_arguments_get_no_warning(&team);
+    variables::no_error_shows_the_users_own_url(&team);
     tls::the_ca_file_is_written_each_time(&team);
     tls::each_mode_of_the_instance_logs_in(&team);
     sessions::a_session_delays_a_rotation_and_the_twin_logs_in(&team);
@@ -43,7 +47,9 @@ fn a_team_connects_to_its_database() {
     tls::require_verifies_nothing(&team);
     network::a_tunnel_verifies_the_real_name_and_is_not_probed(&team);
     network::an_unreachable_server_suggests_a_tunnel(&team);
+    network::a_pair_of_ports_is_no_address(&team);
     bad_input::an_unfit_key_starts_no_program(&team);
     bad_input::only_the_tenants_own_secret_is_used(&team);
     bad_input::what_is_missing_is_named(&team);
+    bad_input::only_a_tenant_that_is_being_created_is_worth_a_wait(&team);
 }

@@ -76,9 +76,16 @@ pub fn an_unreachable_server_suggests_a_tunnel(team: &Team<'_>) {
     let closed = ClosedPort::new();
 
     team.with_keys(&json!({"host": "127.0.0.1", "port": closed.port.to_string()}), || {
-        team.assert_refused("pgt/orders", "--address localhost:PORT");
+        let message = team.assert_refused("pgt/orders", "--address localhost:PORT");
+        assert!(message.contains("manifests/recipes/tunnel.yaml"), "{message}");
 
         let _backlog = closed.silence();
         team.assert_refused("pgt/orders", "no answer within 5 seconds");
     });
+}
+
+pub fn a_pair_of_ports_is_no_address(team: &Team<'_>) {
+    let closed = ClosedPort::new();
+
+    team.assert_refused(&format!("pgt/orders --address 0:{}", closed.port), "write localhost:PORT");
 }

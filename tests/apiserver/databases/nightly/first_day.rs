@@ -113,6 +113,8 @@ fn no_page_on_databases_removes_what_an_earlier_one_has_set() {
     let folder = world.server.data().with_file_name("reader");
     std::fs::create_dir(&folder).unwrap();
     std::fs::copy(cluster.kubeconfig(), folder.join("kubeconfig")).unwrap();
+    std::fs::copy(harness::repository().join("manifests/recipes/tunnel.yaml"), folder.join("tunnel.yaml"))
+        .unwrap();
     let shell = |script: &str| {
         let script = format!(
             "kubectl() {{ \"$KUBECTL\" --kubeconfig kubeconfig --cache-dir cache \"$@\"; }}\n{script}"
