@@ -30,7 +30,9 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io
     fs::create_dir(&programs)?;
     symlink(std::env::current_exe()?, programs.join("covenant"))?;
     symlink(plane.kubectl_binary(), programs.join("kubectl"))?;
-    symlink(database.programs().join("psql"), programs.join("psql"))?;
+    for client in ["psql", "pg_dump", "pg_restore"] {
+        symlink(database.programs().join(client), programs.join(client))?;
+    }
 
     Ok(format!(
         "export KUBECONFIG={}\nexport KUBECACHEDIR={} KUBERC=off\nexport PGHOST=localhost PGPORT={}\n\

@@ -113,6 +113,33 @@ mod nightly {
 
     #[test]
     #[ignore = "slow"]
+    fn a_database_is_copied_with_only_the_programs_of_the_demo() {
+        let (_, source) = &blocks(include_str!("../../../docs/databases/request.md"))[0];
+        let (_, save_source) = save(source).unwrap();
+        let steps: String = blocks(include_str!("../../../docs/databases/copy.md"))
+            .into_iter()
+            .map(|(_, text)| save(&text).map_or_else(|| text.clone(), |(_, command)| command))
+            .collect();
+        // The demo has put its own folder first. `cat` stands for the reader's editor.
+        let script = format!(
+            r#"set -e
+            PATH=${{PATH%%:*}}
+            cat() {{ command -p cat; }}
+            {save_source}
+            kubectl apply -f orders.yaml
+            kubectl wait --for=condition=Ready pgt/orders --timeout=2m
+            covenant connect pgt/orders -- psql -c "CREATE TABLE items AS SELECT 'tea' AS name"
+{steps}
+            covenant connect pgt/orders-pr-42 -- psql -Atc 'SELECT current_database(), name FROM items'"#
+        );
+
+        let output = RunningDemo::start().run_and_stop(&script);
+
+        assert!(output.ends_with("orders_pr_42|tea\n"), "{output}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
     fn one_object_can_be_followed_in_the_log_of_the_demo() {
         let demo = RunningDemo::start();
         let hint = |start: &str| demo.hints.lines().find(|line| line.starts_with(start)).expect(start);

@@ -39,8 +39,11 @@ pub fn a_missing_program_is_named(team: &Team<'_>) {
         ),
         ("covenant connect pgt/orders -- 'psql -l'", 127, "no shell reads it"),
         ("covenant connect pgt/orders -- -l", 127, "name the program before its flags"),
+        ("covenant connect pgt/orders -- NODE_ENV=test true", 127, "-- env NODE_ENV=VALUE PROGRAM"),
+        ("covenant connect pgt/orders -- 'psql --dbname=orders'", 127, "no shell reads it"),
         ("covenant connect pgt/orders -- ./tmp", 2, "cannot run \"./tmp\""),
         ("covenant connect pgt/orders psql", 2, "put any program after --"),
+        ("covenant connect tenant orders psql", 2, "put any program after --"),
         ("covenant connect pgt/orders -c 'SELECT 1'", 2, "go after --"),
     ] {
         let failed = team.shell(line);
@@ -96,7 +99,7 @@ pub fn ctrl_c_cancels_only_the_statement(team: &Team<'_>) {
 }
 
 pub fn the_manual_copies_and_loads_a_dump(team: &Team<'_>) {
-    let [_, copy] = blocks("Copy a database");
+    let [_, _, copy] = blocks("Copy a database");
     let [load] = blocks("Load a dump");
     let mut spec = new_database();
     spec["provision"]["database"] = "preview".into();
@@ -106,10 +109,9 @@ pub fn the_manual_copies_and_loads_a_dump(team: &Team<'_>) {
     team.output(copy);
     assert_eq!(team.query("orders-pr-42", "SELECT current_database(), name FROM items"), "preview|tea");
 
-    team.output("covenant connect pgt/orders -- pg_dump --format=custom >shop.dump");
-    team.query("orders", "DROP TABLE items");
+    team.query("orders-pr-42", "UPDATE items SET name = 'coffee'");
     team.output(load);
-    assert_eq!(team.query("orders", "TABLE items"), "tea");
+    assert_eq!(team.query("orders-pr-42", "TABLE items"), "tea");
 }
 
 pub fn a_guest_is_warned_until_it_has_a_grant(team: &Team<'_>) {

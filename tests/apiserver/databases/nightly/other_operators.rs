@@ -22,14 +22,14 @@ const FAKE_OPERATOR_OBJECTS: &str = "
     CREATE SCHEMA pooler;
     CREATE SCHEMA pgbouncer;";
 
-/// Runs the first shell block of `page`, with the team's kubeconfig and with `copy` as the Tenant that receives the data.
+/// Runs the block of `page` that copies, with the team's kubeconfig and with `copy` as the Tenant that receives the data.
 fn run_copy(world: &World, page: &str, copy: &str) -> Output {
     let folder = world.server.data().with_file_name("reader");
     let cluster = world.lab.cluster();
     std::fs::create_dir_all(&folder).unwrap();
     std::fs::copy(cluster.kubeconfig(), folder.join("kubeconfig")).unwrap();
 
-    let (_, recipe) = blocks(page).into_iter().find(|(language, _)| *language == "sh").unwrap();
+    let (_, recipe) = blocks(page).into_iter().find(|(_, text)| text.contains("pg_dump")).unwrap();
     let script = format!(
         "\"$KUBECTL\" config set-context --current --namespace {}\n{}",
         world.lab.namespace,
