@@ -21,5 +21,6 @@ mod restarts;
 mod rotation;
 mod steps;
 mod team;
+mod tunnel;
 mod uninstall;
 mod upgrade_recipe;

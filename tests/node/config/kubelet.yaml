@@ -8,7 +8,7 @@ failCgroupV1: false
 failSwapOn: false
 maxPods: 240
 resolvConf: ""
-# Nothing answers there.
+# Nothing answers there, unless a test starts a name server.
 clusterDNS: ["@DNS@"]
 volumePluginDir: "@FOLDER@/volume-plugins"
 # A full disk must cost neither Pods nor images, which cannot be pulled again.
