@@ -176,7 +176,7 @@ fn invalid_uri_is_reported_with_the_usual_cause() {
     let encode = "\"token\" is not an absolute URI [KeysInvalid] → percent-encode / ? # % @ and spaces in its user name and password";
     assert!(message("'postgresql://lf:Zk?9%w;1x@db.example.test:5432/lf'").contains(encode));
     let line_break =
-        "\"token\" is not an absolute URI: it ends in a line break [KeysInvalid] → encode it with printf";
+        "\"token\" is not an absolute URI: it ends in a line break [KeysInvalid] → remove the line break";
     assert!(message("\"https://example.test/Zk\\n\"").contains(line_break));
 }
 

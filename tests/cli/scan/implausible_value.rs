@@ -13,12 +13,24 @@ const WARNING: &str = "warning ImplausibleValue";
 
 #[test]
 fn a_final_line_break_quotes_and_spaces_matter_only_in_a_variable() {
-    for password in ["CANARY\n", "\"CANARY\"", "'https://CANARY'", "CANARY "] {
+    for password in ["CANARY\n", "CANARY\r", "\"CANARY\"", "'https://CANARY'", "CANARY "] {
         let cache = || secret("cache", json!({"password": password, "user": "app"}));
         assert_eq!(found(&[], &[cache(), web(taking("cache", &["password"]))]), WARNING);
         assert_eq!(found(&[], &[cache(), taking_whole("cache")]), WARNING);
         assert_eq!(found(&[], &[cache(), web(taking("cache", &["user"]))]), "");
         assert_eq!(found(&[], &[cache(), mounting_whole("cache")]), "");
+    }
+}
+
+#[test]
+fn the_advice_for_a_value_fits_its_cause() {
+    for (value, advice) in [
+        ("CANARY\n", "remove the line break; use printf instead of echo, and in YAML write |-"),
+        ("CANARY\r", "Windows line ends"),
+        // In another order, the `%` of an earlier escape would be encoded again.
+        ("postgresql://app:12#CANARY@db/app", "first write % as %25, then # as %23"),
+    ] {
+        scan(&[], &[secret("db", json!({"a": value})), taking_whole("db")]).assert_prints(advice);
     }
 }
 

@@ -59,7 +59,7 @@ impl Keys<'_> {
     /// The mistake in a text value, except for a line break that the key's rule decides about.
     fn mistake(&mut self, name: &str, rule: Option<&EffectiveKey<'_>>, value: &[u8]) -> Option<Implausible> {
         let mistake = plausibility::inspect(name, value)?;
-        if mistake == Implausible::LineBreak
+        if matches!(mistake, Implausible::LineBreak | Implausible::CarriageReturn)
             && rule.is_some_and(|rule| self.has_rule_for_line_break(rule, value))
         {
             return None;
