@@ -11,7 +11,8 @@ data:
   resource.customizations.health.secrets.codepop.tech_SecretContract: |
     -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
     local os = require("os")
-    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
+    -- Argo CD's os.date ignores "!" if it is given a time, so this shifts the time to UTC instead.
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       InvalidSpec = true, NotSupported = true, AccessDenied = true, KeysInvalid = true,
       EvaluationLimitExceeded = true, TypeNotPermitted = true, TypeMismatch = true, TargetMismatch = true,
@@ -40,7 +41,8 @@ data:
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLInstance: |
     -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
     local os = require("os")
-    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
+    -- Argo CD's os.date ignores "!" if it is given a time, so this shifts the time to UTC instead.
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       CredentialRefused = true, ConnectionNotSecure = true, RightsMissing = true, ServerReadOnly = true,
       VersionNotSupported = true, InstanceIdentityChanged = true, DeletionBlocked = true, InvalidSpec = true
@@ -64,7 +66,8 @@ data:
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLDatabase: |
     -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
     local os = require("os")
-    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
+    -- Argo CD's os.date ignores "!" if it is given a time, so this shifts the time to UTC instead.
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       DatabaseLost = true, CredentialLost = true, CredentialRefused = true, CredentialStoreFailed = true,
       ImportRefused = true, Released = true, Conflict = true, ConflictOnDelete = true,
@@ -90,7 +93,8 @@ data:
   resource.customizations.health.database.ayatori.ddupan.top_PostgreSQLTenant: |
     -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
     local os = require("os")
-    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
+    -- Argo CD's os.date ignores "!" if it is given a time, so this shifts the time to UTC instead.
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       InstanceDeleting = true, Conflict = true, DatabaseDeleting = true, DatabaseLost = true,
       ProvisioningFailed = true, CredentialRefused = true, ConnectionNotSecure = true, ExtensionNotAvailable = true,

@@ -14,7 +14,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/google/cel-go/cel"
 	"github.com/google/cel-go/common/types"
@@ -27,6 +29,9 @@ type question struct {
 	Object map[string]any `json:"object"`
 	Lua    string         `json:"lua"`
 	Flux   *expressions   `json:"flux"`
+	// Now is the time in Unix seconds, and Zone the time zone, that a Lua check sees.
+	Now  int64  `json:"now"`
+	Zone string `json:"zone"`
 }
 
 // expressions are one entry of healthCheckExprs.
@@ -69,7 +74,12 @@ func ask(line []byte) (answer, error) {
 	if asked.Flux != nil {
 		return flux(asked.Object, asked.Flux)
 	}
-	return argo(asked.Object, asked.Lua)
+	zone, err := time.LoadLocation(asked.Zone)
+	if err != nil {
+		return answer{}, err
+	}
+	time.Local = zone
+	return argo(asked.Object, asked.Lua, lua.LNumber(asked.Now))
 }
 
 // flux says whether the object is InProgress, Failed or Current. A status of an older generation is InProgress whatever the
@@ -133,7 +143,7 @@ func evaluate(expression string, object map[string]any) (bool, error) {
 	return bool(holds), nil
 }
 
-func argo(object map[string]any, script string) (answer, error) {
+func argo(object map[string]any, script string, now lua.LNumber) (answer, error) {
 	state := lua.NewState(lua.Options{SkipOpenLibs: true})
 	defer state.Close()
 	for _, library := range []struct {
@@ -149,7 +159,7 @@ func argo(object map[string]any, script string) (answer, error) {
 			return answer{}, err
 		}
 	}
-	state.PreloadModule(lua.OsLibName, loadClock)
+	state.PreloadModule(lua.OsLibName, func(state *lua.LState) int { return loadClock(state, now) })
 	limit, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	state.SetContext(limit)
@@ -170,17 +180,31 @@ func argo(object map[string]any, script string) (answer, error) {
 }
 
 // loadClock makes the module os of a check. As in Argo CD, it is no global, so a check has to require it.
-func loadClock(state *lua.LState) int {
+func loadClock(state *lua.LState, now lua.LNumber) int {
 	other := lua.NewState()
 	defer other.Close()
 	whole := other.GetGlobal(lua.OsLibName)
+	osTime := other.GetField(whole, "time").(*lua.LFunction).GFunction
+	osDate := other.GetField(whole, "date").(*lua.LFunction).GFunction
 
-	clock := state.NewTable()
-	for _, name := range []string{"time", "date"} {
-		function := other.GetField(whole, name).(*lua.LFunction)
-		clock.RawSetString(name, state.NewFunction(function.GFunction))
-	}
-	state.Push(clock)
+	state.Push(state.SetFuncs(state.NewTable(), map[string]lua.LGFunction{
+		"time": func(state *lua.LState) int {
+			if state.GetTop() > 0 {
+				return osTime(state)
+			}
+			state.Push(now)
+			return 1
+		},
+		"date": func(state *lua.LState) int {
+			if state.GetTop() > 1 {
+				// Argo CD formats a given time in the local zone, even if the format asks for UTC.
+				state.Replace(1, lua.LString(strings.TrimPrefix(state.CheckString(1), "!")))
+			} else {
+				state.Push(now)
+			}
+			return osDate(state)
+		},
+	}))
 	return 1
 }
 

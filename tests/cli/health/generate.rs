@@ -94,7 +94,8 @@ fn argo_cd() -> String {
             r#"  resource.customizations.health.{group}_{kind}: |
     -- Argo CD applies no later commit while a sync waits, so five minutes without Ready count as Degraded.
     local os = require("os")
-    local long_ago = os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 300)
+    -- Argo CD's os.date ignores "!" if it is given a time, so this shifts the time to UTC instead.
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {{
       {degraded}
     }}
