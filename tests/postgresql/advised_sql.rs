@@ -142,3 +142,17 @@ fn the_logins_of_the_manual_ignore_the_search_path_of_a_team() {
         server.sql("orders", from_the_manual("pg_terminate_backend"));
     }
 }
+
+/// The publication has the tables of every schema, so the first snapshot must be able to read them all.
+#[test]
+fn the_login_for_change_data_capture_reads_a_later_schema() {
+    for server in servers() {
+        server.sql("postgres", "CREATE ROLE billing; CREATE DATABASE billing OWNER billing");
+        server.sql("billing", &from_the_manual("CREATE ROLE orders_cdc").replace("orders", "billing"));
+
+        server.sql("billing", "SET ROLE billing; CREATE SCHEMA audit; CREATE TABLE audit.log ()");
+
+        let output = server.psql_as("billing_cdc", "replace-this-password", "billing", "TABLE audit.log");
+        assert!(output.is_success(), "{}", output.stderr);
+    }
+}

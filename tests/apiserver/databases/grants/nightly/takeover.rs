@@ -332,3 +332,15 @@ fn a_wrong_instance_is_refused_and_a_marked_role_can_start_again() {
         use_tables(world, 0);
     });
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_role_without_a_database_is_taken_over_once_it_has_one() {
+    let world = World::new("takeover-role");
+    world.sql("postgres", "CREATE ROLE orders LOGIN PASSWORD 'old'");
+    let advised = PAGE.split('`').find(|code| code.starts_with("CREATE DATABASE")).unwrap();
+
+    world.sql("postgres", advised);
+
+    Page::new(&world).take_over(NAMES, &old_login("orders"));
+}
