@@ -124,7 +124,8 @@ ready_reasons! {
         TargetMissing: Progressing => "check the ExternalSecret's conditions and Events for the cause",
         /// ExternalSecretReady False: the ExternalSecret has creationPolicy Owner, but is not an owner of the Secret.
         NotOwned: Degraded
-            => "let the ExternalSecret create the Secret, or set the ExternalSecret's creationPolicy to Merge or Orphan",
+            => "let the ExternalSecret create the Secret. Or, if no other ExternalSecret owns the Secret, set the \
+                creationPolicy to Merge or Orphan",
         /// ExternalSecretReady Unknown: the API server does not serve the ExternalSecret kind. When the kind is installed,
         /// Covenant detects it without a restart.
         APINotServed: Progressing

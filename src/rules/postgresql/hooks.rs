@@ -13,12 +13,12 @@ const HOOKS: [(&str, &str, &str); 2] = [
     (
         "argocd.argoproj.io/hook",
         "Argo CD deletes a hook to rerun it, which releases the database, or drops it with reclaimPolicy Delete",
-        "remove the annotation; run schema migrations as later-wave Sync hooks",
+        "remove the annotation; run schema migrations in an init container",
     ),
     (
         "helm.sh/hook",
         "Helm deletes a hook to rerun it, which releases the database, or drops it with reclaimPolicy Delete",
-        "remove the annotation, and run any schema migration as a plain Job",
+        "remove the annotation, and run schema migrations in an init container",
     ),
 ];
 

@@ -4,6 +4,7 @@ mod evidence;
 mod kinds;
 mod live;
 mod pods;
+mod remedies;
 
 use covenant::api::postgresql_tenant::delivery::STANDARD_KEYS;
 use harness::contracts::apply;

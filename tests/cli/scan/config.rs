@@ -129,3 +129,17 @@ fn wrong_entry_in_the_ignore_list_is_refused() {
         assert!(run.err.contains(error), "{list}: {}", run.err);
     }
 }
+
+#[test]
+fn an_ignore_entry_says_so_if_its_finding_names_no_secret() {
+    let repository = Repository::new("ignore-no-secret");
+    let web = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    \
+               metadata: {labels: {secrets.codepop.tech/inject: 'true'}}\n    spec: {containers: [{name: app}]}\n";
+    repository.file("web.yaml", web);
+    repository.file(".covenant.yaml", "scan: {ignore: [{finding: NotInjected, secret: '*'}]}\n");
+
+    let run = repository.run(&["scan", "."]);
+
+    run.assert_code(1).assert_prints("cannot match a finding that names no Secret");
+    run.assert_stdout_lacks("matches nothing");
+}

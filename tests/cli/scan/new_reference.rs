@@ -98,7 +98,7 @@ fn a_reference_that_did_not_get_the_hash_is_explained() {
     repository.kustomization("app", generator, &[("web.yaml", custom)]);
     let text = repository.run(&["scan", "."]).out;
     assert!(text.contains("it is generated as \"mail-"), "{text}");
-    assert!(text.contains("disableNameSuffixHash"), "{text}");
+    assert!(text.contains("options.disableNameSuffixHash"), "{text}");
 }
 
 #[test]

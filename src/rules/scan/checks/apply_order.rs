@@ -1,8 +1,8 @@
 //! `MakerTooLate` and `MakerDeleted`: a release or an Application makes a Secret, but not for the time when a Pod needs it.
 
 use super::Scope;
-use crate::api::Kind;
 use crate::rules::scan::collect::order::{Phase, Timing};
+use crate::rules::scan::handling::Installer;
 use crate::rules::scan::makers::{Maker, Role};
 use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
@@ -83,7 +83,11 @@ fn may_serve(copy: &Maker, uses: &[&Use]) -> bool {
 
 /// A workload and a maker of its Secret, which one tool applies together.
 struct Pair<'a> {
+    installer: Installer,
+    /// Whether the order is that of Argo CD. That is a guess unless `installer` names a tool.
     is_argo: bool,
+    /// Whether the workload is a hook for Helm too, or only for Argo CD.
+    is_helm_hook: bool,
     user: &'a ObjectRef,
     maker: &'a Maker,
     needed: Timing,
@@ -98,12 +102,15 @@ impl<'a> Pair<'a> {
         if schedules[0].is_idle {
             return None;
         }
+
+        let installer = order.common_installer(user, &maker.object)?;
         let is_argo = order.is_ordered_by_argo(user, &maker.object)?;
+        let is_helm_hook = schedules[0].helm.is_hook;
         let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
         if needed.phases.is_empty() || made.phases.is_empty() {
             return None;
         }
-        Some(Self { is_argo, user, maker, needed, made })
+        Some(Self { installer, is_argo, is_helm_hook, user, maker, needed, made })
     }
 
     /// Whether a first install waits for the workload before it applies the maker.
@@ -137,32 +144,53 @@ impl<'a> Pair<'a> {
 
     fn too_late(&self, row: &Row<'_>) -> Finding {
         let maker = &self.maker.object;
-        let (tool, run, rank) =
-            if self.is_argo { ("Argo CD", "sync", "wave") } else { ("Helm", "install", "weight") };
+        let (tool, run) = if self.is_argo { ("Argo CD", "sync") } else { ("Helm", "install") };
         let what = if maker.kind == "Secret" { "the Secret".to_owned() } else { maker.to_string() };
         let summary = format!(
             "{} needs {}, but {tool} waits for that workload before it applies {what}. A first {run} cannot finish",
             self.user, row.secret
         );
 
-        let later = if self.is_argo { "a Sync hook in a later wave" } else { "a post-install hook" };
-        let remedy = if self.needed.phases.first() == self.made.phases.first() {
-            format!("give {maker} a lower {rank} than {}", self.user)
-        } else if self.made.is_hook {
-            format!("apply {maker} in an earlier phase")
-        } else if Kind::of(&maker.api_version, &maker.kind) == Some(Kind::PostgreSQLTenant) {
+        Finding::warning(ScanReason::MakerTooLate, self.user, summary, &self.remedy_for_order())
+    }
+
+    fn remedy_for_order(&self) -> String {
+        let maker = &self.maker.object;
+        if self.made.is_hook && maker.is_tenant() {
+            return format!(
+                "first remove the hook annotations from {maker}, because an upgrade deletes a hook"
+            );
+        }
+        if self.needed.is_hook && !self.made.is_hook {
+            let warning = if maker.is_tenant() { ". Never make a Tenant a hook" } else { "" };
+            return format!("{}{warning}", self.remedy_for_migration());
+        }
+        if self.needed.phases.first() != self.made.phases.first() {
+            return format!("apply {maker} in an earlier phase");
+        }
+
+        let rank = if self.is_argo { "wave" } else { "weight" };
+        // An ExternalSecret is not healthy without its store, so its wave would never end.
+        let store = if self.is_argo && maker.is_external_secret() { " and its store" } else { "" };
+        format!("give {maker}{store} a lower {rank} than {}", self.user)
+    }
+
+    /// A later hook is no remedy: it would wait for an application that is not ready until it is migrated.
+    fn remedy_for_migration(&self) -> String {
+        if self.installer == Installer::Helm {
+            "use an init container instead, or a plain Job whose name ends in -{{ .Release.Revision }}, for which \
+             new Pods do not wait"
+                .to_owned()
+        } else if self.installer == Installer::ArgoCd || (self.is_argo && !self.is_helm_hook) {
+            // Naming the wave also overrides a leftover `helm.sh/hook-weight`.
             format!(
-                "make {} {later}. Never make a Tenant a hook: a hook is deleted each time that it runs again",
-                self.user
+                "make {} a Sync hook with the sync-wave \"{}\", and give the workloads that wait for it a later wave",
+                self.user, self.made.rank
             )
         } else {
-            format!(
-                "make {} {later}, or give it a separate Secret, and make that Secret a hook with a lower {rank}",
-                self.user
-            )
-        };
-
-        Finding::warning(ScanReason::MakerTooLate, self.user, summary, &remedy)
+            "run its command in an init container of the application, which works with both Helm and Argo CD"
+                .to_owned()
+        }
     }
 
     fn deleted(&self, row: &Row<'_>) -> Finding {

@@ -1,4 +1,4 @@
-//! `MakerDefinedTwice`: two manifests define the same maker with different content, so the first has no effect.
+//! `MakerDefinedTwice`: two manifests define the same maker with different content, so at most one takes effect.
 
 use super::Scope;
 use crate::rules::scan::collect::definitions::Redefinition;
@@ -9,9 +9,9 @@ pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
 }
 
 fn finding(Redefinition { earlier, later, secret, loses_secret }: &Redefinition) -> Finding {
-    let loss = if *loses_secret { format!(", so {secret} is never made") } else { String::new() };
+    let loss = if *loses_secret { format!(", so {secret} may never be made") } else { String::new() };
     let summary = format!(
-        "{later} is defined twice with different content. Only this last definition takes effect{loss}"
+        "{later} is defined twice with different content. At most one of the definitions takes effect{loss}"
     );
     Finding::warning(ScanReason::MakerDefinedTwice, later, summary, "rename or remove one of them")
         .about(secret, None)

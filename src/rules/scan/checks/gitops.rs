@@ -45,10 +45,11 @@ pub(super) fn substituted(manifest: &Manifest<'_>) -> Vec<Finding> {
     };
     let tenant = manifest.reference;
     let summary = format!(
-        "{by} substitutes the placeholders in delivery.keys of {tenant} as if they were Flux variables, so the build \
-         fails or the Secret gets empty values"
+        "{by} takes the placeholders in delivery.keys of {tenant} for Flux variables, so the build fails or the \
+         Secret gets empty values"
     );
-    let remedy = "annotate the Tenant with kustomize.toolkit.fluxcd.io/substitute: disabled";
+    let remedy = "write them like $${host}. Or, if the Tenant uses no Flux variables, annotate it with \
+                  kustomize.toolkit.fluxcd.io/substitute: disabled";
     let finding = Finding::warning(ScanReason::PlaceholderSubstituted, tenant, summary, remedy);
     vec![Finding { secret: manifest.secret(), ..finding }]
 }
@@ -58,7 +59,8 @@ pub(super) fn not_decrypted(&Manifest { reference, deployment, .. }: &Manifest<'
         return Vec::new();
     };
     let summary = format!("{reference} is encrypted by SOPS, but {by} applies it without decryption");
-    let remedy = "set spec.decryption of that Kustomization, or move the Secret out of its path";
+    let remedy = "set spec.decryption of that Kustomization, with a secretRef for an age or PGP key, or move the \
+                  Secret out of its path";
     let secret = SecretName::new(&reference.namespace, &reference.name);
     vec![Finding::warning(ScanReason::NotDecrypted, reference, summary, remedy).about(&secret, None)]
 }

@@ -7,11 +7,12 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::collect::Facts;
 use crate::rules::scan::collect::links::Rival;
 use crate::rules::scan::makers::{Maker, Reach, Role};
+use crate::rules::scan::roots::Root;
 use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, Presence, Row, ScanReason};
 
 pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    Vec::from_iter(second_owner(scope.facts, row))
+    Vec::from_iter(second_owner(scope.facts, row).or_else(|| lost_merge(scope, row)))
 }
 
 /// Reports two objects that both write all keys of the same Secret. The scan cannot tell which of them wins.
@@ -36,9 +37,49 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
         format!("both write {}. Each removes the keys of the other", row.secret)
     };
     let summary = format!("{} and {} {conflict}{effect}", second.object, first.object);
-    let remedy = "combine them, give each its own Secret, or let one merge its keys into the other's";
+    Some(conflict_of(row, first, second, summary).with_severity(severity))
+}
+
+/// Reports an ExternalSecret that merges its keys into a Secret of which another ExternalSecret writes all keys.
+fn lost_merge(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
+    if row.presence != Presence::Made || row.secret.is_anywhere() {
+        return None;
+    }
+    let (external, others): (Vec<&Maker>, Vec<_>) =
+        row.makers.iter().partition(|maker| maker.object.is_external_secret());
+    let merging = external.iter().find(|maker| !maker.is_exclusive())?;
+    let owner = external.iter().find(|maker| maker.is_exclusive() && !keeps_merged_keys(scope, maker))?;
+
+    // A maker from another root may go to another cluster.
+    let own = scope.facts.own_makers(row.secret);
+    let are_together = own.contains(owner) && own.contains(merging);
+    let may_work = !are_together || may_provide_all(owner, &others, &needed_keys(row));
+    let severity = if may_work { Severity::Warning } else { Severity::Error };
+
+    let effect = if owner.role == Role::Owns {
+        format!("the operator refuses that, because {} owns the Secret", owner.object)
+    } else {
+        format!("each refresh of {} removes them", owner.object)
+    };
+    let summary = format!("{} merges keys into {}, but {effect}", merging.object, row.secret);
+    Some(conflict_of(row, owner, merging, summary).with_severity(severity))
+}
+
+/// Whether an ExternalSecret neither owns its Secret nor ever writes it again.
+fn keeps_merged_keys(scope: &Scope<'_>, maker: &Maker) -> bool {
+    let mut facts = scope.roots.iter().map(Root::facts).chain([scope.facts]);
+    maker.role != Role::Owns && facts.any(|it| it.definitions.single_syncs.contains(&maker.object.id))
+}
+
+fn conflict_of(row: &Row<'_>, first: &Maker, second: &Maker, summary: String) -> Finding {
+    let remedy = if first.object.is_external_secret() && second.object.is_external_secret() {
+        "give each its own Secret, or use one ExternalSecret, whose entries can name another store in \
+         sourceRef.storeRef"
+    } else {
+        "give each its own Secret, or keep all keys in one of them"
+    };
     let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, remedy);
-    Some(finding.with_severity(severity).about(row.secret, None).related_to(Some(&first.object)))
+    finding.about(row.secret, None).related_to(Some(&first.object))
 }
 
 /// The keys without which a user is sure to fail.
@@ -96,8 +137,8 @@ pub(super) fn of_tenants(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         };
 
         let summary = format!("{} cannot deliver {secret}, because {cause}", tenant.object);
-        let remedy = "give the Tenant another spec.secretName, or save any values that you need from the \
-                      other Secret and then remove that Secret";
+        let remedy = "while the Tenant is still Pending, give it another spec.secretName. Or save any values \
+                      that you need from the other Secret, and then remove that Secret";
         let finding = Finding::error(ScanReason::MakerConflict, &tenant.object, summary, remedy);
         Some(finding.about(&secret, None).related_to(other))
     };

@@ -4,7 +4,8 @@ use super::{Manifest, Scope};
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::go::quote::quote_bounded;
 use crate::rules::injection::{self, Coverage, Error};
-use crate::rules::scan::{Finding, ObjectRef, ScanReason};
+use crate::rules::scan::collect::Facts;
+use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName};
 
 /// Reports why the webhook would refuse the Pods of a workload.
 pub(super) fn variables(&Manifest { reference, collected, facts, .. }: &Manifest<'_>) -> Vec<Finding> {
@@ -14,7 +15,7 @@ pub(super) fn variables(&Manifest { reference, collected, facts, .. }: &Manifest
         }
         // `opt_in` reports this error.
         Error::NoAnnotation(_) => None,
-        _ => Some(not_injected(reference, error)),
+        _ => Some(not_injected(facts, reference, error.contract(), error)),
     };
     collected.injection_errors.iter().filter_map(finding).collect()
 }
@@ -37,7 +38,8 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
                 }
 
                 let errors = injection::missing_opt_in(&user.injection, name);
-                findings.extend(errors.iter().map(|error| not_injected(&user.object, error)));
+                findings
+                    .extend(errors.iter().map(|error| not_injected(facts, &user.object, Some(name), error)));
             }
         }
     }
@@ -51,17 +53,23 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         let namespace = &user.object.namespace;
         let coverage = facts.injection.coverage.get(namespace).copied();
         let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error();
-        findings.extend(error.map(|error| not_injected(&user.object, &error)));
+        let contract = user.injection.contracts.first().map(String::as_str);
+        findings.extend(error.map(|error| not_injected(facts, &user.object, contract, &error)));
     }
     findings
 }
 
-fn not_injected(workload: &ObjectRef, error: &Error) -> Finding {
+/// The finding is about the Secret of `contract`, if the scan has found that contract.
+fn not_injected(facts: &Facts, workload: &ObjectRef, contract: Option<&str>, error: &Error) -> Finding {
     let summary = match workload.kind.as_str() {
         "Pod" => format!("{workload} {error}"),
         _ => format!("{workload} {}", error.of_workload()),
     };
-    Finding::error(ScanReason::NotInjected, workload, summary, error.remedy())
+
+    let contracts = facts.injection.contracts.get(&workload.namespace);
+    let secret = contract.and_then(|name| contracts?.get(name)?.secret());
+    let secret = secret.map(|name| SecretName::new(&workload.namespace, name));
+    Finding { secret, ..Finding::error(ScanReason::NotInjected, workload, summary, error.remedy()) }
 }
 
 fn unknown_contract(workload: &ObjectRef, name: &str) -> Finding {

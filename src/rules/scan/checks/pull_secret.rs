@@ -37,7 +37,8 @@ fn ignored_pull_secret(row: &Row<'_>, user: &User, references: &[&Use], is_clust
     };
 
     let summary = format!("{} pulls images with {}, but {flaw}", user.object, row.secret);
-    let remedy = "give the Secret the type kubernetes.io/dockerconfigjson and the key .dockerconfigjson";
+    let remedy = "give the Secret the type kubernetes.io/dockerconfigjson and the key .dockerconfigjson. A type \
+                  cannot change, so if the Secret exists with another, save its data, delete it and create it again";
     let finding = Finding::error(ScanReason::PullSecretIgnored, &user.object, summary, remedy);
     let maker = row.makers.first().map(|maker| &maker.object);
     Some(finding.with_severity(severity).about(row.secret, None).related_to(maker))

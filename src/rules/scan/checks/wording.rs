@@ -15,7 +15,7 @@ pub(crate) const fn consequence(user: &User, reference: &Use, exists: bool) -> &
         (_, Way::SubPath) if exists => ". The subPath mounts an empty folder instead of a file",
         (_, Way::ImagePull) => ". Images are pulled without it",
         (_, Way::Tls) => ". The certificate cannot be served",
-        _ if user.is_running => ". Its Pods are running now, but will fail at their next start",
+        _ if user.is_running => ". Some of its Pods still run, but new ones cannot start",
         _ => ". Its Pods cannot start",
     }
 }

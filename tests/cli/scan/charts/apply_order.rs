@@ -1,6 +1,8 @@
 //! The order in which Helm and Argo CD apply a Secret and the workload that needs it.
 
-use super::{Repository, application};
+use harness::assert_contains;
+
+use super::{Report, Repository, application, external};
 
 const LATE: &str = "MakerTooLate";
 const DELETED: &str = "MakerDeleted";
@@ -122,15 +124,67 @@ fn the_order_matters_only_for_a_required_secret_of_the_same_application() {
     assert_eq!(repository.scan_without_helm(&[]).assert(0, &[]).secrets(), ["shop/db Ok"]);
 }
 
+/// The message of the one finding `MakerTooLate`.
+fn advice(report: &Report) -> &str {
+    let mut findings = report.json["findings"].as_array().unwrap().iter();
+    findings.find(|it| it["reason"] == LATE).unwrap()["message"].as_str().unwrap()
+}
+
+fn tenant(annotations: &str) -> String {
+    format!(
+        "---\napiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\n\
+         metadata: {{name: shop, annotations: {{{annotations}}}}}\n\
+         spec: {{provision: {{instanceRef: {{name: main}}}}, secretName: db}}\n"
+    )
+}
+
+#[test]
+fn a_migration_gets_the_advice_that_works_with_its_installer() {
+    let repository = Repository::for_helm("order-advice");
+    let migration = |annotations: &str| {
+        workload("Job/migrate", annotations, "name: db, key: pin") + &secret("db", WAVE_1, "pin")
+    };
+    repository.chart("web", "");
+
+    // Nothing deploys the chart yet, and an annotation of Argo CD does not rule out Helm.
+    repository.file("web/templates/all.yaml", &migration(PRE));
+    assert_contains(advice(&repository.scan_with_helm(&[])), &["works with both Helm and Argo CD"]);
+
+    let under_helm = repository.deploy_with_flux("").scan_with_helm(&[]);
+    assert_contains(advice(&under_helm), &["a plain Job whose name ends in -{{ .Release.Revision }}"]);
+
+    // The weight still counts as the wave after the Job has become a Sync hook.
+    for annotations in [PRE, "argocd.argoproj.io/hook: Sync, helm.sh/hook-weight: '-5'"] {
+        repository.file("web/templates/all.yaml", &migration(annotations));
+        let under_argo = repository.deploy("{}").scan_with_helm(&[]);
+        assert_contains(
+            advice(&under_argo),
+            &["a Sync hook with the sync-wave \"1\", and give the workloads"],
+        );
+    }
+}
+
+#[test]
+fn an_external_secret_moves_to_an_earlier_wave_with_its_store() {
+    let repository = Repository::for_helm("order-store");
+    let maker = external("db", "pin").replace("  namespace: shop", &format!("  annotations: {{{WAVE_1}}}"));
+    repository.file("all.yaml", &(maker + &workload("Deployment/web", "", "name: db, key: pin")));
+
+    assert_contains(advice(&repository.scan_without_helm(&[])), &["\"db\" and its store a lower wave"]);
+}
+
 #[test]
 fn a_tenant_is_never_advised_as_a_hook() {
+    const PRE_SYNC: &str = "argocd.argoproj.io/hook: PreSync";
     let repository = Repository::for_helm("order-tenant");
-    let tenant = "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\nmetadata: {name: shop}\n\
-                  spec: {provision: {instanceRef: {name: main}}, secretName: db}\n";
-    let job = workload("Job/migrate", "argocd.argoproj.io/hook: PreSync", "name: db, key: password");
-    let report = repository.file("all.yaml", &format!("{tenant}{job}")).scan_without_helm(&[]);
-    let finding = report.assert(0, &["warning MakerTooLate all.yaml:9"]).json["findings"][0].to_string();
-    assert!(finding.contains("a Sync hook in a later wave. Never make a Tenant a hook"), "{finding}");
+    let job = workload("Job/migrate", PRE_SYNC, "name: db, key: password");
+
+    let plain = repository.file("all.yaml", &(tenant("") + &job)).scan_without_helm(&[]);
+    assert_contains(advice(&plain), &["a Sync hook", "Never make a Tenant a hook"]);
+
+    let hooked = tenant(&format!("{PRE_SYNC}, {WAVE_1}"));
+    let hooked = repository.file("all.yaml", &(hooked + &job)).scan_without_helm(&[]);
+    assert_contains(advice(&hooked), &["remove the hook annotations from PostgreSQLTenant"]);
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub(super) fn unreadable_files(
 ) -> Option<String> {
     unreadable_volume(container, pod, declared.secret).map(|volume| {
         let volume = quote_bounded(&volume.name);
-        format!("only root may read the files of volume {volume}, but the container does not run as root: set fsGroup, or change the file mode")
+        format!("only root may read the files of volume {volume}, but the container does not run as root: set fsGroup, or the file mode 0444")
     })
 }
 

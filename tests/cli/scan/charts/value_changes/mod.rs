@@ -5,6 +5,8 @@ mod base;
 mod flux;
 mod renders;
 
+use harness::manual::blocks;
+
 use super::deployed::helm_release;
 use super::{Report, Repository, application, pod};
 
@@ -82,12 +84,32 @@ fn a_drawn_password_is_a_warning_that_can_be_accepted() {
         .assert(1, &["warning ValueChanges web/templates/secret.yaml:6"])
         .assert_message("db", "for \"password\", \"token\" in Secret \"db\"")
         .assert_message("db", "any sync by Argo CD can replace the value in use")
-        .assert_message("db", "copy the current values from the cluster into a Secret of another name");
+        .assert_message("db", "give the chart a renamed copy of the live Secret");
     assert_eq!(report.secrets(), ["shop/db Warning"]);
     assert!(!report.json.to_string().contains("Y2FuYXJ5"), "the canary as base64");
 
     repository.file(".covenant.yaml", "scan: {ignore: [{finding: ValueChanges, secret: shop/db}]}\n");
     repository.scan_with_helm(&["--strict"]).assert(0, &[]);
+}
+
+#[test]
+fn ignoring_single_keys_is_offered_only_where_it_keeps_the_value() {
+    let repository = Repository::for_helm("redraw-advice");
+    repository
+        .under_argo("plain", &drawn("plain", ""), "")
+        .under_argo("hook", &hook("hook", "pre-install"), "")
+        .under_flux("flux", &drawn("flux", ""), "");
+
+    let report = repository.scan_with_helm(&[]);
+    let offered = report.redraws().filter(|it| it.to_string().contains("RespectIgnoreDifferences=true"));
+    assert_eq!(offered.map(|it| &it["name"]).collect::<Vec<_>>(), ["plain"]);
+    report.assert_redrawn(&["flux", "hook", "plain"]);
+
+    let page = include_str!("../../../../../docs/scan/charts.md");
+    let (_, recipe) = blocks(page).into_iter().find(|(_, text)| text.contains("ignoreDifferences")).unwrap();
+    assert!(recipe.contains("[/data/password, /stringData/password]"), "{recipe}");
+    repository.under_argo("plain", &drawn("db", ""), recipe.strip_prefix("spec:\n").unwrap());
+    repository.scan_with_helm(&[]).assert_redrawn(&["flux", "hook"]);
 }
 
 #[test]
