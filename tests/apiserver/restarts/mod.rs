@@ -390,9 +390,12 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
     app.kubectl(&format!("patch sctr/web --type=merge -p {spec}")).success();
     let controller = Controller::start(&app.namespace, &app.flags());
     app.until_pods_current("Unknown", "NoRecord");
-    for value in
-        ["ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", "second\n", "db:%!s(float64=5432)"]
-    {
+    for value in [
+        "ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]",
+        "second\n",
+        "second\r",
+        "db:%!s(float64=5432)",
+    ] {
         app.set_key("password", value);
         app.touch_secret(value);
         let status = app.until_pods_current("False", "RestartBlocked")["status"].take();

@@ -131,6 +131,17 @@ fn wrong_entry_in_the_ignore_list_is_refused() {
 }
 
 #[test]
+fn a_refused_injection_can_be_ignored_by_the_secret_of_its_contract() {
+    let repository = Repository::new("ignore-injection");
+    repository.file("all.yaml", &include_str!("payments.yaml").replace("{name: api,", "{name: renamed,"));
+    repository.run(&["scan", "."]).assert_code(1).assert_prints("has no container");
+
+    repository.file(".covenant.yaml", "scan: {ignore: [{finding: NotInjected, secret: payments}]}\n");
+
+    assert_eq!(repository.scan(&[]), expected(0, ""));
+}
+
+#[test]
 fn an_ignore_entry_says_so_if_its_finding_names_no_secret() {
     let repository = Repository::new("ignore-no-secret");
     let web = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    \

@@ -128,3 +128,13 @@ fn optional_is_offered_only_where_it_helps() {
         assert_eq!(run.out.contains("mark it as optional"), is_offered, "{what}");
     }
 }
+
+/// Ready Pods may be the old ones of a rollout that is already stuck.
+#[test]
+fn a_running_workload_is_not_said_to_fail_only_later() {
+    let mut running = web(taking("mail", &["login"]));
+    running["status"] = json!({"readyReplicas": 1});
+
+    scan(&[], &[external_mail(), running])
+        .assert_prints("Some of its Pods still run, but new ones cannot start");
+}

@@ -84,10 +84,8 @@ fn may_serve(copy: &Maker, uses: &[&Use]) -> bool {
 /// A workload and a maker of its Secret, which one tool applies together.
 struct Pair<'a> {
     installer: Installer,
-    /// Whether the order is that of Argo CD. That is a guess unless `installer` names a tool.
+    /// Whether the order is that of Argo CD. That is a guess if nothing deploys the objects.
     is_argo: bool,
-    /// Whether the workload is a hook for Helm too, or only for Argo CD.
-    is_helm_hook: bool,
     user: &'a ObjectRef,
     maker: &'a Maker,
     needed: Timing,
@@ -105,12 +103,11 @@ impl<'a> Pair<'a> {
 
         let installer = order.common_installer(user, &maker.object)?;
         let is_argo = order.is_ordered_by_argo(user, &maker.object)?;
-        let is_helm_hook = schedules[0].helm.is_hook;
         let [needed, made] = schedules.map(|schedule| if is_argo { schedule.argo } else { schedule.helm });
         if needed.phases.is_empty() || made.phases.is_empty() {
             return None;
         }
-        Some(Self { installer, is_argo, is_helm_hook, user, maker, needed, made })
+        Some(Self { installer, is_argo, user, maker, needed, made })
     }
 
     /// Whether a first install waits for the workload before it applies the maker.
@@ -157,9 +154,7 @@ impl<'a> Pair<'a> {
     fn remedy_for_order(&self) -> String {
         let maker = &self.maker.object;
         if self.made.is_hook && maker.is_tenant() {
-            return format!(
-                "first remove the hook annotations from {maker}, because an upgrade deletes a hook"
-            );
+            return format!("first remove the hook annotations from {maker}; an upgrade deletes a hook");
         }
         if self.needed.is_hook && !self.made.is_hook {
             let warning = if maker.is_tenant() { ". Never make a Tenant a hook" } else { "" };
@@ -177,19 +172,16 @@ impl<'a> Pair<'a> {
 
     /// A later hook is no remedy: it would wait for an application that is not ready until it is migrated.
     fn remedy_for_migration(&self) -> String {
-        if self.installer == Installer::Helm {
-            "use an init container instead, or a plain Job whose name ends in -{{ .Release.Revision }}, for which \
-             new Pods do not wait"
-                .to_owned()
-        } else if self.installer == Installer::ArgoCd || (self.is_argo && !self.is_helm_hook) {
+        match self.installer {
+            Installer::Helm => "use an init container instead, or a plain Job whose name ends in \
+                                -{{ .Release.Revision }}, for which new Pods do not wait"
+                .to_owned(),
             // Naming the wave also overrides a leftover `helm.sh/hook-weight`.
-            format!(
+            Installer::ArgoCd | Installer::AnyForFolder => format!(
                 "make {} a Sync hook with the sync-wave \"{}\", and give the workloads that wait for it a later wave",
                 self.user, self.made.rank
-            )
-        } else {
-            "run its command in an init container of the application, which works with both Helm and Argo CD"
-                .to_owned()
+            ),
+            _ => "use an init container instead, which works with both Helm and Argo CD".to_owned(),
         }
     }
 

@@ -48,7 +48,13 @@ fn lost_merge(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
     let (external, others): (Vec<&Maker>, Vec<_>) =
         row.makers.iter().partition(|maker| maker.object.is_external_secret());
     let merging = external.iter().find(|maker| !maker.is_exclusive())?;
-    let owner = external.iter().find(|maker| maker.is_exclusive() && !keeps_merged_keys(scope, maker))?;
+    let owner = external.iter().find(|maker| maker.is_exclusive())?;
+
+    // An `Orphan` that is never refreshed leaves the merged keys alone.
+    let mut facts = scope.roots.iter().map(Root::facts).chain([scope.facts]);
+    if owner.role != Role::Owns && facts.any(|it| it.definitions.single_syncs.contains(&owner.object.id)) {
+        return None;
+    }
 
     // A maker from another root may go to another cluster.
     let own = scope.facts.own_makers(row.secret);
@@ -65,19 +71,9 @@ fn lost_merge(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
     Some(conflict_of(row, owner, merging, summary).with_severity(severity))
 }
 
-/// Whether an ExternalSecret neither owns its Secret nor ever writes it again.
-fn keeps_merged_keys(scope: &Scope<'_>, maker: &Maker) -> bool {
-    let mut facts = scope.roots.iter().map(Root::facts).chain([scope.facts]);
-    maker.role != Role::Owns && facts.any(|it| it.definitions.single_syncs.contains(&maker.object.id))
-}
-
 fn conflict_of(row: &Row<'_>, first: &Maker, second: &Maker, summary: String) -> Finding {
-    let remedy = if first.object.is_external_secret() && second.object.is_external_secret() {
-        "give each its own Secret, or use one ExternalSecret, whose entries can name another store in \
-         sourceRef.storeRef"
-    } else {
-        "give each its own Secret, or keep all keys in one of them"
-    };
+    let remedy = "give each its own Secret, or keep all keys in one object. An ExternalSecret's entries can name \
+                  another store in sourceRef.storeRef";
     let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, remedy);
     finding.about(row.secret, None).related_to(Some(&first.object))
 }

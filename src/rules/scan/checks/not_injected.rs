@@ -3,19 +3,22 @@
 use super::{Manifest, Scope};
 use crate::api::secret_contract::effective::WorkloadKind;
 use crate::go::quote::quote_bounded;
-use crate::rules::injection::{self, Coverage, Error};
+use crate::rules::injection::{self, Contract, Coverage, Error};
 use crate::rules::scan::collect::Facts;
+use crate::rules::scan::collect::users::user_identity;
 use crate::rules::scan::{Finding, ObjectRef, ScanReason, SecretName};
 
 /// Reports why the webhook would refuse the Pods of a workload.
-pub(super) fn variables(&Manifest { reference, collected, facts, .. }: &Manifest<'_>) -> Vec<Finding> {
+pub(super) fn variables(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let &Manifest { object, reference, collected, facts, .. } = manifest;
+    let user = || facts.users.by_identity.get(&user_identity(object, reference));
     let finding = |error: &Error| match error {
         Error::UnknownContract(name) if facts.injection.may_be_unseen(&reference.namespace, name) => {
             Some(unknown_contract(reference, name))
         }
         // `opt_in` reports this error.
         Error::NoAnnotation(_) => None,
-        _ => Some(not_injected(facts, reference, error.contract(), error)),
+        _ => Some(not_injected(facts, reference, user().map_or(&[], |it| &it.injection.contracts), error)),
     };
     collected.injection_errors.iter().filter_map(finding).collect()
 }
@@ -38,8 +41,11 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
                 }
 
                 let errors = injection::missing_opt_in(&user.injection, name);
-                findings
-                    .extend(errors.iter().map(|error| not_injected(facts, &user.object, Some(name), error)));
+                findings.extend(
+                    errors
+                        .iter()
+                        .map(|error| not_injected(facts, &user.object, std::slice::from_ref(name), error)),
+                );
             }
         }
     }
@@ -53,22 +59,22 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
         let namespace = &user.object.namespace;
         let coverage = facts.injection.coverage.get(namespace).copied();
         let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error();
-        let contract = user.injection.contracts.first().map(String::as_str);
-        findings.extend(error.map(|error| not_injected(facts, &user.object, contract, &error)));
+        findings
+            .extend(error.map(|error| not_injected(facts, &user.object, &user.injection.contracts, &error)));
     }
     findings
 }
 
-/// The finding is about the Secret of `contract`, if the scan has found that contract.
-fn not_injected(facts: &Facts, workload: &ObjectRef, contract: Option<&str>, error: &Error) -> Finding {
+/// If the error concerns just one contract that the scan has found, the finding is about its Secret.
+fn not_injected(facts: &Facts, workload: &ObjectRef, concerned: &[String], error: &Error) -> Finding {
     let summary = match workload.kind.as_str() {
         "Pod" => format!("{workload} {error}"),
         _ => format!("{workload} {}", error.of_workload()),
     };
 
-    let contracts = facts.injection.contracts.get(&workload.namespace);
-    let secret = contract.and_then(|name| contracts?.get(name)?.secret());
-    let secret = secret.map(|name| SecretName::new(&workload.namespace, name));
+    let known = facts.injection.contracts.get(&workload.namespace);
+    let contract = if let [name] = concerned { known.and_then(|known| known.get(name)) } else { None };
+    let secret = contract.and_then(Contract::secret).map(|name| SecretName::new(&workload.namespace, name));
     Finding { secret, ..Finding::error(ScanReason::NotInjected, workload, summary, error.remedy()) }
 }
 

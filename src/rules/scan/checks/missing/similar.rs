@@ -108,8 +108,7 @@ fn suggestion(secret: &SecretName, meant: &SecretName, maker: Option<&Maker>, is
     if meant.namespace == secret.namespace && without_hash(&meant.name) == Some(&secret.name) {
         format!(
             "it is generated as {}, but kustomize did not add the hash suffix to this reference, because it \
-             only updates fields that it knows: check that this field is in the right place, or set the generator's \
-             options.disableNameSuffixHash",
+             only updates fields that it knows: check this field's place, or set the generator's options.disableNameSuffixHash",
             quote_bounded(redact::name(&meant.name))
         )
     } else if meant.namespace == secret.namespace {
