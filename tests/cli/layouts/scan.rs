@@ -82,6 +82,18 @@ fn a_key_that_is_merged_in_one_cluster_is_missing_in_the_other() {
 }
 
 #[test]
+fn a_merge_conflicts_only_with_the_owner_in_its_cluster() {
+    let owner = external("shop", &["password", "token"]);
+    let mut merging = external("token", &["token"]);
+    merging["spec"]["target"]["creationPolicy"] = json!("Merge");
+
+    let repository = two_clusters("owner", std::slice::from_ref(&owner), &[without_token(), merging.clone()]);
+    assert_eq!(repository.scanned(&[]), "Ok");
+
+    assert_eq!(repository.folder("prod", &[owner, merging]).scanned(&[]), "Warning; warning MakerConflict");
+}
+
+#[test]
 fn rival_makers_of_an_uncertain_cluster_leave_the_reference_unevaluated() {
     let repository = two_clusters("rivals", &[whole()], &[whole()]);
     let everywhere = to_clusters("web", "web", "shop", json!({"clusters": {}}));

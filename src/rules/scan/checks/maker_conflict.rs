@@ -12,7 +12,18 @@ use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, Presence, Row, ScanReason};
 
 pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    Vec::from_iter(second_owner(scope.facts, row).or_else(|| lost_merge(scope, row)))
+    let lost_merge = || makers_by_cluster(row).into_iter().find_map(|makers| lost_merge(scope, row, makers));
+    Vec::from_iter(second_owner(scope.facts, row).or_else(lost_merge))
+}
+
+/// The Secret's makers in each cluster of its users.
+fn makers_by_cluster<'a>(row: &Row<'a>) -> Vec<Vec<&'a Maker>> {
+    let Some(borrowed) = row.borrowed else { return vec![row.makers.clone()] };
+    let in_cluster = |ids: &Vec<usize>| {
+        let is_there = |maker: &&Maker| ids.contains(&maker.object.id) || !borrowed.makers.contains(maker);
+        row.makers.iter().copied().filter(is_there).collect()
+    };
+    borrowed.by_cluster.iter().map(in_cluster).collect()
 }
 
 /// Reports two objects that both write all keys of the same Secret. The scan cannot tell which of them wins.
@@ -41,13 +52,13 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
 }
 
 /// Reports an ExternalSecret that merges its keys into a Secret of which another ExternalSecret writes all keys.
-fn lost_merge(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
+fn lost_merge(scope: &Scope<'_>, row: &Row<'_>, makers: Vec<&Maker>) -> Option<Finding> {
     if row.presence != Presence::Made || row.secret.is_anywhere() {
         return None;
     }
     let (external, others): (Vec<&Maker>, Vec<_>) =
-        row.makers.iter().partition(|maker| maker.object.is_external_secret());
-    let merging = external.iter().find(|maker| !maker.is_exclusive())?;
+        makers.into_iter().partition(|maker| maker.object.is_external_secret());
+    let merging = external.iter().find(|maker| maker.reach == Reach::Namespace && !maker.is_exclusive())?;
     let owner = external.iter().find(|maker| maker.is_exclusive())?;
 
     // An `Orphan` that is never refreshed leaves the merged keys alone.
@@ -56,7 +67,7 @@ fn lost_merge(scope: &Scope<'_>, row: &Row<'_>) -> Option<Finding> {
         return None;
     }
 
-    // A maker from another root may go to another cluster.
+    // A maker from another root is not always sure to be in the cluster.
     let own = scope.facts.own_makers(row.secret);
     let are_together = own.contains(owner) && own.contains(merging);
     let may_work = !are_together || may_provide_all(owner, &others, &needed_keys(row));
