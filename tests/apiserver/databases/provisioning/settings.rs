@@ -2,7 +2,8 @@
 //! and metadata.
 
 use harness::environment::Command;
-use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::fault::Gate;
+use harness::lab::{DATABASE, INSTANCE, TENANT, message, ready_status};
 use harness::world::{World, new_database, on_each};
 use harness::{Finished as _, eventually, wait_until};
 use serde_json::{Value, json};
@@ -41,6 +42,40 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
         assert!(message(&tenant).contains("tlh_QO.UTF-8"), "{}", message(&tenant));
         assert_eq!(world.databases_and_roles("klingon"), (0, 0));
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_limit_is_removed_before_the_status_has_it_but_one_set_by_hand_is_kept() {
+    let world = World::new("unrecorded-limit");
+    let lab = &world.lab;
+    let database = world.provision_database("chat");
+    let limit = || world.sql("postgres", "SELECT rolconnlimit FROM pg_roles WHERE rolname = 'chat'");
+    let edit = |spec: Value| {
+        let edited = lab.patch(DATABASE, &database, &json!({"spec": spec})).unwrap();
+        edited["metadata"]["generation"].clone()
+    };
+    let until_verified = |generation: Value| {
+        lab.until(DATABASE, &database, "verified", |found| {
+            found["status"]["observedGeneration"] == generation && ready_status(found) == "True"
+        })
+    };
+
+    let gate = Gate::default();
+    lab.proxy.on_writes(usize::MAX, gate.fault(), |write| write.body["status"]["connectionLimit"] == 9);
+    edit(json!({"connectionLimit": 9}));
+    gate.until_holding();
+    assert_eq!(limit(), "9");
+
+    let removal = edit(json!({"connectionLimit": null}));
+    gate.open();
+    until_verified(removal);
+    assert_eq!(limit(), "-1");
+
+    // Even the number that Covenant once set is now someone else's.
+    world.sql("postgres", "ALTER ROLE chat CONNECTION LIMIT 9");
+    until_verified(edit(json!({"reclaimPolicy": "Delete"})));
+    assert_eq!(limit(), "9");
 }
 
 #[test]

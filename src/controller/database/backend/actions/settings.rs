@@ -55,6 +55,11 @@ impl Worker<'_> {
                 self.configure_role(connection, &role.name, found).await?;
             }
         }
+
+        // Covenant's limit is gone from all roles now, so a later one was set by hand.
+        if self.database.connection_limit.is_none() {
+            self.backend.limits.lock().remove(self.uid());
+        }
         Ok(())
     }
 
@@ -66,7 +71,15 @@ impl Worker<'_> {
         found: &CatalogRole,
     ) -> Result<(), Stop> {
         let limit = self.database.connection_limit;
-        if needs_connection_limit(limit, self.database.status.connection_limit, found) {
+        // Remember the limit before it is set, because a statement whose reply is lost may have taken effect.
+        if let Some(limit) = limit {
+            self.backend.limits.lock().entry(self.uid().to_owned()).or_default().insert(limit);
+        }
+
+        let is_ours =
+            |limit: &i32| self.backend.limits.lock().get(self.uid()).is_some_and(|it| it.contains(limit));
+        let applied = self.database.status.connection_limit.or(found.connection_limit.filter(is_ours));
+        if needs_connection_limit(limit, applied, found) {
             let session = connection.admin_session().await?;
             self.check_leadership()?;
             session.set_connection_limit(role, limit).await?;
