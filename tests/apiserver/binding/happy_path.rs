@@ -52,6 +52,8 @@ fn a_new_database_is_bound_in_the_order_of_the_protocol() {
 }
 
 mod nightly {
+    use std::collections::HashSet;
+
     use super::*;
 
     #[test]
@@ -71,10 +73,19 @@ mod nightly {
         lab.assert_invariants();
         lab.until_at_rest();
 
-        let before = lab.proxy.writes().len();
+        let before = lab.proxy.requests().len();
         let seconds = std::env::var("COVENANT_TEST_IDLE_SECONDS").ok().and_then(|text| text.parse().ok());
         std::thread::sleep(Duration::from_secs(seconds.unwrap_or(60)));
-        let after = lab.proxy.writes();
-        assert_eq!(after.len(), before, "{:?}", after.get(before..));
+
+        // No server verifies these Databases. After five minutes, each of them and each Tenant reports that once.
+        let mut reported = HashSet::new();
+        for (index, write) in lab.proxy.requests().iter().enumerate() {
+            let is_report = write.method == "POST"
+                && write.resource() == ["events"]
+                && write.body["type"] == "Warning"
+                && matches!(write.body["reason"].as_str(), Some("ServerNotObserved" | "BindingComplete"));
+            let is_first_report = is_report && reported.insert(write.body["regarding"]["uid"].to_string());
+            assert!(index < before || is_first_report, "{write}: {}", write.body);
+        }
     }
 }
