@@ -5,6 +5,7 @@ use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::world::wire::Wire;
 use harness::world::wired::hold_last;
 use harness::world::{World, instance_spec};
+use serde_json::json;
 
 use super::{create_original, duplicate, import, until_spared};
 
@@ -51,7 +52,9 @@ fn a_search_for_duplicates_looks_at_the_server_and_the_namesakes_again() {
     duplicate(&world, "fourth", &login);
     lab.set_reclaim_policy("fourth", "Retain");
     let held = hold_last(&alias, &READING, || lab.delete(DATABASE, "third"));
-    lab.force_delete(DATABASE, "fourth");
+    // Delete it first. Otherwise the controller can add its finalizer again, and the namesake is still there for the drop.
+    lab.delete(DATABASE, "fourth");
+    lab.patch_if_there(DATABASE, "fourth", &json!({"metadata": {"finalizers": null}}));
     drop(held);
     lab.until_gone(DATABASE, "third");
     assert_eq!(world.databases_and_roles("shop"), (0, 1));
