@@ -91,3 +91,18 @@ fn a_replica_cluster_makes_no_login_for_applications() {
         assert_eq!(repository.file("db.yaml", &cluster).scan(&["--complete"]).code, code);
     }
 }
+
+#[test]
+fn an_infisical_static_secret_makes_those_of_its_targets_that_are_secrets() {
+    let maker = "apiVersion: secrets.infisical.com/v1beta1\nkind: InfisicalStaticSecret\nmetadata: {name: sync}\n\
+        spec:\n  infisicalAuthRef: {name: login, namespace: infisical}\n  targets:\n  \
+        - {kind: Secret, name: mail, namespace: default, creationPolicy: Owner}\n  \
+        - {kind: Secret, name: db}\n  \
+        - {kind: Secret, name: queue, namespace: platform}\n  \
+        - {kind: ConfigMap, name: settings, namespace: default}";
+
+    for (secret, code) in [("mail", 0), ("db", 0), ("queue", 1), ("settings", 1), ("sync", 1)] {
+        let web = deployment("web", secret, "token");
+        assert_eq!(scan_file("infisical", &[&web, maker], &["--complete"]).code, code, "{secret}");
+    }
+}
