@@ -8,6 +8,7 @@ mod guards;
 mod guesses;
 mod process;
 mod property;
+mod remote;
 mod sets;
 mod undeployed;
 mod value_changes;
