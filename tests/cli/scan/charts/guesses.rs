@@ -73,6 +73,53 @@ fn only_the_keys_that_lookup_can_add_are_unknown() {
     repository.deploy("{}").scan_with_helm(&[]).assert(1, &missing);
 }
 
+/// The template of the Secret `db`, which ends with `rest`.
+fn secret_ending_with(rest: &str) -> String {
+    format!("apiVersion: v1\nkind: Secret\nmetadata:\n  name: db\n{rest}\n")
+}
+
+#[test]
+fn a_secret_that_only_lookup_fills_has_no_keys_under_argo_cd() {
+    let repository = Repository::with_chart("lookup-empty");
+    repository
+        .deploy("{valuesObject: {source: platform}}")
+        .file("web/templates/pod.yaml", &pod("db", "token"));
+
+    for rest in [
+        format!("data:\n{{{{- with {LOOKUP} }}}}\n  token: {{{{ .data.token }}}}\n{{{{- end }}}}"),
+        format!("{{{{- with {LOOKUP} }}}}\ndata: {{{{ toJson .data }}}}\n{{{{- end }}}}"),
+        r#"data: {{ (lookup "v1" "Secret" .Values.source "db").data | toJson }}"#.to_owned(),
+        r#"data: {{ (lookup "v1" "Secret" .Release.Namespace "mail").data | toJson }}"#.to_owned(),
+    ] {
+        repository.file("web/templates/db.yaml", &secret_ending_with(&rest));
+        repository.scan_with_helm(&[]).assert(1, &["error KeyNotMade web/templates/pod.yaml:12"]);
+    }
+
+    let under_flux = repository.deploy_with_flux("").scan_with_helm(&[]);
+    assert_eq!(under_flux.assert(0, &[]).secrets(), ["shop/db KeysUnknown"]);
+}
+
+#[test]
+fn an_empty_secret_that_something_else_may_fill_has_unknown_keys() {
+    let repository = Repository::with_chart("lookup-filled");
+    repository.deploy("{}").file("web/templates/pod.yaml", &pod("db", "token"));
+    let copy = format!("data: {{{{ ({LOOKUP}).data | toJson }}}}");
+
+    for rest in [
+        "data: {}".to_owned(),
+        format!("  labels: {{found: '{{{{ len ({LOOKUP}) }}}}'}}"),
+        // The chart keeps what a controller has written into this Secret.
+        r#"data: {{ (lookup "v1" "Secret" .Release.Namespace "db").data | toJson }}"#.to_owned(),
+        r#"data: {{ (lookup "v1" "Secret" (print "shop") "db").data | toJson }}"#.to_owned(),
+        format!("  annotations: {{replicator.v1.mittwald.de/replicate-from: platform/mail}}\n{copy}"),
+        format!("{copy}\n{{{{- if {HAS_API} }}}}\nstringData: {{token: s3cr3t-one}}\n{{{{- end }}}}"),
+        format!("---\n{}", secret_ending_with(&copy).replace("name: db", "name: other")),
+    ] {
+        let report = repository.file("web/templates/db.yaml", &secret_ending_with(&rest)).scan_with_helm(&[]);
+        assert_eq!(report.assert(0, &[]).secrets(), ["shop/db KeysUnknown"], "{rest}");
+    }
+}
+
 #[test]
 fn a_maker_behind_a_capability_is_not_removed_and_silences_no_other_secret() {
     let repository = Repository::with_chart("guess-maker");

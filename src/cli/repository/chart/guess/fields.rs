@@ -1,8 +1,10 @@
 //! Reads the lines of a template as YAML fields, and marks the keys of Secrets that a guess can change as unknown.
 
+use std::rc::Rc;
+
 use serde_json::json;
 
-use super::flow::{Line, PRINTED};
+use super::flow::{Line, PRINTED, Trace};
 use super::inputs::Guess;
 use crate::cli::input::yaml::Node;
 use crate::rules::scan::makers::{is_maker_kind, rows_of};
@@ -42,7 +44,15 @@ impl Field<'_> {
 pub struct Fields<'a>(Vec<Field<'a>>);
 
 impl<'a> Fields<'a> {
-    pub fn add(&mut self, lines: &'a [Line]) {
+    pub fn of(traces: &'a [Rc<Trace<'_>>]) -> Self {
+        let mut fields = Self::default();
+        for trace in traces {
+            fields.add(&trace.lines);
+        }
+        fields
+    }
+
+    fn add(&mut self, lines: &'a [Line]) {
         let unquoted = |text: &'a str| text.trim().trim_matches(['"', '\'']);
         let mut parents: Vec<(usize, &str)> = Vec::new();
         let mut kind = "";
@@ -100,6 +110,17 @@ impl<'a> Fields<'a> {
                 _ => None,
             }
         })
+    }
+
+    /// Whether a guess decides the keys of the template's only Secret. Several Secrets could not be told apart.
+    pub fn guess_fills_secret(&self) -> bool {
+        let kinds = self.0.iter().filter(|it| (it.parent, it.name, it.value) == ("", "kind", "Secret"));
+        let fills = |field: &Field<'_>| match (field.kind, field.parent, field.name) {
+            ("Secret", "", "data" | "stringData") => field.guess().is_some(),
+            ("Secret", "data" | "stringData", _) => field.line.condition.or(field.line.name).is_some(),
+            _ => false,
+        };
+        kinds.map(|kind| kind.line.condition).eq([None]) && self.0.iter().any(fills)
     }
 
     /// Adds [`UNLISTED_KEYS`] to a maker if a guess can give it a key that it lacks.

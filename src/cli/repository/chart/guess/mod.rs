@@ -27,6 +27,7 @@ use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
+use crate::rules::scan::makers::STAYS_EMPTY;
 
 /// The guess that may have made a render fail. `place` is the file and line that Helm names.
 pub fn behind_failure(
@@ -67,7 +68,7 @@ pub fn behind_failure(
 }
 
 /// Marks the keys that a guess can change in `objects`, which are grouped by their template. Returns a problem for each
-/// template in which a guess reaches a Secret.
+/// template in which a guess reaches a Secret. Also marks the Secrets that stay empty, with [`STAYS_EMPTY`].
 pub fn mark_unknown(
     loader: &Loader<'_>,
     chart: &Chart,
@@ -84,17 +85,22 @@ pub fn mark_unknown(
     for (chart, scope) in chart.enabled_charts(inputs.values) {
         let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
         for file in chart.templates() {
+            let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
             if tracer.trace(file, 0).first_guess().is_none() {
+                // The deployer renders the same. So a Secret stays empty if only `lookup` would fill it.
+                for secret in rendered.iter_mut().filter(|object| is_empty_secret(object)) {
+                    let inputs = Inputs { empty_secret: Some(secret.clone()), ..inputs.clone() };
+                    let mut tracer = Tracer::new(&inputs, &templates, &chart.folder, &scope);
+                    if Fields::of(&tracer.trace_with_calls(file)).guess_fills_secret() {
+                        let mark = ["metadata", "annotations", STAYS_EMPTY];
+                        *secret = secret.with_field(&mark, secret.with_text(""));
+                    }
+                }
                 continue;
             }
 
             let with_calls = tracer.trace_with_calls(file);
-            let mut fields = Fields::default();
-            for trace in &with_calls {
-                fields.add(&trace.lines);
-            }
-
-            let rendered = objects.get_mut(file).map(Vec::as_mut_slice).unwrap_or_default();
+            let fields = Fields::of(&with_calls);
             let mut about_keys = None;
             for object in &mut *rendered {
                 about_keys = about_keys.or(fields.mark_made_keys(object));
@@ -120,6 +126,11 @@ pub fn mark_unknown(
         }
     }
     problems
+}
+
+fn is_empty_secret(object: &Node) -> bool {
+    let is_empty = |map| object.entries_at(&[map]).is_empty();
+    object.text_at(&["kind"]) == "Secret" && is_empty("data") && is_empty("stringData")
 }
 
 /// The text of each template file of a chart and its subcharts.
