@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::deployers::{REPOSITORY, local, named, to_clusters};
+use super::deployers::{REPOSITORY, clusters_with, local, named, to_clusters};
 use super::estate::{manifest, with, workload};
 use super::{deploy, external, secret, service, whole, without_token};
 use crate::repository::Repository;
@@ -102,10 +102,20 @@ fn rival_makers_of_an_uncertain_cluster_leave_the_reference_unevaluated() {
 
     repository.folder("prod", &[without_token()]);
     assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
-    assert!(text(&repository).contains("whether that cluster gets ./dev, or ./prod, which lacks"));
+    assert!(text(&repository).contains("may get that of ./prod instead, which lacks a key"));
 
     assert_eq!(repository.scanned(&["--base", "HEAD"]), "note MakerUnknown");
     assert_eq!(repository.commit().scanned(&["--base", "HEAD"]), "", "the doubt is not new");
+}
+
+#[test]
+fn a_generator_may_select_a_cluster_that_gets_no_maker() {
+    let repository = two_clusters("fleet", &[whole()], &[service("other")]);
+    let fleet = to_clusters("web", "web", "shop", clusters_with(json!({"tier": "web"})));
+
+    repository.folder("argocd", &[fleet, deploy("dev", named("dev")), deploy("prod", named("prod"))]);
+
+    assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
 }
 
 #[test]
@@ -168,6 +178,7 @@ fn nothing_rests_on_a_destination_that_cannot_be_read() {
             repository.folder("argocd", &[deploy("web", web.clone()), deploy("dev", maker.clone())]);
             assert_eq!(repository.scanned(&[]), NOT_EVALUATED, "{web} {maker}");
             assert_eq!(repository.checked(&["."]), ["SecretContract Unknown"], "{web} {maker}");
+            assert!(repository.run(&["check", "."]).out.contains("is missing or has a placeholder"));
         }
 
         // Whatever replaces the placeholder, it is the same for both.
@@ -179,8 +190,9 @@ fn nothing_rests_on_a_destination_that_cannot_be_read() {
 #[test]
 fn a_misspelt_cluster_is_a_warning() {
     let repository = two_clusters("misspelt", &[whole()], &[whole()]);
-    repository.folder("argocd", &[deploy("web", named("prod")), deploy("prod", named("prdo"))]);
+    repository.commit().folder("argocd", &[deploy("web", named("prdo")), deploy("dev", named("dev"))]);
 
-    assert_eq!(repository.scanned(&[]), "Warning; warning MakerLeftOut");
-    assert_eq!(repository.folder("dev", &[]).checked(&["."]), ["SecretContract Unknown"]);
+    assert_eq!(repository.scanned(&["--base", "HEAD"]), "Warning; warning MakerLeftOut");
+    assert!(text(&repository).contains("nothing that ./argocd deploys to \"prdo\" makes"));
+    assert_eq!(repository.folder("prod", &[]).checked(&["."]), ["SecretContract Unknown"]);
 }

@@ -79,7 +79,22 @@ fn the_sealed_secrets_of_two_environments_do_not_pool_their_keys() {
     repository.file("sealed/dev/mail.yaml", &sealed("token"));
 
     assert_eq!(result(repository.file("sealed/prod/mail.yaml", &sealed("token")), &DECLARED), "Ok");
-    assert_eq!(result(repository.file("sealed/prod/mail.yaml", &sealed("login")), &DECLARED), "KeysUnknown");
+    assert_eq!(
+        result(repository.file("sealed/prod/mail.yaml", &sealed("login")), &DECLARED),
+        "MakerPresumed"
+    );
+}
+
+#[test]
+fn one_sealed_secret_does_not_serve_two_overlays() {
+    let repository = Repository::with_overlays("sealed-for-one", &[]);
+    repository
+        .overlay("dev", "", &[])
+        .overlay("prod", "", &[])
+        .file("sealed/dev/mail.yaml", &sealed("token"));
+    assert_eq!(result(&repository, &DECLARED), "KeysUnknown");
+
+    assert_eq!(result(repository.file("sealed/prod/mail.yaml", &sealed("token")), &DECLARED), "Ok");
 }
 
 #[test]

@@ -2,11 +2,11 @@
 
 use super::Scope;
 use super::wording::needed;
-use crate::rules::scan::collect::links::Doubt;
+use crate::rules::scan::collect::links::{Cause, Doubt};
 use crate::rules::scan::{Evaluation, Finding, Row, ScanReason};
 
 pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    let (Some(Doubt { lender, rival }), Some((user, _))) = (row.doubt(), row.most_affected()) else {
+    let (Some(Doubt { lender, cause }), Some((user, _))) = (row.doubt(), row.most_affected()) else {
         return Vec::new();
     };
     let secret = root.unhashed(row.secret);
@@ -16,12 +16,15 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
         return Vec::new();
     }
 
-    let instead = rival.as_ref().map(|rival| format!(", or {rival}, which lacks the Secret or a key"));
-    let summary = format!(
-        "{lender} makes {}, but the files do not say whether that cluster gets {lender}{}",
-        needed(row, user),
-        instead.unwrap_or_default()
-    );
+    let doubt = match cause {
+        Cause::LacksKey(rival) => format!("the cluster may get that of {rival} instead, which lacks a key"),
+        Cause::Replaced(rival) => format!("the cluster may get {rival} instead, which does not make it"),
+        Cause::OtherCluster => "only for some of the clusters that may need it".to_owned(),
+        Cause::OtherName => {
+            "the destinations of the two differ, or one is missing or has a placeholder".to_owned()
+        }
+    };
+    let summary = format!("{lender} makes {}, but {doubt}", needed(row, user));
     let remedy =
         "make sure that each cluster gets the Secret with the keys in use, or look it up with --server";
     vec![Finding::note(ScanReason::MakerUnknown, &user.object, summary, remedy).about(row.secret, None)]

@@ -10,7 +10,7 @@ use crate::rules::scan::{ScanReason, SecretName, redact};
 pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Explanation> {
     let root = scope.root;
     let change = scope.change?;
-    let (maker, _) = change.base_maker(root, row.secret)?;
+    let (maker, holder) = change.base_maker(root, row.secret)?;
     let secret = root.unhashed(row.secret);
 
     if scope.facts.presumptions.of_secret(row.secret).is_some()
@@ -21,6 +21,12 @@ pub(super) fn maker_removed(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
     }
     if change.baseline.missing.contains(&secret) && root.hashed_names.values().any(|it| *it == secret.name) {
         // The generator is still there, and the reference lacked its hash in the base revision too.
+        return None;
+    }
+    if holder.is_some_and(|it| {
+        root.differs_in_destination_from(it) && !it.facts().own_makers(row.secret).is_empty()
+    }) {
+        // The maker is still deployed. A destination has changed, and may only be misspelt.
         return None;
     }
 
