@@ -48,6 +48,19 @@ fn the_keys_of_dev_say_nothing_about_a_secret_that_is_made_by_hand_in_prod() {
 }
 
 #[test]
+fn another_repository_may_make_the_secret_of_its_cluster() {
+    let repository = two_clusters("other-repository", &[whole()], &[]);
+    let mut private = deploy("private", named("prod"));
+    private["spec"]["source"]["repoURL"] = json!("https://git.example.test/private.git");
+    let deployers = [deploy("web", named("prod")), deploy("dev", named("dev")), private];
+
+    assert_eq!(repository.folder("argocd", &deployers).scanned(&[]), "NoMaker");
+
+    repository.folder("argocd", &[&deployers[..], &[deploy("web", named("dev"))]].concat());
+    assert_eq!(repository.scanned(&[]), "NoMaker");
+}
+
+#[test]
 fn the_keys_of_dev_say_nothing_about_a_vault_in_prod() {
     let mut from_vault = external("shop", &[]);
     from_vault["spec"]["dataFrom"] = json!([{"extract": {"key": "shop"}}]);
@@ -123,7 +136,8 @@ fn clusters_that_expressions_select_are_told_apart() {
     let repository = two_clusters("expressions", &[whole()], &[without_token()]);
     let mut sets = Vec::new();
     for environment in ["dev", "prod"] {
-        let expression = json!({"key": "env", "operator": "In", "values": [environment]});
+        let expression =
+            json!({"key": "env", "operator": "In", "values": [environment, format!("{environment}-eu")]});
         let selector = json!({"matchLabels": {"managed": "yes"}, "matchExpressions": [expression]});
         for folder in ["web", environment] {
             let generator = json!({"clusters": {"selector": selector}});
@@ -132,6 +146,21 @@ fn clusters_that_expressions_select_are_told_apart() {
     }
 
     assert_eq!(repository.folder("argocd", &sets).scanned(&[]), "Error; error KeyNotMade");
+}
+
+#[test]
+fn an_expression_with_one_value_is_a_label() {
+    let expression = json!({"key": "env", "operator": "In", "values": ["prod"]});
+    let in_prod = json!({"clusters": {"selector": {"matchExpressions": [expression]}}});
+    let in_dev = clusters_with(json!({"env": "dev"}));
+    let repository = two_clusters("one-value", &[whole()], &[]);
+
+    repository.folder(
+        "argocd",
+        &[to_clusters("web", "web", "shop", in_prod), to_clusters("dev", "dev", "shop", in_dev)],
+    );
+
+    assert_eq!(repository.scanned(&[]), "Warning; warning MakerLeftOut");
 }
 
 #[test]
