@@ -36,7 +36,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: covenant:0.1.3
+          image: covenant:0.1.4
           command: [/covenant-controller]
           env:
             - name: COVENANT_NAMESPACE

@@ -55,7 +55,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: webhook
-          image: covenant:0.1.3
+          image: covenant:0.1.4
           command: [/covenant-webhook]
           args:
             - --tls-cert-file=/etc/covenant/tls/tls.crt
