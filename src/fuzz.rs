@@ -19,7 +19,7 @@ const TOKENS: &[&str] = &[
 ];
 
 /// Calls `read` with `cases` mutated samples. `read` asserts its properties, and returns whether the input was accepted.
-pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
+pub(crate) fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
     let chosen = chosen_cases();
     let mut accepted = 0;
     for case in chosen.clone().unwrap_or(1..=cases) {
@@ -49,7 +49,7 @@ pub fn check(cases: u64, samples: &[Vec<u8>], read: impl Fn(&[u8]) -> bool) {
 
 /// Runs `test` with the 8 MiB stack of the main thread, on which the tool reads its files. A test's thread has 2 MiB, which
 /// unoptimised code uses up before it reaches the limit on YAML's depth.
-pub fn with_main_stack(test: impl FnOnce() + Send) {
+pub(crate) fn with_main_stack(test: impl FnOnce() + Send) {
     let name = thread::current().name().unwrap_or("fuzz_tests").to_owned();
     thread::scope(|scope| {
         thread::Builder::new().name(name).stack_size(8 * 1024 * 1024).spawn_scoped(scope, test).unwrap();
@@ -63,7 +63,7 @@ fn chosen_cases() -> Option<RangeInclusive<u64>> {
 }
 
 /// The files at or below `path`, which is relative to the repository, in the order of their names.
-pub fn samples(path: impl AsRef<Path>) -> Vec<Vec<u8>> {
+pub(crate) fn samples(path: impl AsRef<Path>) -> Vec<Vec<u8>> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
     let Ok(entries) = fs::read_dir(&path) else { return vec![fs::read(&path).unwrap()] };
     let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();

@@ -12,7 +12,7 @@ use crate::rules::facts::SecretFacts;
 /// The keys of a Secret without a `sops` field whose values are ciphertext from the Secret's own manifest.
 ///
 /// A generator, a patch or a chart can take a value from a file that has the metadata, so those values are left out.
-pub fn undecryptable_keys(manifest: &Object, secret: &SecretFacts) -> Vec<String> {
+pub(crate) fn undecryptable_keys(manifest: &Object, secret: &SecretFacts) -> Vec<String> {
     // An encrypted env file has its metadata as keys.
     if secret.data.contains_key("sops_mac") {
         return Vec::new();

@@ -7,12 +7,12 @@ use serde::Serialize;
 use super::exit::{Code, Failure};
 use crate::go::quote::visible_json;
 
-pub fn print(text: &str) -> Result<Code, Failure> {
+pub(crate) fn print(text: &str) -> Result<Code, Failure> {
     write_stdout(|out| out.write_all(text.as_bytes()))
 }
 
 /// Prints `value` as indented JSON. It is streamed, because a report can be several times as large as its input.
-pub fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
+pub(crate) fn print_json(value: &impl Serialize) -> Result<Code, Failure> {
     write_stdout(|out| {
         serde_json::to_writer_pretty(Escaping(out), value)?;
         writeln!(out)

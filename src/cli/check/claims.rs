@@ -6,7 +6,7 @@ use crate::api::{Kind, crd, raw};
 
 /// Returns `manifest` as the API server would store it, with its namespace set. If the manifest has no UID or no status,
 /// that field is copied from `previous`, the object's earlier version.
-pub fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespace: &str) -> Value {
+pub(crate) fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespace: &str) -> Value {
     let mut object = manifest.as_object().cloned().unwrap_or_default();
     let recorded = raw::field(Some(manifest), "status").filter(|status| **status != crd::default_status());
     if let Some(status) = recorded.or(raw::field(previous, "status")) {
@@ -28,7 +28,7 @@ pub fn as_stored(kind: Kind, manifest: &Value, previous: Option<&Value>, namespa
 }
 
 /// Returns the Database `stored` after `manifest` is applied to it. It keeps what decides whether a Tenant can have it.
-pub fn applied_to_database(manifest: &Value, stored: &Value) -> Value {
+pub(crate) fn applied_to_database(manifest: &Value, stored: &Value) -> Value {
     let mut database = as_stored(Kind::PostgreSQLDatabase, manifest, Some(stored), "");
     keep_binding(&mut database, Some(stored));
     keep(&mut database, Some(stored), "metadata", "deletionTimestamp");
@@ -47,12 +47,12 @@ pub fn applied_to_database(manifest: &Value, stored: &Value) -> Value {
 
 /// Copies `spec.tenantRef` from the cluster's version of a Database. The controller sets that field, so applying a manifest
 /// that lacks it does not remove it.
-pub fn keep_binding(database: &mut Value, stored: Option<&Value>) {
+pub(crate) fn keep_binding(database: &mut Value, stored: Option<&Value>) {
     keep(database, stored, "spec", "tenantRef");
 }
 
 /// Copies the UID, by which a Database refers to its Tenant.
-pub fn keep_uid(object: &mut Value, stored: Option<&Value>) {
+pub(crate) fn keep_uid(object: &mut Value, stored: Option<&Value>) {
     keep(object, stored, "metadata", "uid");
 }
 

@@ -25,7 +25,7 @@ const FACTS: [(&str, &str); 8] = [
 ];
 
 /// How `check` treats an object.
-pub enum Class {
+pub(crate) enum Class {
     /// One of Covenant's kinds, which is validated.
     Ours(Kind),
     /// One of Covenant's kinds with a typo in `apiVersion` or `kind`. It is reported, because skipping it would hide the
@@ -42,7 +42,7 @@ pub enum Class {
 }
 
 /// Decides from `apiVersion` and `kind` how `check` treats an object.
-pub fn classify(object: &Object) -> Class {
+pub(crate) fn classify(object: &Object) -> Class {
     let api_version = object.api_version();
     let kind = object.kind();
     if let Some(kind) = Kind::of(api_version, kind) {
@@ -101,7 +101,7 @@ fn foreign_group(object: &Object) -> Option<Finding> {
 
 /// Returns an error if the object looks like a Secret, SealedSecret, ExternalSecret or workload with a typo in `kind` or
 /// `apiVersion`.
-pub fn misspelled_fact(object: &Object) -> Option<Finding> {
+pub(crate) fn misspelled_fact(object: &Object) -> Option<Finding> {
     let api_version = object.api_version();
     let kind = object.kind();
     if is_fact(api_version, kind) {

@@ -43,7 +43,7 @@ const RENAMED_BY_KUSTOMIZE: &str = "list Covenant's manifests/recipes/kustomize/
 
 /// A contract's manifest and the input objects that it can refer to.
 #[derive(Clone, Copy)]
-pub struct ContractSource<'a> {
+pub(crate) struct ContractSource<'a> {
     /// The parsed contract, with defaults applied.
     pub contract: &'a EffectiveContract<'a>,
     /// The contract as written in the file.
@@ -62,7 +62,12 @@ pub struct ContractSource<'a> {
 
 impl<'a> ContractSource<'a> {
     /// Lists the problems that make `condition` False, each with its line. Always returns at least one.
-    pub fn problems(self, condition: ContractCondition, verdict: &Verdict, report: &Report) -> Vec<Part> {
+    pub(crate) fn problems(
+        self,
+        condition: ContractCondition,
+        verdict: &Verdict,
+        report: &Report,
+    ) -> Vec<Part> {
         let parts = match condition {
             ContractCondition::KeysValid => self.keys(report),
             ContractCondition::WorkloadsConfigured => self.workloads(&report.workload_findings),
@@ -73,7 +78,7 @@ impl<'a> ContractSource<'a> {
 
     /// Lists the checks that could not be evaluated, without duplicates. The list covers workloads that could not be read.
     /// It also covers each Unknown condition that affects Ready.
-    pub fn unknowns(self, report: &Report) -> Vec<Part> {
+    pub(crate) fn unknowns(self, report: &Report) -> Vec<Part> {
         let mut unknowns: Vec<Part> = Vec::new();
         for (condition, verdict) in &report.conditions {
             let is_unknown = verdict.status == ConditionStatus::Unknown
@@ -151,7 +156,7 @@ impl<'a> ContractSource<'a> {
     }
 
     /// Describes a condition as a single problem, positioned at the contract field that the condition is about.
-    pub fn condition(self, condition: ContractCondition, verdict: &Verdict) -> Part {
+    pub(crate) fn condition(self, condition: ContractCondition, verdict: &Verdict) -> Part {
         let Message { summary, remedy } = &verdict.text;
         let is_missing = verdict.reason == ContractReason::NotInInput;
         let at = self.field(match condition {

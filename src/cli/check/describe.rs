@@ -16,7 +16,7 @@ use crate::rules::id::RuleId;
 use crate::rules::scan::redact;
 
 /// Converts a validation finding about `object` into a report finding with a file position.
-pub fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -> Finding {
+pub(crate) fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -> Finding {
     let field = finding.field.to_string();
     let path = finding.field.steps().map(|step| match step {
         FieldStep::Name(name) => Cow::Borrowed(name),

@@ -12,12 +12,12 @@ use crate::rules::facts::{ContractFacts, Lookup};
 use crate::rules::injection::{Contract, Coverage};
 
 /// The input's contracts that inject environment variables, by namespace and name.
-pub struct InputContracts(HashMap<(String, String), Contract>);
+pub(crate) struct InputContracts(HashMap<(String, String), Contract>);
 
 impl InputContracts {
     /// Collects the contracts that inject environment variables. Call this before evaluation, because evaluation removes the
     /// objects from `inventory`.
-    pub fn new(inventory: &Inventory) -> Self {
+    pub(crate) fn new(inventory: &Inventory) -> Self {
         let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
         let contracts = contracts.filter_map(|(_, object)| {
             let contract = Contract::of_object(&object.value, &inventory.installation)?;
@@ -28,7 +28,7 @@ impl InputContracts {
 
     /// Adds two things to `facts`: whether injection is enabled in the namespace, and which other contracts inject into the
     /// same workloads. The workloads must already be in `facts`.
-    pub fn complete(
+    pub(crate) fn complete(
         &self,
         facts: &mut ContractFacts,
         contract: &EffectiveContract<'_>,

@@ -7,7 +7,7 @@ use crate::rules::world::Objects;
 
 /// Completes `facts` with objects from the cluster. Each object that the input lacks (`NotInInput`) is taken from `stored`,
 /// the result of the cluster lookup.
-pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
+pub(crate) fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
     if matches!(facts.secret, Lookup::NotInInput) {
         facts.secret = stored.secret;
     }
@@ -22,7 +22,7 @@ pub fn complete(facts: &mut ContractFacts, stored: ContractFacts) {
 }
 
 /// Lists the cluster's PostgreSQL Instances, Databases and Tenants. Failures are added to `diagnostics`.
-pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
+pub(crate) fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
     let mut objects = Objects::new();
     let mut complete = true;
     let mut forbidden = Vec::new();
@@ -51,7 +51,7 @@ pub fn claims(server: &Server, diagnostics: &mut Vec<String>) -> Objects {
 }
 
 /// Formats the warning that the cluster's objects of `kind` could not be read.
-pub fn not_read(kind: Kind, failure: ReadFailure) -> String {
+pub(crate) fn not_read(kind: Kind, failure: ReadFailure) -> String {
     let why = match failure {
         ReadFailure::Status(403) => "you may not read them".to_owned(),
         ReadFailure::Status(404) => "the cluster does not have this kind".to_owned(),

@@ -9,28 +9,28 @@ use crate::rules::suggestion;
 const NEIGHBOURS: usize = 16;
 
 #[derive(Default)]
-pub struct Names {
+pub(crate) struct Names {
     forwards: BTreeSet<String>,
     /// Each name written backwards, so that names with the same end are neighbours.
     backwards: BTreeSet<String>,
 }
 
 impl Names {
-    pub fn insert(&mut self, name: &str) {
+    pub(crate) fn insert(&mut self, name: &str) {
         self.forwards.insert(name.to_owned());
         self.backwards.insert(reversed(name));
     }
 
     /// The name for which `name` is probably a typo. A typo leaves the start or the end of a name intact, so only the names
     /// that begin or end most like it are compared.
-    pub fn nearest(&self, name: &str) -> Option<String> {
+    pub(crate) fn nearest(&self, name: &str) -> Option<String> {
         let name = name.to_lowercase();
         let mut candidates: BTreeSet<_> = neighbours(&self.forwards, &name).map(str::to_owned).collect();
         candidates.extend(neighbours(&self.backwards, &reversed(&name)).map(reversed));
         suggestion::nearest(&name, candidates.iter().map(String::as_str)).map(str::to_owned)
     }
 
-    pub fn starting_with(&self, prefix: &str) -> impl Iterator<Item = &String> {
+    pub(crate) fn starting_with(&self, prefix: &str) -> impl Iterator<Item = &String> {
         let from_prefix = self.forwards.range::<str, _>((Included(prefix), Unbounded));
         from_prefix.take_while(move |name| name.starts_with(prefix))
     }

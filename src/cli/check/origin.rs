@@ -5,7 +5,7 @@ use crate::rules::scan::redact;
 use crate::rules::suggestion;
 
 /// Where the values of a contract's Secret were read.
-pub enum Origin {
+pub(crate) enum Origin {
     /// In the input, or nowhere.
     Input,
     /// In the cluster. `keys` are the keys that the Secret has, if it exists and stays as it is.
@@ -18,7 +18,7 @@ pub enum Origin {
 
 impl Origin {
     /// What to do about a Secret that is not updated. Empty for any other Secret.
-    pub fn advice(&self) -> &str {
+    pub(crate) fn advice(&self) -> &str {
         match self {
             Self::Frozen { advice, .. } => advice,
             Self::Input | Self::Cluster { .. } | Self::Orphaned { .. } => "",
@@ -26,7 +26,7 @@ impl Origin {
     }
 
     /// The key of the Secret in the cluster for which `missing` may be a typo.
-    pub fn similar_key(&self, missing: &str, contract: &EffectiveContract<'_>) -> Option<&str> {
+    pub(crate) fn similar_key(&self, missing: &str, contract: &EffectiveContract<'_>) -> Option<&str> {
         let (Self::Cluster { keys } | Self::Frozen { keys, .. }) = self else { return None };
         let is_undeclared = |key: &&str| contract.keys.iter().all(|rule| rule.name != Some(*key));
         suggestion::nearest(missing, keys.iter().map(String::as_str).filter(is_undeclared)).map(redact::key)

@@ -16,7 +16,7 @@ const METADATA: [&str; 4] = ["name", "namespace", "labels", "annotations"];
 const MAX_PLACES: usize = 3;
 
 /// Says what to write at `path`, where the schema wants an object and the manifest has `value`.
-pub fn for_object(kind: Kind, path: &FieldPath, value: Option<&Value>) -> Option<String> {
+pub(crate) fn for_object(kind: Kind, path: &FieldPath, value: Option<&Value>) -> Option<String> {
     let mut schema = kind.schema();
     let mut is_optional = false;
     for step in path.steps() {
@@ -41,7 +41,7 @@ pub fn for_object(kind: Kind, path: &FieldPath, value: Option<&Value>) -> Option
 }
 
 /// Says where the schema has the unknown field at `path`.
-pub fn for_unknown_field(kind: Kind, path: &FieldPath) -> Option<String> {
+pub(crate) fn for_unknown_field(kind: Kind, path: &FieldPath) -> Option<String> {
     let Some(FieldStep::Name(name)) = path.steps().last() else { return None };
     // A manifest's status is not applied, so moving a field from there would change what the object asks for.
     if matches!(path.steps().next(), Some(FieldStep::Name("status"))) {

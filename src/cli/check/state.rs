@@ -9,7 +9,7 @@ use crate::rules::secret_contract::state::{self, Report};
 
 /// Copies a contract's conditions and findings from `report` into `entry`. Unlike in the contract's status, long lists are
 /// not truncated.
-pub fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
+pub(crate) fn describe(entry: &mut Entry, report: &Report, source: ContractSource<'_>, strict: bool) {
     entry.ready = report.verdict(ContractCondition::Ready).map(|ready| ready.status);
     for (condition, verdict) in &report.conditions {
         let status = verdict.status;

@@ -11,7 +11,7 @@ use crate::cli::words;
 use crate::rules::finding::Severity;
 
 /// Returns a note that quotes the Ready condition of `stored`, the cluster's version of `object`.
-pub fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
+pub(crate) fn note(kind: Kind, object: &Value, stored: Option<&Value>) -> Finding {
     let unknown = CheckReason::ReadyNotJudged.as_str();
     let new_note = |reason, text: &str, remedy| Finding::new(Severity::Note, reason, text, remedy);
 

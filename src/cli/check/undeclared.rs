@@ -18,7 +18,7 @@ use crate::rules::scan::{ObjectRef, User, Way};
 
 /// The Secrets that have a contract, and the workloads that those contracts list.
 #[derive(Default)]
-pub struct Contracted {
+pub(crate) struct Contracted {
     /// Where each Secret's values were read, by its namespace and name.
     secrets: HashMap<(String, String), Origin>,
     /// The (workload, Secret name) pairs that some contract already covers through `workloadRefs`.
@@ -27,7 +27,7 @@ pub struct Contracted {
 
 impl Contracted {
     /// Records a contract that was evaluated, and the `origin` of its Secret.
-    pub fn add(&mut self, contract: &EffectiveContract<'_>, namespace: &str, origin: Origin) {
+    pub(crate) fn add(&mut self, contract: &EffectiveContract<'_>, namespace: &str, origin: Origin) {
         let Some(secret) = contract.secret_name else { return };
         let known = self.secrets.entry((namespace.to_owned(), secret.to_owned())).or_insert(Origin::Input);
         if matches!(origin, Origin::Frozen { .. }) {
@@ -40,7 +40,7 @@ impl Contracted {
 
     /// Returns a warning for each key that a workload needs but a recorded Secret lacks. Workloads in the contract's
     /// `workloadRefs` are skipped, because the contract checks them.
-    pub fn warnings(&self, facts: &InputFacts) -> Vec<Entry> {
+    pub(crate) fn warnings(&self, facts: &InputFacts) -> Vec<Entry> {
         if self.secrets.is_empty() {
             return Vec::new();
         }

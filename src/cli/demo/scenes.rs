@@ -19,7 +19,7 @@ const COMMAND_LIMIT: Duration = Duration::from_mins(5);
 
 /// Writes the files and program links that the demo's commands need. Returns the `export` lines that a shell must run before
 /// those commands.
-pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io::Result<String> {
+pub(crate) fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io::Result<String> {
     let authority = folder.join("postgresql-server.crt");
     let programs = plane.folder().join("bin");
     fs::write(&authority, &database.authority)?;
@@ -46,7 +46,7 @@ pub fn prepare(plane: &ControlPlane, database: &PostgreSql, folder: &Path) -> io
 }
 
 /// Runs and prints each command of the demo. Returns the number of unexpected results.
-pub fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize, Error> {
+pub(crate) fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result<usize, Error> {
     let mut count = 0;
     for scene in SCENES {
         if !scene.heading.is_empty() {

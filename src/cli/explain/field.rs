@@ -14,7 +14,7 @@ use crate::rules::suggestion::{misplaced_field, nearest};
 
 /// Describes the field at `path`, or the kind itself if `path` is empty. Indices are ignored:
 /// `spec.requiredKeys[2].name` means the `name` of any item.
-pub fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
+pub(crate) fn explain(kind: Kind, path: &str) -> Result<String, Failure> {
     let mut schema = kind.schema();
     let mut required = false;
     let mut walked: Vec<String> = Vec::new();

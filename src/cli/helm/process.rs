@@ -18,7 +18,11 @@ const MAX_OUTPUT_BYTES: usize = 32 << 20;
 const MAX_MEMORY_BYTES: u64 = 1 << 30;
 const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-pub async fn run(mut command: Command, input: &[u8], workspace: &Workspace) -> Result<Output, RenderError> {
+pub(crate) async fn run(
+    mut command: Command,
+    input: &[u8],
+    workspace: &Workspace,
+) -> Result<Output, RenderError> {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut running = workspace.spawn(command).map_err(not_run)?;
     // Helm reads its values before it loads the chart, so the limits apply before any template runs.

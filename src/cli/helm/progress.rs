@@ -10,7 +10,7 @@ const QUIET_START: Duration = Duration::from_millis(1500);
 const REFRESH: Duration = Duration::from_millis(100);
 const ERASE_LINE: &str = "\r\x1b[K";
 
-pub struct Progress {
+pub(crate) struct Progress {
     is_wanted: bool,
     started: Instant,
     done: Cell<usize>,
@@ -19,23 +19,23 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         // Some CI systems provide a terminal, but keep every line that is written to it.
         let is_log = env::var_os("CI").is_some() || env::var_os("TERM").is_some_and(|term| term == "dumb");
         let is_wanted = io::stderr().is_terminal() && !is_log;
         Self { is_wanted, started: Instant::now(), done: Cell::new(0), total: Cell::new(0) }
     }
 
-    pub fn expect(&self, renders: usize) {
+    pub(crate) fn expect(&self, renders: usize) {
         self.total.set(self.total.get() + renders);
     }
 
-    pub fn advance(&self) {
+    pub(crate) fn advance(&self) {
         self.done.set(self.done.get() + 1);
     }
 
     /// Keeps the counter up to date until `work` is done, and then erases it.
-    pub async fn show_during(&self, work: impl Future<Output = ()>) {
+    pub(crate) async fn show_during(&self, work: impl Future<Output = ()>) {
         if !self.is_wanted {
             return work.await;
         }

@@ -9,19 +9,19 @@ use crate::api::Message;
 use crate::format::shell;
 
 /// The Helm chart whose `templates` folder contains `file`, quoted as a shell argument.
-pub fn chart_of(file: &Path) -> Option<String> {
+pub(crate) fn chart_of(file: &Path) -> Option<String> {
     let is_of_chart =
         |folder: &&Path| folder.ends_with("templates") && folder.with_file_name("Chart.yaml").is_file();
     Some(argument(file.ancestors().find(is_of_chart)?.parent()?))
 }
 
 /// Whether `file` is a chart's template or archive.
-pub fn is_in_chart(file: &Path) -> bool {
+pub(crate) fn is_in_chart(file: &Path) -> bool {
     chart_of(file).is_some() || file.extension().is_some_and(|extension| extension == "tgz")
 }
 
 /// If `file` is a Helm template, returns a note that tells the user to render the chart first.
-pub fn template_note(file: &Path) -> Option<Message> {
+pub(crate) fn template_note(file: &Path) -> Option<Message> {
     let chart = chart_of(file)?;
     Some(Message {
         summary: format!("templates of the chart {chart} cannot be checked until they are rendered").into(),
@@ -30,7 +30,7 @@ pub fn template_note(file: &Path) -> Option<Message> {
 }
 
 /// Quotes a folder as a shell argument.
-pub fn argument(folder: &Path) -> String {
+pub(crate) fn argument(folder: &Path) -> String {
     match folder.to_string_lossy().as_ref() {
         "" => ".".to_owned(),
         // A leading dash would be parsed as a flag.
@@ -41,12 +41,12 @@ pub fn argument(folder: &Path) -> String {
 
 /// Caches the patch files that each kustomization file lists.
 #[derive(Default)]
-pub struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
+pub(crate) struct Kustomizations(HashMap<PathBuf, HashSet<PathBuf>>);
 
 impl Kustomizations {
     /// If `file` is a kustomize patch, returns a note that tells the user to build the kustomization first. Only the nearest
     /// kustomization in or above the file's folder is checked.
-    pub fn patch_note(&mut self, file: &Path) -> Option<Message> {
+    pub(crate) fn patch_note(&mut self, file: &Path) -> Option<Message> {
         let mut candidates = file
             .parent()?
             .ancestors()

@@ -12,7 +12,7 @@ use crate::rules::finding::Severity;
 const SHOWN: usize = 10;
 
 /// Renders each finding as a GitHub workflow command.
-pub fn render(entries: &[Entry], files: &FileNames) -> String {
+pub(crate) fn render(entries: &[Entry], files: &FileNames) -> String {
     let mut text: String = findings(entries).map(|(entry, finding)| command(entry, finding, files)).collect();
     let count = |severity| findings(entries).filter(|(_, finding)| finding.severity == severity).count();
     if [Severity::Error, Severity::Warning, Severity::Note].into_iter().any(|level| count(level) > SHOWN) {

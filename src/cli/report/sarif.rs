@@ -25,7 +25,7 @@ const FINGERPRINT: &str = "covenantFinding/v1";
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
-pub fn log(entries: &[Entry], files: &FileNames) -> Value {
+pub(crate) fn log(entries: &[Entry], files: &FileNames) -> Value {
     let (ids, descriptors): (Vec<_>, Vec<_>) = rules().into_iter().unzip();
     // How often each fingerprint (the hash that identifies a finding) has occurred.
     let mut fingerprints = HashMap::new();

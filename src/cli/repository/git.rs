@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Prepares a Git command for the work tree whose top-level folder is `top`.
-pub fn command(top: &Path, arguments: &[&str]) -> Command {
+pub(crate) fn command(top: &Path, arguments: &[&str]) -> Command {
     let mut git = Command::new("git");
     // A file system monitor is a program that the repository's configuration names.
     git.args(["-c", "core.fsmonitor="]).args(arguments).current_dir(top).stdin(Stdio::null());
@@ -22,7 +22,7 @@ pub fn command(top: &Path, arguments: &[&str]) -> Command {
 
 /// Runs a Git command that prints paths with `-z`. Returns them without the slash that ends a folder's path, or `None` if
 /// the command fails.
-pub fn paths(top: &Path, arguments: &[&str]) -> Option<Vec<String>> {
+pub(crate) fn paths(top: &Path, arguments: &[&str]) -> Option<Vec<String>> {
     let output = command(top, arguments).output().ok().filter(|output| output.status.success())?;
     let text = String::from_utf8_lossy(&output.stdout);
     Some(text.split_terminator('\0').map(|path| path.trim_end_matches('/').to_owned()).collect())

@@ -2,7 +2,7 @@
 
 /// Sorts the nodes of a graph so that each comes before the nodes that it can reach, except within a cycle. `edges[n]` lists
 /// the nodes that node `n` points to.
-pub fn sources_first(edges: &[Vec<usize>]) -> Vec<usize> {
+pub(crate) fn sources_first(edges: &[Vec<usize>]) -> Vec<usize> {
     let mut is_new = vec![true; edges.len()];
     let mut enter = |node: usize| is_new.get_mut(node).is_some_and(std::mem::take);
     let targets = |node: usize| edges.get(node).into_iter().flatten().copied();

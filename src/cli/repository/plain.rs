@@ -5,7 +5,7 @@ use super::problem::{Problem, ProblemKind};
 use super::resource::Resource;
 use super::segments::{ancestors, file_name, parent};
 
-pub enum Plain {
+pub(crate) enum Plain {
     /// A manifest, or an encrypted file that may be one.
     Manifest { objects: Vec<Resource>, problems: Vec<Problem> },
     /// A Helm template. Holds the folder of its chart.
@@ -21,7 +21,7 @@ const OBJECT_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 
 /// Like [`read`], but for a file that nothing includes. Errors in such a file count only if it is meant as a manifest. Test
 /// data and the files of other tools can have an `apiVersion` or a `kind` too.
-pub fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
+pub(crate) fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
     match read(loader, file) {
         Plain::Manifest { objects, problems }
             if objects.is_empty()
@@ -34,7 +34,7 @@ pub fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
     }
 }
 
-pub fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
+pub(crate) fn read(loader: &mut Loader<'_>, file: &str) -> Plain {
     if let Some(chart) = chart_of(loader, file)
         && loader.text(file).is_ok_and(|text| text.contains("{{"))
     {
@@ -94,7 +94,7 @@ fn outermost_map(text: &str) -> String {
 }
 
 /// If `file` is in the `templates` folder of a Helm chart, returns the chart's folder.
-pub fn chart_of<'a>(loader: &mut Loader<'_>, file: &'a str) -> Option<&'a str> {
+pub(crate) fn chart_of<'a>(loader: &mut Loader<'_>, file: &'a str) -> Option<&'a str> {
     let mut charts = ancestors(file).filter(|folder| file_name(folder) == "templates").filter_map(parent);
     charts.find(|chart| loader.paths.resolve(chart, "Chart.yaml").is_ok())
 }

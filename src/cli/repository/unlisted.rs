@@ -12,7 +12,7 @@ use super::root::Root;
 /// `left_out` holds the objects that no kustomization includes. A build gets such an object if the object's file is in the
 /// build's folder, or next to one of the build's manifests. A subfolder of which no build has a file, such as a new
 /// `secrets`, counts as part of its parent.
-pub fn assign(roots: &mut [Root], left_out: &[Resource]) {
+pub(crate) fn assign(roots: &mut [Root], left_out: &[Resource]) {
     if left_out.is_empty() {
         return;
     }

@@ -18,7 +18,7 @@ const SPAN: usize = 2_000;
 
 /// Renders the report as GitHub Flavored Markdown. If it is too long, table rows are dropped first, then the least severe
 /// findings.
-pub fn render(report: &ScanReport, all: bool) -> String {
+pub(crate) fn render(report: &ScanReport, all: bool) -> String {
     let mut budget = BUDGET;
     let findings = report.by_severity();
     let (findings, findings_left) = fit(findings.into_iter().map(|(entry, it)| item(entry, it)), &mut budget);

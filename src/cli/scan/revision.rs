@@ -14,7 +14,7 @@ use crate::go::quote::quote_bounded;
 
 /// The file tree of one Git commit. It lacks the paths that a sparse checkout leaves out of the work tree, so that they do
 /// not seem deleted.
-pub struct Revision<'a> {
+pub(crate) struct Revision<'a> {
     name: String,
     /// `None` in a repository without commits.
     commit: Option<String>,
@@ -34,7 +34,7 @@ struct Blobs {
 
 impl<'a> Revision<'a> {
     /// Opens the revision `name` of the repository whose work tree is `top`.
-    pub fn open(top: &Path, name: &str, checkout: Option<&'a Checkout>) -> Result<Self, Failure> {
+    pub(crate) fn open(top: &Path, name: &str, checkout: Option<&'a Checkout>) -> Result<Self, Failure> {
         let mut folders = HashMap::from([(String::new(), BTreeMap::new())]);
         let commit = resolve(top, name)?;
         if let Some(commit) = &commit {
@@ -72,7 +72,7 @@ impl<'a> Revision<'a> {
 
     /// Fails if any file could not be read. Comparing with an incomplete revision could miss objects that the change
     /// removes.
-    pub fn require_complete(&self) -> Result<(), Failure> {
+    pub(crate) fn require_complete(&self) -> Result<(), Failure> {
         let missing = self.blobs.borrow_mut().missing.take();
         missing
             .map_or(Ok(()), |file| Err(incomplete(&self.name, &format!("its file {}", quote_bounded(&file)))))
@@ -80,7 +80,7 @@ impl<'a> Revision<'a> {
 
     /// Lists the tracked files that may differ from this revision. Git compares only their sizes and times, so some may be
     /// unchanged. Returns `None` if Git fails.
-    pub fn possibly_changed(&self, top: &Path) -> Option<Vec<String>> {
+    pub(crate) fn possibly_changed(&self, top: &Path) -> Option<Vec<String>> {
         match &self.commit {
             Some(commit) => git::paths(
                 top,
@@ -91,7 +91,7 @@ impl<'a> Revision<'a> {
     }
 
     /// Whether this revision is known not to be an ancestor of `HEAD`. A shallow clone may lack the commits between them.
-    pub fn has_diverged(&self, top: &Path) -> bool {
+    pub(crate) fn has_diverged(&self, top: &Path) -> bool {
         if self.name == "HEAD" {
             return false;
         }

@@ -48,7 +48,7 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
 }
 
 /// Whether the Events show that the ExternalSecret `name` last failed for another cause than the guard.
-pub fn has_other_cause(events: &[Value], name: &str) -> bool {
+pub(crate) fn has_other_cause(events: &[Value], name: &str) -> bool {
     latest_failure(events, name).is_some() && refusal(events, name).is_none()
 }
 

@@ -13,7 +13,7 @@ use crate::rules::id::RuleId;
 use crate::rules::{Installation, limits, syntax_errors};
 
 /// The kind's fields, in the order in which findings are reported.
-pub const ORDER: &[&str] = &[
+pub(crate) const ORDER: &[&str] = &[
     "metadata",
     "spec",
     "spec.instanceRef",
@@ -36,7 +36,7 @@ pub const ORDER: &[&str] = &[
 ];
 
 /// Runs the checks on a Database that its schema does not cover.
-pub fn shape(object: &Value, installation: &Installation) -> Findings {
+pub(crate) fn shape(object: &Value, installation: &Installation) -> Findings {
     let database = EffectiveDatabase::of_object(object);
     let mut findings = Findings::new();
 

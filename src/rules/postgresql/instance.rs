@@ -14,7 +14,7 @@ use crate::rules::id::RuleId;
 use crate::rules::{limits, syntax_errors};
 
 /// The kind's fields, in the order in which findings are reported.
-pub const ORDER: &[&str] = &[
+pub(crate) const ORDER: &[&str] = &[
     "metadata",
     "spec",
     "spec.endpoint",
@@ -37,7 +37,7 @@ pub const ORDER: &[&str] = &[
 ];
 
 /// Runs the checks on an Instance that its schema does not cover.
-pub fn shape(object: &Value) -> Findings {
+pub(crate) fn shape(object: &Value) -> Findings {
     let instance = EffectiveInstance::of_object(object);
     let mut findings = Findings::new();
     check_endpoint(&instance, &mut findings);

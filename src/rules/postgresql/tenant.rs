@@ -12,7 +12,7 @@ use crate::rules::id::RuleId;
 use crate::rules::limits;
 
 /// The kind's fields, in the order in which findings are reported.
-pub const ORDER: &[&str] = &[
+pub(crate) const ORDER: &[&str] = &[
     "metadata",
     "spec",
     "spec.provision",
@@ -45,7 +45,7 @@ pub const ORDER: &[&str] = &[
 ];
 
 /// Runs the checks on a Tenant that its schema does not cover.
-pub fn shape(object: &Value) -> Findings {
+pub(crate) fn shape(object: &Value) -> Findings {
     let tenant = EffectiveTenant::of_object(object);
     let mut findings = Findings::new();
     check_source(object, &tenant, &mut findings);

@@ -27,7 +27,7 @@ fn forbidden(rule: RuleId, field: &'static str, detail: impl Into<Message>) -> F
 }
 
 /// Validates an update of a Tenant.
-pub fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
+pub(crate) fn tenant(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let mut findings = Findings::new();
     let bound_database = stored::database_of(old, world);
     if stored::has_begun(old) || bound_database.is_some() {
@@ -77,7 +77,7 @@ fn removed_extensions<'a>(object: &Value, old: &'a Value) -> Vec<&'a str> {
 }
 
 /// Validates an update of a Database.
-pub fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
+pub(crate) fn database(object: &Value, old: &Value, world: &dyn World) -> Findings {
     let before = EffectiveDatabase::of_object(old);
     let after = EffectiveDatabase::of_object(object);
     let mut findings = Vec::new();

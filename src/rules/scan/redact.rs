@@ -18,18 +18,18 @@ const VARIABLE_MARKS: [(&str, &str); 6] =
 const SEPARATORS: [char; 2] = ['-', '.'];
 
 /// The name of a Secret as it may be printed.
-pub fn name(text: &str) -> &str {
+pub(crate) fn name(text: &str) -> &str {
     // An empty value in a chart, or a `generateName`, leaves a separator at one end.
     redact(text, |name| is_dns_subdomain(name.trim_matches(SEPARATORS)))
 }
 
 /// The key of a Secret as it may be printed.
-pub fn key(text: &str) -> &str {
+pub(crate) fn key(text: &str) -> &str {
     redact(text, is_secret_key)
 }
 
 /// The name of an object as it may be printed. A maker often passes its own name on to its Secret.
-pub fn object_name<'a>(kind: &str, text: &'a str) -> &'a str {
+pub(crate) fn object_name<'a>(kind: &str, text: &'a str) -> &'a str {
     if is_maker_kind(kind) { name(text) } else { text }
 }
 

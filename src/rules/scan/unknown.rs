@@ -13,23 +13,23 @@ use super::SecretName;
 use crate::rules::hash_of;
 
 /// The key that stands for all further keys of a Secret, such as those of a file that was not read.
-pub const UNLISTED_KEYS: &str = "${keys}";
+pub(crate) const UNLISTED_KEYS: &str = "${keys}";
 
 /// The key of a reference in a chart, if it depends on something that Helm did not get.
-pub const GUESSED_KEY: &str = "${key}";
+pub(crate) const GUESSED_KEY: &str = "${key}";
 
 /// A text of which nothing is known. `what` tells it from other unknown texts.
-pub fn placeholder(what: &str) -> String {
+pub(crate) fn placeholder(what: &str) -> String {
     format!("${{{what}}}")
 }
 
 /// Whether a name, a namespace or a key holds a placeholder. No valid one does.
-pub fn is_unknown(text: &str) -> bool {
+pub(crate) fn is_unknown(text: &str) -> bool {
     known_ends(text).is_some()
 }
 
 /// Whether two texts can be equal once their placeholders are replaced.
-pub fn may_be(text: &str, other: &str) -> bool {
+pub(crate) fn may_be(text: &str, other: &str) -> bool {
     let fits = |(start, end): (&str, &str), known: &str| {
         known.strip_prefix(start).is_some_and(|rest| rest.ends_with(end))
     };
@@ -69,7 +69,7 @@ impl SecretName {
 
 /// What a skipped file or build step leaves unknown about a root's objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Unknown {
+pub(crate) enum Unknown {
     /// The objects of a Helm chart. A chart may add to a Secret, but rarely makes one that its values ask for.
     Chart,
     /// Objects from elsewhere, such as those of a remote base. They may make any Secret that the root needs.
@@ -102,31 +102,31 @@ impl Unknown {
 
 /// All that is unknown about a root's objects. Each entry remembers its cause, so that two revisions can be compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Unknowns(BTreeSet<(Unknown, u64)>);
+pub(crate) struct Unknowns(BTreeSet<(Unknown, u64)>);
 
 impl Unknowns {
     /// Adds an entry. `cause` must be the same in every revision that skips the same file or step.
-    pub fn insert(&mut self, unknown: Unknown, cause: &impl Hash) {
+    pub(crate) fn insert(&mut self, unknown: Unknown, cause: &impl Hash) {
         self.0.insert((unknown, hash_of(cause)));
     }
 
     /// Adds all entries of `other`.
-    pub fn extend(&mut self, other: &Self) {
+    pub(crate) fn extend(&mut self, other: &Self) {
         self.0.extend(&other.0);
     }
 
     /// The entries that also hold for the roots that this root deploys.
-    pub fn inherited(&self) -> Self {
+    pub(crate) fn inherited(&self) -> Self {
         Self(self.0.iter().filter(|(unknown, _)| unknown.is_inherited()).copied().collect())
     }
 
     /// The entries that `other` does not have.
-    pub fn without(&self, other: &Self) -> Self {
+    pub(crate) fn without(&self, other: &Self) -> Self {
         Self(self.0.difference(&other.0).copied().collect())
     }
 
     /// Whether all objects are known.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -141,12 +141,12 @@ impl Unknowns {
     }
 
     /// Whether an object that was read may be applied with other fields.
-    pub fn may_change_objects(&self) -> bool {
+    pub(crate) fn may_change_objects(&self) -> bool {
         self.has(&[Unknown::Fields, Unknown::Names, Unknown::Namespaces])
     }
 
     /// Whether a Secret that the root defines may get other keys or values.
-    pub fn may_change_secrets(&self) -> bool {
+    pub(crate) fn may_change_secrets(&self) -> bool {
         self.may_change_objects() || self.has(&[Unknown::Chart, Unknown::Objects, Unknown::Templates])
     }
 

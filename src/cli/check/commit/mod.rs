@@ -68,7 +68,7 @@ struct Compared {
 
 /// The makers of the input, compared with their versions in the cluster.
 #[derive(Default)]
-pub struct Commit {
+pub(crate) struct Commit {
     compared: BTreeMap<ObjectRef, Compared>,
     /// The Secrets that the stored versions make.
     before: Makers,
@@ -76,7 +76,7 @@ pub struct Commit {
 
 impl Commit {
     /// Looks up the makers in the namespaces of the input's contracts, or with `--affected` all makers.
-    pub fn read(server: &Server, inventory: &mut Inventory, is_affected: bool) -> Self {
+    pub(crate) fn read(server: &Server, inventory: &mut Inventory, is_affected: bool) -> Self {
         let contracts = inventory.objects.values().filter(|(kind, _)| *kind == Kind::SecretContract);
         let namespaces: BTreeSet<&str> =
             contracts.map(|(_, object)| inventory.namespace_of(object)).collect();
@@ -138,7 +138,7 @@ impl Commit {
     /// fills the gaps of `facts` from `stored`.
     ///
     /// Returns where the Secret's values will come from.
-    pub fn apply(
+    pub(crate) fn apply(
         &self,
         given: &InputFacts,
         contract: &EffectiveContract<'_>,
@@ -289,7 +289,7 @@ impl Commit {
     }
 
     /// Whether a maker that was not compared may add keys to the contract's Secret. This may read that maker.
-    pub fn may_add_keys(
+    pub(crate) fn may_add_keys(
         &self,
         server: &Server,
         given: &InputFacts,
@@ -305,7 +305,7 @@ impl Commit {
     }
 
     /// The position of a compared manifest that makes this Secret, or whose stored version does.
-    pub fn place_of_maker(&self, given: &InputFacts, namespace: &str, secret: &str) -> Option<&Place> {
+    pub(crate) fn place_of_maker(&self, given: &InputFacts, namespace: &str, secret: &str) -> Option<&Place> {
         let mut makers = given.makers(namespace, secret);
         makers.extend(self.before.of_secret(namespace, secret));
         makers.iter().find_map(|maker| self.compared.get(&maker.object)).map(|compared| &compared.place)

@@ -24,7 +24,7 @@ const STEP: usize = 2;
 const SHOWN: usize = 5;
 
 /// Renders the report, except for the final summary line.
-pub fn render(report: &Report, style: Style) -> String {
+pub(crate) fn render(report: &Report, style: Style) -> String {
     let mut entries: Vec<_> = report.results.iter().filter(|entry| !entry.on_stderr).collect();
     let has = |entry: &Entry, severity| entry.with_severity(severity).next().is_some();
     entries.sort_by_key(|entry| (!has(entry, Severity::Error), !has(entry, Severity::Warning)));
@@ -73,7 +73,7 @@ pub fn render(report: &Report, style: Style) -> String {
 }
 
 /// Suggests `covenant scan` if the input has no contract. Without a contract, `check` does not evaluate Secrets.
-pub fn pointer_to_scan(report: &Report) -> &'static str {
+pub(crate) fn pointer_to_scan(report: &Report) -> &'static str {
     let is_contract = |entry: &Entry| entry.kind.as_deref() == Some(Kind::SecretContract.as_str());
     if report.summary.unreadable > 0 || report.results.iter().any(is_contract) {
         ""
@@ -190,7 +190,7 @@ fn with_remedies(lines: &[ReportLine<'_>], style: Style) -> String {
 
 /// The summary line, such as `3 objects: 2 admitted, 1 refused; contracts: 1 Ready, 1 not Ready, 0 Unknown; 5 errors, 1
 /// warning`.
-pub fn counts(summary: &Summary) -> String {
+pub(crate) fn counts(summary: &Summary) -> String {
     let objects = match summary.objects {
         0 => "no object of Covenant's kinds".to_owned(),
         objects => {

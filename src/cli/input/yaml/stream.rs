@@ -25,13 +25,13 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub fn new(file: Option<Arc<str>>, dialect: Dialect, is_strict: bool) -> Self {
+    pub(crate) fn new(file: Option<Arc<str>>, dialect: Dialect, is_strict: bool) -> Self {
         Self { file, dialect, is_strict, documents: 0, texts: HashSet::new() }
     }
 
     /// Parses a section that starts on `line` of its file. A section of comments has no document, and one with `...` lines
     /// may have several.
-    pub fn yaml(&mut self, line: u32, section: &str) -> Vec<Result<Tree, Unreadable>> {
+    pub(crate) fn yaml(&mut self, line: u32, section: &str) -> Vec<Result<Tree, Unreadable>> {
         let before = self.documents;
         let mut section = Cow::Borrowed(section);
         let mut trees = self.parse(line, &section);
@@ -70,7 +70,7 @@ impl Reader {
 
     /// Parses one JSON value with the YAML parser, to get line numbers. Falls back to the JSON parser if the YAML parser
     /// fails, for example on a very long key. All fields then get the value's first line.
-    pub fn json(&mut self, line: u32, text: &str) -> Result<Tree, Unreadable> {
+    pub(crate) fn json(&mut self, line: u32, text: &str) -> Result<Tree, Unreadable> {
         let origin = self.origin();
         self.documents += 1;
         let parser = &mut parser_of(text);

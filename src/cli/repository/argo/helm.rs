@@ -7,7 +7,7 @@ use crate::cli::repository::deployment::{Reader, stated};
 use crate::cli::repository::resource::Resource;
 use crate::rules::scan::redraw::Updater;
 
-pub const FIELDS: &[&str] = &[
+pub(crate) const FIELDS: &[&str] = &[
     "apiVersions",
     "fileParameters",
     "ignoreMissingValueFiles",
@@ -27,7 +27,12 @@ pub const FIELDS: &[&str] = &[
 ];
 
 /// Returns the release of the local chart in `folder`.
-pub fn release(reader: &Reader<'_, '_>, application: &Resource, source: &Node, folder: &str) -> Release {
+pub(crate) fn release(
+    reader: &Reader<'_, '_>,
+    application: &Resource,
+    source: &Node,
+    folder: &str,
+) -> Release {
     let helm = source.get("helm").cloned().unwrap_or_default();
     let destination = stated(&application.node, &["spec", "destination", "namespace"]);
     Release {
@@ -53,7 +58,7 @@ fn updater(application: &Node) -> Updater {
 }
 
 /// Returns the values in Argo CD's order of precedence, the weakest first. `chart` is the folder of a local chart.
-pub fn values(
+pub(crate) fn values(
     reader: &Reader<'_, '_>,
     application: &Resource,
     helm: &Node,

@@ -14,7 +14,7 @@ const USERS: [(&str, &[&str]); 7] = [
 ];
 
 /// Lists the APIs of makers and users, both as `GROUP/VERSION` and as `GROUP/VERSION/KIND`.
-pub fn assumed_apis() -> Vec<String> {
+pub(crate) fn assumed_apis() -> Vec<String> {
     let mut apis = makers::api_versions();
     for (version, kinds) in USERS {
         apis.push(version.to_owned());

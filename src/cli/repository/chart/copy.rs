@@ -15,7 +15,11 @@ use crate::cli::repository::segments::{file_name, join};
 ///
 /// A file that only `.Files` can reach is left out if nothing mentions that object. A change to the values file of one
 /// environment then leaves the renders of the others valid. Values can mention it too, for `tpl`.
-pub fn contents(loader: &mut Loader<'_>, chart: &Chart, values_use_files: bool) -> io::Result<ChartFiles> {
+pub(crate) fn contents(
+    loader: &mut Loader<'_>,
+    chart: &Chart,
+    values_use_files: bool,
+) -> io::Result<ChartFiles> {
     let mut collector = Collector { loader, files: ChartFiles::new(), extras: ChartFiles::new(), bytes: 0 };
     collector.add_chart(chart, "")?;
     let Collector { mut files, extras, .. } = collector;
@@ -26,7 +30,7 @@ pub fn contents(loader: &mut Loader<'_>, chart: &Chart, values_use_files: bool) 
     Ok(files)
 }
 
-pub fn may_use_files(text: &[u8]) -> bool {
+pub(crate) fn may_use_files(text: &[u8]) -> bool {
     const NAME: &[u8] = b"Files";
     text.windows(NAME.len()).any(|word| word == NAME)
 }

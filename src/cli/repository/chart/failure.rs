@@ -20,7 +20,7 @@ use crate::go::quote::quote_bounded;
 
 impl Prepared<'_> {
     /// Returns the syntax error behind `error`, if there is one. It fails the chart whatever the values are.
-    pub fn syntax_error(&self, loader: &mut Loader<'_>, error: &RenderError) -> Option<Problem> {
+    pub(crate) fn syntax_error(&self, loader: &mut Loader<'_>, error: &RenderError) -> Option<Problem> {
         let problem = match error {
             RenderError { cause: Cause::TemplateSyntax, .. } => self.failure(loader, error.clone()),
             RenderError { cause: Cause::Other, template: None } => {
@@ -34,7 +34,11 @@ impl Prepared<'_> {
     }
 
     /// The problem is of kind `ChartInput` if something that only Covenant lacks may be the cause.
-    pub fn failure(&self, loader: &Loader<'_>, RenderError { cause, template }: RenderError) -> Problem {
+    pub(crate) fn failure(
+        &self,
+        loader: &Loader<'_>,
+        RenderError { cause, template }: RenderError,
+    ) -> Problem {
         let place = template.and_then(|(path, line)| {
             let file = self.chart.file_of(&path)?;
             let has_line = loader.text(file).is_ok_and(|text| (1..=line_breaks(&text) + 1).contains(&line));

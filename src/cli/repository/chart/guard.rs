@@ -6,7 +6,11 @@ use crate::cli::repository::segments::below;
 
 /// Resolves a path like [`Paths::resolve`], but only to content of the repository. `.git` and the files that Git ignores
 /// count as outside, because they may hold credentials.
-pub fn resolve(paths: &mut Paths<'_>, folder: &str, written: &str) -> Result<(String, FileKind), Unresolved> {
+pub(crate) fn resolve(
+    paths: &mut Paths<'_>,
+    folder: &str,
+    written: &str,
+) -> Result<(String, FileKind), Unresolved> {
     let (path, kind) = paths.resolve(folder, written)?;
     // Some file systems ignore case.
     let is_in_git = path.split('/').any(|step| step.eq_ignore_ascii_case(".git"));

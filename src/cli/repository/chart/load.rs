@@ -22,15 +22,15 @@ const TOO_LARGE: Message =
 const CYCLE: Message =
     Message::new("charts depend on each other in a cycle, or more than 20 deep", "remove a dependency");
 /// The files that can declare dependencies. Charts for Helm 2 use the second.
-pub const DECLARATIONS: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
+pub(crate) const DECLARATIONS: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
 const LOCKS: [&str; 2] = ["Chart.lock", "requirements.lock"];
 
-pub fn is_chart(paths: &mut Paths<'_>, folder: &str) -> bool {
+pub(crate) fn is_chart(paths: &mut Paths<'_>, folder: &str) -> bool {
     matches!(guard::resolve(paths, folder, "Chart.yaml"), Ok((_, FileKind::File)))
 }
 
 /// Reads the chart in `folder`. The result is cached.
-pub fn chart(loader: &mut Loader<'_>, folder: &str) -> Rc<Chart> {
+pub(crate) fn chart(loader: &mut Loader<'_>, folder: &str) -> Rc<Chart> {
     nested_chart(loader, folder, 0)
 }
 
@@ -75,7 +75,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
 }
 
 /// Parses one of the chart's files. Errors are left to Helm, which reads the file too.
-pub fn document(loader: &mut Loader<'_>, chart: &Chart, path: &str) -> Node {
+pub(crate) fn document(loader: &mut Loader<'_>, chart: &Chart, path: &str) -> Node {
     let Some(file) = chart.files.get(path) else { return Node::default().with_entries([]) };
     let parsed = loader.parse(file);
     let map = parsed.documents.iter().map(|tree| &tree.node).find(|node| node.is_map());

@@ -14,13 +14,13 @@ enum Step {
 }
 
 /// Returns `values` with `value` at `name`, or `None` if the name is not valid.
-pub fn apply(values: &Node, name: &str, value: Node) -> Option<Node> {
+pub(crate) fn apply(values: &Node, name: &str, value: Node) -> Option<Node> {
     Some(with(Some(values), &steps(name)?, value))
 }
 
 /// Converts the text of a value as Helm does: `{a,b}` is a list and, unless `is_string`, `true`, `null` and `1` are no
 /// strings.
-pub fn typed(value: &Node, is_string: bool) -> Node {
+pub(crate) fn typed(value: &Node, is_string: bool) -> Node {
     let Some(text) = value.scalar() else { return value.clone() };
     let scalar = |text: &str| {
         if is_string {

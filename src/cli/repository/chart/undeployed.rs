@@ -14,7 +14,7 @@ use crate::rules::scan::roots::DEFAULT_RELEASE;
 const DEPLOYERS: [&str; 3] = ["kind: Application", "kind: HelmRelease", "kustomize.toolkit.fluxcd.io/"];
 
 /// Selects the charts that can be installed by themselves: no libraries, and no dependencies of another chart in `folders`.
-pub fn top_level(loader: &mut Loader<'_>, folders: BTreeSet<String>) -> Vec<String> {
+pub(crate) fn top_level(loader: &mut Loader<'_>, folders: BTreeSet<String>) -> Vec<String> {
     let charts: Vec<_> = folders.iter().map(|folder| load::chart(loader, folder)).collect();
     let subcharts = charts.iter().flat_map(|chart| chart.with_subcharts().into_iter().skip(1));
     let subcharts: HashSet<&str> = subcharts.map(|chart| chart.folder.as_str()).collect();
@@ -25,7 +25,7 @@ pub fn top_level(loader: &mut Loader<'_>, folders: BTreeSet<String>) -> Vec<Stri
 }
 
 /// Whether `file` is read as part of a chart, and so is not a manifest of its own.
-pub fn is_part(loader: &mut Loader<'_>, file: &str) -> bool {
+pub(crate) fn is_part(loader: &mut Loader<'_>, file: &str) -> bool {
     ancestors(file).skip(1).any(|folder| {
         let path = below(file, folder).unwrap_or_default();
         let is_chart_file =
@@ -35,19 +35,19 @@ pub fn is_part(loader: &mut Loader<'_>, file: &str) -> bool {
 }
 
 /// Whether rendering the chart may yield objects that deploy other charts or folders.
-pub fn may_deploy(loader: &mut Loader<'_>, folder: &str) -> bool {
+pub(crate) fn may_deploy(loader: &mut Loader<'_>, folder: &str) -> bool {
     let chart = load::chart(loader, folder);
     let mut files = chart.with_subcharts().into_iter().flat_map(|it| it.templates().chain(it.helpers()));
     files.any(|file| loader.text(file).is_ok_and(|text| DEPLOYERS.iter().any(|kind| text.contains(kind))))
 }
 
 /// Whether the chart has values files for environments or tests.
-pub fn has_variants(loader: &mut Loader<'_>, folder: &str) -> bool {
+pub(crate) fn has_variants(loader: &mut Loader<'_>, folder: &str) -> bool {
     load::chart(loader, folder).files.keys().any(|path| is_variant(path))
 }
 
 /// Returns one release with the chart's defaults, and one for each values file of an environment or a test.
-pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
+pub(crate) fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
     let chart = load::chart(loader, folder);
     let defaults = Release {
         chart: folder.to_owned(),
@@ -76,7 +76,7 @@ pub fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
 }
 
 /// Whether a path in a chart is `values-*.yaml` or `ci/*values.yaml`.
-pub fn is_variant(path: &str) -> bool {
+pub(crate) fn is_variant(path: &str) -> bool {
     let Some(stem) = path.strip_suffix(".yaml").or_else(|| path.strip_suffix(".yml")) else { return false };
     match stem.split_once('/') {
         None => stem.starts_with("values-"),

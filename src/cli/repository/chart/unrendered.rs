@@ -15,7 +15,7 @@ use crate::cli::repository::resource::Resource;
 use crate::go::quote::quote_bounded;
 
 /// An enabled dependency that is not in the repository.
-pub struct Absent<'a> {
+pub(crate) struct Absent<'a> {
     dependency: &'a Dependency,
     /// The keys that lead to its values.
     path: Vec<&'a str>,
@@ -23,7 +23,7 @@ pub struct Absent<'a> {
 
 impl<'a> Absent<'a> {
     /// The paths of the values for which the dependency may have defaults, including those that its parent imports.
-    pub fn paths_of_defaults(&self) -> Vec<Vec<&'a str>> {
+    pub(crate) fn paths_of_defaults(&self) -> Vec<Vec<&'a str>> {
         let parent = self.path.split_last().map(|(_, parent)| parent).unwrap_or_default();
         let imports = self.dependency.entry.items_at(&["import-values"]).iter().map(|import| {
             let target = import.text_at(&["parent"]).split('.').filter(|key| !key.is_empty());
@@ -34,7 +34,7 @@ impl<'a> Absent<'a> {
 }
 
 /// Finds the enabled dependencies that are not in the repository, at any depth. `values` includes the chart's defaults.
-pub fn absent_dependencies<'a>(chart: &'a Chart, values: &Node) -> Vec<Absent<'a>> {
+pub(crate) fn absent_dependencies<'a>(chart: &'a Chart, values: &Node) -> Vec<Absent<'a>> {
     let mut absent = Vec::new();
     for (chart, path) in chart.enabled_charts(values) {
         for dependency in chart.enabled_dependencies(values, &path) {
@@ -47,7 +47,7 @@ pub fn absent_dependencies<'a>(chart: &'a Chart, values: &Node) -> Vec<Absent<'a
 }
 
 /// Adds the values of the absent dependencies to a rendered release, and a note for each.
-pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &[Absent<'_>]) {
+pub(crate) fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &[Absent<'_>]) {
     let mut unconsumed = values.with_entries([]);
     for Absent { dependency, path } in absent {
         let name = quote_bounded(&dependency.name);
@@ -69,7 +69,7 @@ pub fn add_absent(build: &mut Build, release: &Release, values: &Node, absent: &
 }
 
 /// Whether all objects of the chart can be read without Helm, apart from those of absent dependencies.
-pub fn is_plain(loader: &Loader<'_>, chart: &Chart) -> bool {
+pub(crate) fn is_plain(loader: &Loader<'_>, chart: &Chart) -> bool {
     chart.dependencies.iter().all(|it| matches!(it.source, Source::Absent))
         && chart.templates().all(|file| is_plain_template(loader, file))
 }
@@ -79,7 +79,13 @@ fn is_plain_template(loader: &Loader<'_>, file: &str) -> bool {
 }
 
 /// Adds all values of a release, and the objects of those templates that are plain YAML.
-pub fn add_all(loader: &mut Loader<'_>, build: &mut Build, release: &Release, chart: &Chart, values: &Node) {
+pub(crate) fn add_all(
+    loader: &mut Loader<'_>,
+    build: &mut Build,
+    release: &Release,
+    chart: &Chart,
+    values: &Node,
+) {
     for file in chart.templates() {
         if is_plain_template(loader, file) {
             let (objects, problems) = loader.parse_as(file, Dialect::Helm).objects();

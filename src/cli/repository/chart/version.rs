@@ -4,7 +4,7 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::segments::file_name;
 
 /// Splits the name of an archive, such as `cert-manager-v1.2.3-rc.1.tgz`, into the chart's name and version.
-pub fn of_archive(file: &str) -> Option<(&str, &str)> {
+pub(crate) fn of_archive(file: &str) -> Option<(&str, &str)> {
     let stem = file_name(file).strip_suffix(".tgz")?;
     let is_version = |text: &str| {
         text.trim_start_matches('v').split_once('.').is_some_and(|(major, _)| major.parse::<u64>().is_ok())
@@ -15,7 +15,7 @@ pub fn of_archive(file: &str) -> Option<(&str, &str)> {
 }
 
 /// Whether `file` fits an entry of `dependencies`, and the entries of the lock file.
-pub fn is_archive_of(file: &str, declared: &Node, locked: &[Node]) -> bool {
+pub(crate) fn is_archive_of(file: &str, declared: &Node, locked: &[Node]) -> bool {
     let Some((name, version)) = of_archive(file) else { return false };
     let has_name = |entry: &&Node| entry.text_at(&["name"]) == name;
     let fits =

@@ -8,7 +8,7 @@ const MAX_LENGTH: usize = 2 << 20;
 
 /// What the files say about a variable.
 #[derive(Clone, Copy)]
-pub enum Variable<'a> {
+pub(crate) enum Variable<'a> {
     Set(&'a str),
     /// No source defines the variable, so a default applies.
     Unset,
@@ -17,7 +17,7 @@ pub enum Variable<'a> {
 }
 
 /// Substitutes the variables in `text`.
-pub fn substitute<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>) -> String {
+pub(crate) fn substitute<'a>(text: &str, lookup: &dyn Fn(&str) -> Variable<'a>) -> String {
     substitute_at(text, lookup, 0)
 }
 

@@ -16,7 +16,7 @@ struct Rule {
     place: Place,
 }
 
-pub struct Ignore {
+pub(crate) struct Ignore {
     of_source: Vec<Rule>,
     /// The rules of each folder's `.sourceignore`, as far as they were needed.
     of_folders: HashMap<String, Vec<Rule>>,
@@ -24,13 +24,13 @@ pub struct Ignore {
 
 impl Ignore {
     /// `ignore` is the `spec.ignore` of the source. `top` is the top-level folder of the source.
-    pub fn new(ignore: Option<&Node>, top: &str) -> Self {
+    pub(crate) fn new(ignore: Option<&Node>, top: &str) -> Self {
         let of_source = ignore.map(|node| rules(node.text().unwrap_or_default(), top, |_| Place::of(node)));
         Self { of_source: of_source.unwrap_or_default(), of_folders: HashMap::new() }
     }
 
     /// If Flux leaves `file` out, returns the line that says so. The last rule that matches decides.
-    pub fn cause(&mut self, loader: &mut Loader<'_>, file: &str) -> Option<Place> {
+    pub(crate) fn cause(&mut self, loader: &mut Loader<'_>, file: &str) -> Option<Place> {
         let top = loader.paths.location.source_root();
         let folders: Vec<_> = ancestors(file).skip(1).filter(|folder| below(folder, top).is_some()).collect();
         for folder in &folders {

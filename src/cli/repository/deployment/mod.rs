@@ -7,7 +7,7 @@
 mod build;
 mod directory;
 mod envsubst;
-pub mod fields;
+pub(crate) mod fields;
 mod ignore;
 mod lookup;
 mod origins;
@@ -16,10 +16,10 @@ mod reader;
 mod source;
 mod variables;
 
-pub use directory::Directory;
-pub use lookup::{describe, sibling, stated};
-pub use origins::{Located, Origin, Origins};
-pub use output::Output;
-pub use reader::Reader;
-pub use source::{Deployment, Method, Source};
-pub use variables::Variables;
+pub(crate) use directory::Directory;
+pub(crate) use lookup::{describe, sibling, stated};
+pub(crate) use origins::{Located, Origin, Origins};
+pub(crate) use output::Output;
+pub(crate) use reader::Reader;
+pub(crate) use source::{Deployment, Method, Source};
+pub(crate) use variables::Variables;

@@ -17,7 +17,7 @@ const BOOTSTRAP: &str = "flux-system";
 
 /// The repository that a path belongs to.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub enum Origin {
+pub(crate) enum Origin {
     /// The repository that Flux was bootstrapped from.
     Bootstrap,
     /// A Flux source whose URL differs from that of the bootstrap.
@@ -27,12 +27,12 @@ pub enum Origin {
 }
 
 impl Origin {
-    pub fn of_url(url: &str) -> Self {
+    pub(crate) fn of_url(url: &str) -> Self {
         Self::Named(repository_name(url).unwrap_or_else(|| url.to_owned()))
     }
 }
 
-pub enum Located {
+pub(crate) enum Located {
     Found(String, FileKind),
     /// The path is in this repository, but does not exist.
     Missing(String),
@@ -47,7 +47,7 @@ struct Evidence {
 }
 
 #[derive(Default)]
-pub struct Origins {
+pub(crate) struct Origins {
     /// The URLs and `ignore` fields of the GitRepositories with each name. Clusters often use the same name.
     urls: HashMap<String, BTreeSet<Option<String>>>,
     ignores: HashMap<String, Option<Node>>,
@@ -58,7 +58,7 @@ pub struct Origins {
 
 impl Origins {
     /// Records the URL of a GitRepository or a FluxInstance. Ignores other objects.
-    pub fn add_source(&mut self, object: &Resource) {
+    pub(crate) fn add_source(&mut self, object: &Resource) {
         let (name, spec) = match (object.group_and_version().0, object.kind()) {
             ("source.toolkit.fluxcd.io", "GitRepository") => (object.name(), object.node.get("spec")),
             ("fluxcd.controlplane.io", "FluxInstance") => (BOOTSTRAP, object.node.field(&["spec", "sync"])),
@@ -78,7 +78,7 @@ impl Origins {
     }
 
     /// Returns the repository that a Flux `sourceRef` refers to.
-    pub fn of_reference(&self, reference: &Node) -> Origin {
+    pub(crate) fn of_reference(&self, reference: &Node) -> Origin {
         let kind = reference.text_at(&["kind"]);
         let name = reference.text_at(&["name"]);
         if kind == "GitRepository" && name == BOOTSTRAP {
@@ -97,7 +97,7 @@ impl Origins {
     }
 
     /// Returns the `spec.ignore` of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.
-    pub fn ignore_of(&self, reference: &Node) -> Option<Node> {
+    pub(crate) fn ignore_of(&self, reference: &Node) -> Option<Node> {
         if reference.text_at(&["kind"]) != "GitRepository" {
             return None;
         }
@@ -105,7 +105,7 @@ impl Origins {
     }
 
     /// Records whether a path that an object names in `origin` exists here.
-    pub fn add_path(&mut self, paths: &mut Paths<'_>, origin: Origin, path: &str) {
+    pub(crate) fn add_path(&mut self, paths: &mut Paths<'_>, origin: Origin, path: &str) {
         let resolved = resolve(paths, &origin, path);
         let evidence = self.evidence.entry(origin).or_default();
         match resolved {
@@ -117,7 +117,7 @@ impl Origins {
     }
 
     /// Whether the recorded paths show that `origin` is this repository.
-    pub fn is_local(&self, origin: &Origin) -> bool {
+    pub(crate) fn is_local(&self, origin: &Origin) -> bool {
         let count =
             |origin| self.evidence.get(origin).map_or((0, 0), |it| (it.found.len(), it.missing.len()));
         let (found, missing) = count(origin);
@@ -133,7 +133,7 @@ impl Origins {
         }
     }
 
-    pub fn locate(&self, paths: &mut Paths<'_>, origin: &Origin, path: &str) -> Located {
+    pub(crate) fn locate(&self, paths: &mut Paths<'_>, origin: &Origin, path: &str) -> Located {
         if self.is_local(origin) { resolve(paths, origin, path) } else { Located::Elsewhere }
     }
 }

@@ -17,7 +17,7 @@ use crate::rules::scan::handling::{Substitution, has_exposed_placeholder};
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
 /// The variables that a Flux Kustomization substitutes, from its `spec.postBuild`.
-pub struct Variables {
+pub(crate) struct Variables {
     /// The value is `None` for a variable that is set, but unknown.
     values: BTreeMap<String, Option<String>>,
     /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
@@ -31,7 +31,7 @@ impl Variables {
     /// if Flux substitutes nothing.
     ///
     /// The values of Secrets are never read. One could become part of an object's name, and would then be printed in the report.
-    pub fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
+    pub(crate) fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
         let mut variables = Self { values: BTreeMap::new(), is_complete: true, secret_keys: Rc::default() };
         for reference in post_build.items_at(&["substituteFrom"]) {
             match sibling(reference, owner, siblings) {
@@ -83,11 +83,11 @@ impl Variables {
         }
     }
 
-    pub fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         format!("{:?} {}", self.values, self.is_complete)
     }
 
-    pub fn substitute(&self, build: &mut Build, cause: &Node) -> Result<(), Stop> {
+    pub(crate) fn substitute(&self, build: &mut Build, cause: &Node) -> Result<(), Stop> {
         let is_enabled = |object: &&mut Resource| {
             ["labels", "annotations"]
                 .iter()

@@ -70,17 +70,17 @@ impl Kind {
     }
 }
 
-pub fn is_deployer(object: &Resource) -> bool {
+pub(crate) fn is_deployer(object: &Resource) -> bool {
     Kind::of(object).is_some()
 }
 
 /// Whether `object` deploys a folder, and is of a kind that people often apply by hand to bootstrap a cluster.
-pub fn may_bootstrap(object: &Resource) -> bool {
+pub(crate) fn may_bootstrap(object: &Resource) -> bool {
     matches!(Kind::of(object), Some(Kind::Kustomization | Kind::FluxInstance))
 }
 
 /// Returns the path that `object` names, with its repository. `None` for a remote chart, or for a patch without a source.
-pub fn path(object: &Resource, origins: &Origins) -> Option<(Origin, String)> {
+pub(crate) fn path(object: &Resource, origins: &Origins) -> Option<(Origin, String)> {
     let spec = object.node.get("spec")?;
     let path_in = |settings: &Node| settings.get("path").map(within_source).unwrap_or_default();
     match Kind::of(object)? {
@@ -95,7 +95,7 @@ pub fn path(object: &Resource, origins: &Origins) -> Option<(Origin, String)> {
 }
 
 /// Returns a HelmRelease with the values that the scan rules should see, if they differ.
-pub fn read(reader: &mut Reader<'_, '_>, object: &Resource) -> Option<Node> {
+pub(crate) fn read(reader: &mut Reader<'_, '_>, object: &Resource) -> Option<Node> {
     let spec = object.node.get("spec")?;
     match Kind::of(object)? {
         Kind::Kustomization => read_kustomization(reader, object, spec),

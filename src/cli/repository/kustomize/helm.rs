@@ -67,7 +67,7 @@ impl Builder<'_> {
 
     /// Renders the local charts of all kustomizations that are loaded so far. This uses all cores, which builds cannot,
     /// because they run one after the other.
-    pub fn prefetch_charts(&mut self) {
+    pub(crate) fn prefetch_charts(&mut self) {
         let mut releases = Vec::new();
         for kustomization in self.kustomizations.values().flatten() {
             let paths = &mut self.loader.paths;

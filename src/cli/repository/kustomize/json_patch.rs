@@ -18,9 +18,13 @@ const INVALID: Message = Message::new(
 const ANNOTATIONS: [&str; 2] = ["metadata", "annotations"];
 
 /// The result of applying a JSON patch: the patched object, or else the operation that failed and an error message.
-pub type Patched<'a> = Result<Node, (&'a Node, Message)>;
+pub(crate) type Patched<'a> = Result<Node, (&'a Node, Message)>;
 
-pub fn apply<'a>(object: &Node, operations: &'a [Node], steps: &mut Steps) -> Result<Patched<'a>, Stop> {
+pub(crate) fn apply<'a>(
+    object: &Node,
+    operations: &'a [Node],
+    steps: &mut Steps,
+) -> Result<Patched<'a>, Stop> {
     let mut object = object.clone();
     if object.field(&ANNOTATIONS).is_none_or(Node::is_null) {
         object = object.with_field(&ANNOTATIONS, object.nearest(["metadata"]).with_entries([]));

@@ -7,7 +7,7 @@ use crate::cli::input::yaml::Node;
 const DIRECTIVE: &str = "$patch";
 
 /// A merge error. Holds the part of the patch that caused it: a value of the wrong type, or an unknown `$patch` directive.
-pub struct Mismatch<'a>(pub &'a Node);
+pub(crate) struct Mismatch<'a>(pub &'a Node);
 
 /// Returns the key by which the items of the list `field` are merged in a built-in kind. `None` means that a patch replaces
 /// the whole list.
@@ -39,7 +39,7 @@ fn merge_key(kind: &str, field: &str) -> Option<&'static str> {
 ///
 /// For a built-in kind, pass the kind's name as `built_in`. For a custom resource, pass `None`: lists are then replaced
 /// instead of merged.
-pub fn merge<'a>(
+pub(crate) fn merge<'a>(
     object: &Node,
     patch: &'a Node,
     built_in: Option<&str>,

@@ -60,7 +60,7 @@ fn pod_spec(kind: &str) -> Option<&'static str> {
 /// `local-config` objects.
 ///
 /// For each suffix, adds an entry to `hashed`, such as `db-5g7h2k9m4b` → `db`.
-pub fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Result<(), Stop> {
+pub(crate) fn finish(build: &mut Build, hashed: &mut BTreeMap<String, String>) -> Result<(), Stop> {
     for resource in build.resources.iter_mut().filter(|resource| resource.needs_hash) {
         let name = format!("{}-{}", resource.name(), hash(&resource.node));
         hashed.insert(name.clone(), resource.name().to_owned());

@@ -20,7 +20,7 @@ enum Reach {
     Selectors,
 }
 
-pub fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
+pub(crate) fn apply(build: &mut Build, fields: &Node) -> Result<(), Stop> {
     let text = |field| {
         fields.get(field).and_then(|node| Some((node, node.scalar().filter(|text| !text.is_empty())?)))
     };
@@ -145,7 +145,12 @@ fn selector(kind: &str) -> Option<&'static [&'static str]> {
 }
 
 /// Adds labels or annotations to the objects of `kind`. An empty `kind` selects all objects.
-pub fn add_to_metadata(build: &mut Build, pairs: Option<&Node>, field: &str, kind: &str) -> Result<(), Stop> {
+pub(crate) fn add_to_metadata(
+    build: &mut Build,
+    pairs: Option<&Node>,
+    field: &str,
+    kind: &str,
+) -> Result<(), Stop> {
     let Some(pairs) = pairs else { return Ok(()) };
     build.visit_all(STEPS + pairs.entries().len(), pairs)?;
     let path = ["metadata", field];

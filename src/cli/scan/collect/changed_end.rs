@@ -10,7 +10,7 @@ use crate::cli::scan::diff::Diff;
 use crate::cli::scan::side::Built;
 
 /// Sets [`Finding::changed_at`].
-pub fn locate(entries: &mut [Entry], changes: &Changes, roots: &[Built]) {
+pub(crate) fn locate(entries: &mut [Entry], changes: &Changes, roots: &[Built]) {
     let diffs: HashMap<_, _> = changes.files.iter().map(|file| (file.path.as_str(), &file.diff)).collect();
     for entry in entries.iter_mut().filter(|entry| entry.has_position()) {
         let places: Vec<_> = entry.findings.iter().map(|it| changed_line(entry, it, &diffs, roots)).collect();

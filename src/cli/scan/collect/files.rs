@@ -22,7 +22,7 @@ const SPARSE_PATHS: usize = 3;
 
 /// Finds the changed files that may hold manifests or values, and that no scanned root read. A deleted file counts as read
 /// if a root read it at the `--base` revision.
-pub fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
+pub(crate) fn not_read(side: &Side, base: &Side, gaps: &Gaps) -> Vec<Gap> {
     let read_now = files_of_roots(side, true);
     let read_before = files_of_roots(base, true);
     let in_broken_root = files_of_roots(side, false);
@@ -77,14 +77,14 @@ fn failing_files<'a>(side: &'a Side, gaps: &'a Gaps) -> HashSet<&'a str> {
 }
 
 /// The note that names the files from [`not_read`].
-pub fn not_read_note(files: &[Gap], names_all: bool) -> Option<Finding> {
+pub(crate) fn not_read_note(files: &[Gap], names_all: bool) -> Option<Finding> {
     let headline = format!("the scan did not read {}", counted(files.len(), "changed file"));
     let files: Vec<_> = files.iter().map(|gap| (gap.file.as_str(), gap.message.as_str())).collect();
     listing(&headline, &files, names_all)
 }
 
 /// The note for the files that the scan read, but that a commit would not contain.
-pub fn untracked_note(side: &Side, base: &Side, names_all: bool) -> Option<Finding> {
+pub(crate) fn untracked_note(side: &Side, base: &Side, names_all: bool) -> Option<Finding> {
     let read = files_of_roots(side, true).into_iter();
     let untracked: BTreeSet<_> = read.filter(|file| base.changes.is_untracked(Path::new(file))).collect();
     let headline = format!("the scan read {} that Git does not track", counted(untracked.len(), "file"));
@@ -94,7 +94,7 @@ pub fn untracked_note(side: &Side, base: &Side, names_all: bool) -> Option<Findi
 }
 
 /// The note for the paths that a sparse checkout leaves out.
-pub fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
+pub(crate) fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
     left_out.first()?;
     let paths = first_of(left_out.iter().cloned(), SPARSE_PATHS);
     let summary = format!("the checkout is sparse, so the scan does not see {paths}");
@@ -103,7 +103,7 @@ pub fn sparse_note(left_out: &BTreeSet<String>) -> Option<Finding> {
 }
 
 /// The note for the submodules that are not checked out.
-pub fn submodule_note(submodules: &BTreeSet<String>) -> Option<Finding> {
+pub(crate) fn submodule_note(submodules: &BTreeSet<String>) -> Option<Finding> {
     submodules.first()?;
     let paths = first_of(submodules.iter().cloned(), SPARSE_PATHS);
     let summary = format!("the scan does not see submodules that are not checked out: {paths}");

@@ -10,7 +10,7 @@ use crate::rules::scan::roots::{Role, Root};
 use crate::rules::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName, redact};
 
 /// Accumulates the findings of all overlays, merging duplicates.
-pub struct MergedFindings<'a> {
+pub(crate) struct MergedFindings<'a> {
     sources: &'a Sources,
     /// The distinct findings, each with the overlays or other build roots in which it occurs.
     found: Vec<(scan::Finding, Vec<&'a Root>)>,
@@ -39,7 +39,7 @@ enum Similarity<'a> {
 }
 
 impl<'a> MergedFindings<'a> {
-    pub fn new(sources: &'a Sources) -> Self {
+    pub(crate) fn new(sources: &'a Sources) -> Self {
         Self {
             sources,
             found: Vec::new(),
@@ -50,12 +50,12 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.found.len()
     }
 
     /// Records the objects of one overlay that use Secrets and have no finding.
-    pub fn add_users(&mut self, evaluated: &Evaluated<'_>) {
+    pub(crate) fn add_users(&mut self, evaluated: &Evaluated<'_>) {
         let failed: HashSet<_> =
             evaluated.graded.findings.iter().chain(&evaluated.graded.older).map(|it| it.object.id).collect();
         let rows = evaluated.rows.iter().filter(|row| !evaluated.graded.unchanged.contains(row.secret));
@@ -65,7 +65,7 @@ impl<'a> MergedFindings<'a> {
         }
     }
 
-    pub fn add(&mut self, root: &'a Root, evaluated: &Evaluated<'_>, finding: &scan::Finding) {
+    pub(crate) fn add(&mut self, root: &'a Root, evaluated: &Evaluated<'_>, finding: &scan::Finding) {
         if evaluated.is_about_weak_reference(finding) {
             self.unprintable.extend(finding.secret.clone());
         }
@@ -114,7 +114,7 @@ impl<'a> MergedFindings<'a> {
 
     /// Groups the findings into report entries by object and set of overlays. Objects that passed get an entry without
     /// findings.
-    pub fn into_entries(self) -> Vec<Entry> {
+    pub(crate) fn into_entries(self) -> Vec<Entry> {
         let mut entries = BTreeMap::new();
         for (found, roots) in &self.found {
             let roots = roots.iter().filter(|root| root.role != Role::Named).map(|root| root.name.clone());

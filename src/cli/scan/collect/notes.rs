@@ -8,7 +8,7 @@ use crate::rules::finding::Severity;
 use crate::rules::scan::ScanReason;
 
 /// Returns one note for all Helm charts that were not rendered. The chart paths must already be shell-quoted.
-pub fn charts(charts: Vec<&String>) -> Option<Finding> {
+pub(crate) fn charts(charts: Vec<&String>) -> Option<Finding> {
     let first = charts.first()?;
     let more = if charts.len() > 1 { format!(" and of {} more", charts.len() - 1) } else { String::new() };
     let summary = format!("templates of the chart {first}{more} are skipped");
@@ -17,7 +17,7 @@ pub fn charts(charts: Vec<&String>) -> Option<Finding> {
 }
 
 /// The note for a `--base` revision that is not an ancestor of `HEAD`.
-pub fn diverged(base: &str) -> Finding {
+pub(crate) fn diverged(base: &str) -> Finding {
     let summary = format!(
         "{} has commits that HEAD lacks, so the scan treats what those commits added as removed by your change",
         quote_bounded(base)
@@ -31,7 +31,7 @@ pub fn diverged(base: &str) -> Finding {
 /// create. The other covers the Secrets that the user has no permission to read.
 ///
 /// With `--base` the first is left out, because each new Secret without a maker has a note of its own.
-pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
+pub(crate) fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
     let note =
         |reason: ScanReason, text: &str, remedy| Finding::new(Severity::Note, reason.as_str(), text, remedy);
     let named = |outcome| {
@@ -67,7 +67,7 @@ pub fn unchecked(secrets: &[Secret], has_base: bool) -> Vec<Finding> {
 
 /// The finding for input without any Pod template. With `--complete` it is an error, so that CI fails if `helm template` or
 /// a similar step printed nothing.
-pub fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
+pub(crate) fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
     let remedy = if is_cluster {
         "if you mean another namespace or cluster, name it with -n or --context"
     } else {

@@ -10,7 +10,7 @@ use crate::rules::scan::unknown::is_unknown;
 use crate::rules::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
 
 /// Accumulates the Secrets that the overlays use.
-pub struct MergedSecrets<'a> {
+pub(crate) struct MergedSecrets<'a> {
     sources: &'a Sources,
     in_use: BTreeSet<&'a SecretName>,
     /// The Secrets to list in the report. With `--base`, unchanged Secrets are left out.
@@ -20,13 +20,13 @@ pub struct MergedSecrets<'a> {
 }
 
 impl<'a> MergedSecrets<'a> {
-    pub fn new(sources: &'a Sources) -> Self {
+    pub(crate) fn new(sources: &'a Sources) -> Self {
         Self { sources, in_use: BTreeSet::new(), listed: BTreeMap::new(), faulty: Vec::new() }
     }
 
     /// Adds the Secrets that one overlay uses. If another overlay has already added a Secret, the two entries are merged.
     /// The merged entry has the worse result, and only the keys that both entries have.
-    pub fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
+    pub(crate) fn add(&mut self, root: &Root, evaluated: &Evaluated<'a>) {
         let mut worst = HashMap::new();
         for finding in &evaluated.graded.findings {
             let severity = worst.entry(finding.secret.as_ref()).or_insert(finding.severity);
@@ -64,7 +64,7 @@ impl<'a> MergedSecrets<'a> {
     }
 
     /// Records that `finding` is ignored. Its Secret is then not reported as fine.
-    pub fn mark_ignored(&mut self, finding: &Finding) {
+    pub(crate) fn mark_ignored(&mut self, finding: &Finding) {
         if finding.severity != Severity::Note
             && let Some(name) = &finding.secret
             && let Some(secret) = self.listed.get_mut(name)
@@ -74,12 +74,12 @@ impl<'a> MergedSecrets<'a> {
     }
 
     /// Whether a `--made-elsewhere` pattern matches any Secret that is in use.
-    pub fn has_any(&self, declaration: &Declaration) -> bool {
+    pub(crate) fn has_any(&self, declaration: &Declaration) -> bool {
         self.in_use.iter().any(|secret| declaration.covers(secret))
     }
 
     /// Returns the number of Secrets in use, and the Secrets to list in the report.
-    pub fn finish(mut self) -> (usize, Vec<Secret>) {
+    pub(crate) fn finish(mut self) -> (usize, Vec<Secret>) {
         for (name, result) in self.faulty {
             if let Some(secret) = self.listed.get_mut(&name) {
                 secret.result = secret.result.min(result);

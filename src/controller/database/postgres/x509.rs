@@ -13,23 +13,23 @@ type Algorithms<'a> = &'a [&'static dyn SignatureVerificationAlgorithm];
 /// The maximum number of intermediate certificates to consider when building a chain.
 const MAX_INTERMEDIATES: u32 = 6;
 
-pub fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
+pub(crate) fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
     x509_parser::parse_x509_certificate(der).ok().map(|(_, certificate)| certificate)
 }
 
 /// Whether a certificate is valid at `now`, in seconds since 1970.
-pub fn is_current(certificate: &X509Certificate<'_>, now: i64) -> bool {
+pub(crate) fn is_current(certificate: &X509Certificate<'_>, now: i64) -> bool {
     let validity = certificate.validity();
     (validity.not_before.timestamp()..=validity.not_after.timestamp()).contains(&now)
 }
 
 /// Whether `certificate` names `ca` as its issuer. This does not verify the signature.
-pub fn names_issuer(certificate: &X509Certificate<'_>, ca: &X509Certificate<'_>) -> bool {
+pub(crate) fn names_issuer(certificate: &X509Certificate<'_>, ca: &X509Certificate<'_>) -> bool {
     certificate.issuer().as_raw() == ca.subject().as_raw()
 }
 
 /// Whether `signature` is a valid signature of `message` by `key`, under any of `algorithms`.
-pub fn is_signed(
+pub(crate) fn is_signed(
     key: &SubjectPublicKeyInfoDer<'_>,
     message: &[u8],
     signature: &[u8],
@@ -43,7 +43,7 @@ pub fn is_signed(
 /// Whether there is a valid chain of signatures from `leaf` to one of `cas`. A CA with name constraints or an unknown
 /// critical extension is not used, because this function cannot enforce those. The caller must check the dates of `leaf` and
 /// `cas`.
-pub fn has_unconstrained_path(
+pub(crate) fn has_unconstrained_path(
     leaf: &X509Certificate<'_>,
     chain: &[CertificateDer<'_>],
     cas: &[&CertificateDer<'_>],
@@ -92,14 +92,14 @@ fn may_issue(ca: &X509Certificate<'_>, depth: u32) -> bool {
 
 /// The DNS names, IP addresses and common name in a certificate.
 #[derive(Debug, Default)]
-pub struct Names {
+pub(crate) struct Names {
     dns: Vec<String>,
     addresses: Vec<IpAddr>,
     common: Option<String>,
 }
 
 impl Names {
-    pub fn of(certificate: &X509Certificate<'_>) -> Self {
+    pub(crate) fn of(certificate: &X509Certificate<'_>) -> Self {
         // If the subject alternative names cannot be parsed, match nothing. Do not fall back to the common name.
         let Ok(alternative) = certificate.subject_alternative_name() else { return Self::default() };
 
@@ -120,13 +120,13 @@ impl Names {
 
     /// Whether `host` matches through the common name. The common name is used only if the certificate has no subject
     /// alternative name of the same type as `host` (DNS name or IP address).
-    pub fn uses_common_name(&self, host: &str) -> bool {
+    pub(crate) fn uses_common_name(&self, host: &str) -> bool {
         let has_alternative =
             if host.parse::<IpAddr>().is_ok() { !self.addresses.is_empty() } else { !self.dns.is_empty() };
         !has_alternative && self.common.as_ref().is_some_and(|name| matches(name, host))
     }
 
-    pub fn covers_host(&self, host: &str) -> bool {
+    pub(crate) fn covers_host(&self, host: &str) -> bool {
         self.uses_common_name(host)
             || match host.parse() {
                 Ok(address) => self.covers_address(address),
@@ -134,7 +134,7 @@ impl Names {
             }
     }
 
-    pub fn covers_address(&self, address: IpAddr) -> bool {
+    pub(crate) fn covers_address(&self, address: IpAddr) -> bool {
         self.addresses.contains(&address.to_canonical())
     }
 }

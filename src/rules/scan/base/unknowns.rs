@@ -41,7 +41,7 @@ impl Resolved<'_> {
 
 impl<'a> UnknownsDiff<'a> {
     /// `bases` has the base version of each root, by the root's id.
-    pub fn new(roots: &'a Roots, bases: &HashMap<&str, &BaseRoot>) -> Self {
+    pub(crate) fn new(roots: &'a Roots, bases: &HashMap<&str, &BaseRoot>) -> Self {
         let none = BaseRoot::default();
         let mut added = Vec::new();
         let mut resolved = HashMap::new();
@@ -76,7 +76,7 @@ impl<'a> UnknownsDiff<'a> {
 
     /// Whether the maker that a Secret of `root` had in the base revision may only be hidden by a new unknown. `holder` is the
     /// root that had the maker, or `None` if that root is gone.
-    pub fn may_hide_maker(&self, root: &Root, row: &Row<'_>, holder: Option<&Root>) -> bool {
+    pub(crate) fn may_hide_maker(&self, root: &Root, row: &Row<'_>, holder: Option<&Root>) -> bool {
         let hides = |(other, new): &(&Root, Unknowns)| {
             if std::ptr::eq(*other, root) || holder.is_some_and(|holder| std::ptr::eq(*other, holder)) {
                 return new.may_hide_makers() || new.has(&[Unknown::Chart, Unknown::Dependency]);
@@ -92,12 +92,12 @@ impl<'a> UnknownsDiff<'a> {
     }
 
     /// Whether the base revision may have had a Secret or a key that the scan sees only now. If so, it is not known to be new.
-    pub fn may_have_hidden(&self, secret: Option<&SecretName>, key: Option<&str>) -> bool {
+    pub(crate) fn may_have_hidden(&self, secret: Option<&SecretName>, key: Option<&str>) -> bool {
         self.resolved.values().any(|resolved| resolved.may_have_hidden(secret, key))
     }
 
     /// Whether a finding that the base revision did not show may have been hidden there by something unknown.
-    pub fn may_be_older(
+    pub(crate) fn may_be_older(
         &self,
         root: &Root,
         base: &BaseRoot,

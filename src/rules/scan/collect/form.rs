@@ -19,7 +19,7 @@ pub(crate) enum Form {
 }
 
 impl Form {
-    pub fn of(key: &str, value: &[u8]) -> Option<Self> {
+    pub(crate) fn of(key: &str, value: &[u8]) -> Option<Self> {
         // A contract could not evaluate a rule for a larger value.
         if value.len() > limits::VALUE_BYTES {
             return None;

@@ -18,11 +18,14 @@ pub(super) struct Explainer<'a> {
 }
 
 impl<'a> Explainer<'a> {
-    pub const fn new(scope: &'a Scope<'a>) -> Self {
+    pub(crate) const fn new(scope: &'a Scope<'a>) -> Self {
         Self { scope, has_note: false }
     }
 
-    pub fn finding(&mut self, MissingSecret { row, explanations }: MissingSecret<'_>) -> Option<Finding> {
+    pub(crate) fn finding(
+        &mut self,
+        MissingSecret { row, explanations }: MissingSecret<'_>,
+    ) -> Option<Finding> {
         if row.lacks_maker() && self.may_hide_base_maker(row) {
             return None;
         }

@@ -12,7 +12,7 @@ const MAX_SECONDS_BETWEEN_RENDERS: u64 = 10_000;
 ///
 /// A new certificate comes with its new CA, and a hash has a new salt even for the same password. Go iterates over a map in
 /// random order.
-pub fn is_same_value(first: &[u8], second: &[u8]) -> bool {
+pub(crate) fn is_same_value(first: &[u8], second: &[u8]) -> bool {
     if first == second {
         return true;
     }

@@ -41,10 +41,10 @@ impl Field<'_> {
 
 /// The fields that one template can print, including those of the named templates that it calls.
 #[derive(Default)]
-pub struct Fields<'a>(Vec<Field<'a>>);
+pub(crate) struct Fields<'a>(Vec<Field<'a>>);
 
 impl<'a> Fields<'a> {
-    pub fn of(traces: &'a [Rc<Trace<'_>>]) -> Self {
+    pub(crate) fn of(traces: &'a [Rc<Trace<'_>>]) -> Self {
         let mut fields = Self::default();
         for trace in traces {
             fields.add(&trace.lines);
@@ -91,7 +91,7 @@ impl<'a> Fields<'a> {
     }
 
     /// The guess that can add a maker to the `rendered` objects, or change the name of a Secret.
-    pub fn guess_about_names(&self, rendered: &[Node]) -> Option<Guess> {
+    pub(crate) fn guess_about_names(&self, rendered: &[Node]) -> Option<Guess> {
         // A guessed value leaves its placeholder in the name.
         let renames = |field: &Field<'_>| field.content().filter(|guess| *guess != Guess::Value);
         self.0.iter().find_map(|field| {
@@ -113,7 +113,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Whether a guess decides the keys of the template's only Secret. Several Secrets could not be told apart.
-    pub fn guess_fills_secret(&self) -> bool {
+    pub(crate) fn guess_fills_secret(&self) -> bool {
         let kinds = self.0.iter().filter(|it| (it.parent, it.name, it.value) == ("", "kind", "Secret"));
         let fills = |field: &Field<'_>| match (field.kind, field.parent, field.name) {
             ("Secret", "", "data" | "stringData") => field.guess().is_some(),
@@ -124,7 +124,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Adds [`UNLISTED_KEYS`] to a maker if a guess can give it a key that it lacks.
-    pub fn mark_made_keys(&self, object: &mut Node) -> Option<Guess> {
+    pub(crate) fn mark_made_keys(&self, object: &mut Node) -> Option<Guess> {
         let kind = object.text_at(&["kind"]);
         let (path, list, guess) = rows_of(kind).flat_map(|row| row.key_lists).find_map(|path| {
             let list = object.field(path)?;
@@ -143,7 +143,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns a copy that has [`GUESSED_KEY`] in each reference that a guess can change or remove, if there is any.
-    pub fn mark_used_keys(&self, object: &Node) -> Option<(Node, Guess)> {
+    pub(crate) fn mark_used_keys(&self, object: &Node) -> Option<(Node, Guess)> {
         let mut guess = None;
         self.with_guessed_keys(object, &mut guess).zip(guess)
     }

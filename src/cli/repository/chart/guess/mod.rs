@@ -13,14 +13,14 @@
 mod fields;
 mod flow;
 mod inputs;
-pub mod syntax;
+pub(crate) mod syntax;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashMap};
 
 use self::fields::Fields;
 use self::flow::{IN_VALUES, Tracer};
-pub use self::inputs::{Guess, Inputs};
+pub(crate) use self::inputs::{Guess, Inputs};
 use self::syntax::Token;
 use super::model::{Chart, ClusterQueries};
 use crate::cli::helm::Cause;
@@ -30,7 +30,7 @@ use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::rules::scan::makers::STAYS_EMPTY;
 
 /// The guess that may have made a render fail. `place` is the file and line that Helm names.
-pub fn behind_failure(
+pub(crate) fn behind_failure(
     loader: &Loader<'_>,
     chart: &Chart,
     inputs: &Inputs<'_>,
@@ -69,7 +69,7 @@ pub fn behind_failure(
 
 /// Marks the keys that a guess can change in `objects`, which are grouped by their template. Returns a problem for each
 /// template in which a guess reaches a Secret. Also marks the Secrets that stay empty, with [`STAYS_EMPTY`].
-pub fn mark_unknown(
+pub(crate) fn mark_unknown(
     loader: &Loader<'_>,
     chart: &Chart,
     inputs: &Inputs<'_>,

@@ -2,7 +2,7 @@
 
 /// Lists what prevents the connected role from disabling the roles `$2` or dropping the database `$1`. A session is
 /// listed only if [`END_SESSIONS`](super::END_SESSIONS) cannot terminate it.
-pub const DROP_BLOCKERS: &str = "
+pub(crate) const DROP_BLOCKERS: &str = "
 WITH me AS (SELECT rolsuper AS is_superuser, current_setting('server_version_num')::int4 < 160000 AS is_old
               FROM pg_roles WHERE rolname = current_user),
      ours AS (SELECT pg_roles.*, is_old FROM pg_roles, me WHERE rolname = ANY ($2) AND NOT is_superuser)
@@ -29,7 +29,7 @@ ORDER BY 1, 2, 3";
 ///
 /// A privilege on a tablespace or parameter belongs to no database. It is listed under the current database, because DROP
 /// OWNED can revoke it from there.
-pub const ROLE_DEPENDENCIES: &str = "
+pub(crate) const ROLE_DEPENDENCIES: &str = "
 WITH ours AS (SELECT oid FROM pg_roles WHERE rolname = ANY ($2)),
      privileged AS (SELECT oid FROM pg_roles
                      WHERE rolsuper OR rolcreaterole OR rolreplication OR rolbypassrls OR starts_with(rolname, $1)

@@ -8,7 +8,7 @@
 ///   the admin role, which is a member of every Tenant's role.
 ///
 /// Ranges and `OFFSET 0` keep the planner to the indexes, as in `FIND`.
-pub const EXPOSURE: &str = concat!("
+pub(crate) const EXPOSURE: &str = concat!("
 WITH RECURSIVE reached (id) AS (
     SELECT datdba FROM pg_database WHERE datname = $1 AND $3
     UNION SELECT unnest(ARRAY(SELECT roleid FROM pg_auth_members WHERE member BETWEEN id AND id))

@@ -2,7 +2,7 @@
 
 /// Whether a login waits for the lock on the database `$1`. It has no user in `pg_stat_activity` yet, or no row at all, so it is
 /// recognised by the lock's mode. Other waiters, such as `COMMENT ON DATABASE`, need not be in the way of a login.
-pub const HAS_LOCK_WAITERS: &str = "
+pub(crate) const HAS_LOCK_WAITERS: &str = "
 SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON classid = d.tableoid AND objid = d.oid
                 WHERE locktype = 'object' AND mode = 'RowExclusiveLock' AND NOT granted AND datname = $1)";
 
@@ -11,7 +11,7 @@ SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON classid = d.tableoid A
 ///
 /// The locks show only that a transaction has changed some role. Another team can change only its own, so its transactions are
 /// left out.
-pub const PREPARED_ROLE_CHANGE: &str = "
+pub(crate) const PREPARED_ROLE_CHANGE: &str = "
 SELECT x.database::text, x.gid
   FROM pg_prepared_xacts x
   JOIN pg_roles r ON r.rolname = x.owner
@@ -28,7 +28,7 @@ SELECT x.database::text, x.gid
 ///
 /// Only the roles `$1` and the server's first superuser are named. Any other role may be another team's, even a superuser,
 /// and the admin role's name is a value of the admin Secret.
-pub const OPEN_ROLE_CHANGE: &str = concat!("
+pub(crate) const OPEN_ROLE_CHANGE: &str = concat!("
 WITH locks AS MATERIALIZED (
     SELECT pid, granted FROM pg_locks WHERE NOT granted OR relation = 'pg_authid'::regclass AND mode = 'RowExclusiveLock')
 SELECT a.pid, CASE WHEN is_own OR r.oid = 10 AND NOT is_admin THEN ", bytes!("r.rolname"), " END AS visible_user, is_admin
