@@ -10,7 +10,7 @@ pub(super) fn is_in(words: &[OsString], new_url: &str) -> bool {
 }
 
 /// Makes words of the command line fit for a message.
-pub(super) fn hide(text: &str) -> String {
+pub(crate) fn hide(text: &str) -> String {
     read().map_or_else(|| text.to_owned(), |url| text.replace(&url, "$DATABASE_URL"))
 }
 

@@ -6,7 +6,7 @@
 
 mod address;
 mod environment;
-mod inherited_url;
+pub(super) mod inherited_url;
 mod login;
 mod tenant;
 mod trust;

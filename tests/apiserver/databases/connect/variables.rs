@@ -108,6 +108,7 @@ pub fn no_error_shows_the_users_own_url(team: &Team<'_>) {
         (r#"-- "psql $DATABASE_URL""#, r#""psql $DATABASE_URL" was not found"#),
         (r#"-- SOURCE="$DATABASE_URL" true"#, "env SOURCE=VALUE"),
         (r#"psql "$DATABASE_URL""#, "put any program after --"),
+        (r#"--address "$DATABASE_URL" -- true"#, "invalid value '$DATABASE_URL'"),
     ] {
         let failed = with_own_url(team, OWN_URL, arguments);
 
