@@ -98,6 +98,18 @@ fn repeated_keys_tabs_and_renames_in_patches_are_as_in_kustomize() {
     assert!(compare(include_str!("overlays/surprises.txt")));
 }
 
+#[test]
+fn a_final_carriage_return_ends_the_last_line_of_an_env_file() {
+    let repository =
+        Repository::with_files("== top/kustomization.yaml\nsecretGenerator: [{name: mail, envs: [file]}]");
+    repository.file("top/file", "token=made-up\r");
+
+    let real = String::from_utf8(kustomize(&repository).stdout).unwrap();
+    let secret = repository.read_in("top", &[]).roots[0].objects().next().unwrap();
+
+    assert!(real.contains(secret.name().unwrap()), "the hash of the values differs: {real}");
+}
+
 const POD: &str = "apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n";
 
 fn utf16(text: &str) -> Vec<u8> {
