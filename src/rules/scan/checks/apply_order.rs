@@ -173,9 +173,11 @@ impl<'a> Pair<'a> {
     /// A later hook is no remedy: it would wait for an application that is not ready until it is migrated.
     fn remedy_for_migration(&self) -> String {
         match self.installer {
-            Installer::Helm => "use an init container instead, or a plain Job whose name ends in \
+            Installer::Helm => {
+                "use an init container instead, or a Job that is no hook and whose name ends in \
                                 -{{ .Release.Revision }}, for which new Pods do not wait"
-                .to_owned(),
+                    .to_owned()
+            }
             // Naming the wave also overrides a leftover `helm.sh/hook-weight`.
             Installer::ArgoCd | Installer::AnyForFolder => format!(
                 "make {} a Sync hook with the sync-wave \"{}\", and give the workloads that wait for it a later wave",

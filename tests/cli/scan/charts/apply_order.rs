@@ -151,7 +151,10 @@ fn a_migration_gets_the_advice_that_works_with_its_installer() {
     assert_contains(advice(&repository.scan_with_helm(&[])), &["works with both Helm and Argo CD"]);
 
     let under_helm = repository.deploy_with_flux("").scan_with_helm(&[]);
-    assert_contains(advice(&under_helm), &["a plain Job whose name ends in -{{ .Release.Revision }}"]);
+    assert_contains(
+        advice(&under_helm),
+        &["a Job that is no hook and whose name ends in -{{ .Release.Revision }}"],
+    );
 
     // The weight still counts as the wave after the Job has become a Sync hook.
     for annotations in [PRE, "argocd.argoproj.io/hook: Sync, helm.sh/hook-weight: '-5'"] {
