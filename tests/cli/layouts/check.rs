@@ -24,6 +24,11 @@ fn a_contract_for_all_clusters_is_checked_against_the_maker_of_each() {
     );
 
     assert_eq!(repository.checked(&["."]), ["SecretContract False KeysInvalid", "SecretContract True"]);
+
+    // The files do not say which name belongs to this server, so the maker of `prod` must cause no error.
+    let one = deploy("web", json!({"server": "https://dev.example.test"}));
+    repository.folder("argocd", &[one, deploy("dev", named("dev")), deploy("prod", named("prod"))]);
+    assert_eq!(repository.checked(&["."]), ["SecretContract True"]);
 }
 
 #[test]
@@ -67,6 +72,12 @@ fn a_copy_that_nothing_deploys_does_not_conflict_with_its_tenant() {
         Repository::with_folders("copy", &[("web", &orders), ("old", &orders), ("argocd", &deployers)]);
     assert_eq!(repository.checked(&["."]), [ADMITTED, ADMITTED]);
 
+    let spec =
+        json!({"spec": {"secretRef": {"name": "main-shop-postgresql"}, "requiredKeys": [{"name": "token"}]}});
+    let contract = manifest("secrets.codepop.tech/v1alpha1", "SecretContract", "database", "", spec);
+    repository.folder("old", &[orders[0].clone(), contract]);
+    assert_eq!(repository.checked(&["."]), [ADMITTED, ADMITTED, "SecretContract False KeysInvalid"]);
+
     repository.folder("old", &[tenant("other", "orders", "")]);
     assert_eq!(repository.checked(&["."]), [REFUSED, REFUSED]);
 }
@@ -83,10 +94,13 @@ fn a_file_that_is_named_and_deployed_counts_once() {
 fn a_placeholder_as_the_namespace_of_an_application_is_no_error() {
     let repository = Repository::with_folders("placeholder", &[("web", &[tenant("shop", "orders", "")])]);
 
-    for namespace in ["NAMESPACE", "__namespace__", "<namespace>"] {
+    for namespace in ["NAMESPACE", "shop-ENV", "__namespace__", "<namespace>"] {
         repository.folder("argocd", &[application("web", "web", namespace, local())]);
         assert_eq!(repository.checked(&["."]), [ADMITTED], "{namespace}");
     }
+
+    repository.folder("argocd", &[application("web", "web", "Shop_Prod", local())]);
+    assert_eq!(repository.checked(&["."]), ["PostgreSQLTenant FieldValueInvalid"]);
 }
 
 #[test]

@@ -65,7 +65,10 @@ fn the_keys_of_dev_say_nothing_about_a_vault_in_prod() {
     let mut from_vault = external("shop", &[]);
     from_vault["spec"]["dataFrom"] = json!([{"extract": {"key": "shop"}}]);
 
-    assert_eq!(two_clusters("vault", &[whole()], &[from_vault]).scanned(&[]), "KeysUnknown");
+    assert_eq!(
+        two_clusters("vault", &[secret(&["password", "token", "tokens"])], &[from_vault]).scanned(&[]),
+        "KeysUnknown"
+    );
 }
 
 #[test]

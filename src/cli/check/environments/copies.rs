@@ -30,7 +30,13 @@ impl Environments {
         };
 
         let mut inventory = Inventory::new(self.installation.clone(), &self.namespace);
-        self.plain.extract_if(.., is_copy).for_each(|item| inventory.add(item));
+        for item in self.plain.extract_if(.., is_copy) {
+            // The contracts beside the copy still need the keys of its Secret.
+            if let Item::Object(tenant) = &item {
+                self.common.facts.insert_makers(tenant, &self.namespace);
+            }
+            inventory.add(item);
+        }
         if inventory.entries.is_empty() {
             return None;
         }

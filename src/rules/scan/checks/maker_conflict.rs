@@ -12,15 +12,25 @@ use crate::rules::scan::unknown::may_be;
 use crate::rules::scan::{Finding, Presence, Row, ScanReason};
 
 pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    let lost_merge = || makers_by_cluster(row).into_iter().find_map(|makers| lost_merge(scope, row, makers));
-    Vec::from_iter(second_owner(scope.facts, row).or_else(lost_merge))
+    if let Some(finding) = second_owner(scope.facts, row) {
+        return vec![finding];
+    }
+    if !row.makers.iter().any(|maker| is_merging(maker)) {
+        return Vec::new();
+    }
+    Vec::from_iter(makers_by_cluster(row).into_iter().find_map(|makers| lost_merge(scope, row, makers)))
+}
+
+fn is_merging(maker: &Maker) -> bool {
+    maker.object.is_external_secret() && maker.reach == Reach::Namespace && !maker.is_exclusive()
 }
 
 /// The Secret's makers in each cluster of its users.
 fn makers_by_cluster<'a>(row: &Row<'a>) -> Vec<Vec<&'a Maker>> {
     let Some(borrowed) = row.borrowed else { return vec![row.makers.clone()] };
-    let in_cluster = |ids: &Vec<usize>| {
-        let is_there = |maker: &&Maker| ids.contains(&maker.object.id) || !borrowed.makers.contains(maker);
+    let of_other_roots: BTreeSet<_> = borrowed.makers.iter().map(|maker| maker.object.id).collect();
+    let in_cluster = |ids: &BTreeSet<usize>| {
+        let is_there = |it: &&Maker| ids.contains(&it.object.id) || !of_other_roots.contains(&it.object.id);
         row.makers.iter().copied().filter(is_there).collect()
     };
     borrowed.by_cluster.iter().map(in_cluster).collect()
@@ -58,7 +68,7 @@ fn lost_merge(scope: &Scope<'_>, row: &Row<'_>, makers: Vec<&Maker>) -> Option<F
     }
     let (external, others): (Vec<&Maker>, Vec<_>) =
         makers.into_iter().partition(|maker| maker.object.is_external_secret());
-    let merging = external.iter().find(|maker| maker.reach == Reach::Namespace && !maker.is_exclusive())?;
+    let merging = external.iter().find(|maker| is_merging(maker))?;
     let owner = external.iter().find(|maker| maker.is_exclusive())?;
 
     // An `Orphan` that is never refreshed leaves the merged keys alone.
