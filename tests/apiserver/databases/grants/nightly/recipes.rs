@@ -250,7 +250,8 @@ fn privileges_given_by_hand_stay_until_a_grant_replaces_them() {
 fn a_copy_for_a_preview_is_independent_of_its_source() {
     on_each("preview", |world| {
         let lab = &world.lab;
-        let [manifest, copy] = blocks("Copy a database");
+        let [manifest, _, copy] = blocks("Copy a database");
+        let manifest = &manifest.replace("{name: main}", "{name: previews}");
         let previews =
             server(world.sql("postgres", "SHOW server_version_num").parse::<u32>().unwrap() / 10_000);
         // Test that the copy works when the preview's role does not own the extension. To arrange that, install the
