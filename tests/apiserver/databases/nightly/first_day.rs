@@ -105,6 +105,11 @@ fn apply(page: &str, shell: impl Fn(&str)) {
 fn no_page_on_databases_removes_what_an_earlier_one_has_set() {
     let world = World::new("pages");
     let (lab, cluster) = (&world.lab, world.lab.cluster());
+    // On PostgreSQL 14, a grant waits until a superuser has run this. Later versions start that way.
+    world.sql(
+        "template1",
+        "ALTER SCHEMA public OWNER TO pg_database_owner; REVOKE CREATE ON SCHEMA public FROM PUBLIC",
+    );
     let existing = first_sql(IMPORT)
         .replace("\\password orders_owner", &format!("ALTER ROLE orders_owner PASSWORD '{PASSWORD}';"));
     world.sql("postgres", &existing);
