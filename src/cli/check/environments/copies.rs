@@ -3,11 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use super::clusters::Clusters;
-use super::definitions::{identity, tenants};
+use super::definitions::{identity, is_tenant, tenants};
 use super::pool::{Lender, Lent};
 use super::{Environments, RootKey};
-use crate::api::Kind;
-use crate::cli::check::classify::kind_of;
 use crate::cli::check::facts::Key;
 use crate::cli::check::inventory::Inventory;
 use crate::cli::check::report::{CheckReason, Finding};
@@ -83,10 +81,6 @@ impl Environments {
         }
         warnings
     }
-}
-
-fn is_tenant(object: &Object) -> bool {
-    kind_of(object) == Some(Kind::PostgreSQLTenant)
 }
 
 fn share_branch(root: &Root, other: &Root) -> bool {
