@@ -13,7 +13,7 @@ use crate::rules;
 use crate::rules::field::FieldStep;
 use crate::rules::finding::{Severity, of_type};
 use crate::rules::id::RuleId;
-use crate::rules::scan::redact;
+use crate::scan::redact;
 
 /// Converts a validation finding about `object` into a report finding with a file position.
 pub(crate) fn finding(kind: Kind, finding: &rules::finding::Finding, object: &Object) -> Finding {

@@ -35,7 +35,7 @@ pub(super) fn refusals(
         fields.insert("status".to_owned(), status);
     }
 
-    let findings = rules::beside(kind, new, Some(&old), claims);
+    let findings = rules::cross_object(kind, new, Some(&old), claims);
     findings
         .errors()
         .filter(|error| known.iter().all(|known| known.line() != error.line()))

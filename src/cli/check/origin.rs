@@ -1,8 +1,8 @@
 //! Where `check` has read a contract's Secret, and what that means for its advice.
 
 use crate::api::secret_contract::EffectiveContract;
-use crate::rules::scan::redact;
 use crate::rules::suggestion;
+use crate::scan::redact;
 
 /// Where the values of a contract's Secret were read.
 pub(crate) enum Origin {

@@ -14,7 +14,7 @@ use crate::cli::input::object::Object;
 use crate::go::quote::quote_bounded;
 use crate::rules::facts::WorkloadFacts;
 use crate::rules::finding::Severity;
-use crate::rules::scan::{ObjectRef, User, Way};
+use crate::scan::{ObjectRef, User, Way};
 
 /// The Secrets that have a contract, and the workloads that those contracts list.
 #[derive(Default)]

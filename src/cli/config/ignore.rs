@@ -2,8 +2,8 @@
 
 use crate::cli::words::CheckReason;
 use crate::go::quote::quote_bounded;
-use crate::rules::scan::{Declaration, ScanReason};
 use crate::rules::suggestion::nearest;
+use crate::scan::{Declaration, ScanReason};
 
 /// The findings which say that the scan could not see something. Ignoring them would make the report look complete.
 const NEVER_IGNORED: [ScanReason; 7] = [

@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 use crate::api::Message;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
-use crate::rules::scan::unknown::Unknown;
+use crate::scan::unknown::Unknown;
 
 /// Why a build step failed or was skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -14,9 +14,9 @@ use crate::cli::json::{conditions, name_of, namespace_of, text_at};
 use crate::cli::server::Server;
 use crate::cli::view::TenantView;
 use crate::format::shell::quote;
-use crate::rules::scan::ObjectRef;
-use crate::rules::scan::collect::cluster::Failures;
-use crate::rules::scan::makers::{Maker, TABLE, plural, rows_of};
+use crate::scan::ObjectRef;
+use crate::scan::collect::cluster::Failures;
+use crate::scan::makers::{Maker, TABLE, plural, rows_of};
 
 /// Corrects the advice for contracts whose Secret is managed by another object. The default advice is to create or edit the
 /// Secret by hand, but such a change would be overwritten.

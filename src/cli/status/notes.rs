@@ -14,8 +14,8 @@ use crate::cli::json::{annotation, is_deleting, name_of, namespace_of};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
 use crate::rules::facts::{Lookup, SecretFacts};
-use crate::rules::scan::SecretName;
 use crate::rules::suggestion::nearest;
+use crate::scan::SecretName;
 
 const IGNORED_REQUEST: &str = "a request for a new password has no effect";
 

@@ -11,8 +11,8 @@ use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReas
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::server::Server;
 use crate::cli::view::status_of;
-use crate::rules::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
-use crate::rules::scan::{ObjectRef, SecretName};
+use crate::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
+use crate::scan::{ObjectRef, SecretName};
 
 const CORRECT_FIRST: &str =
     "new Pods may get an invalid Secret, so correct the other problems before you restart";

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::observe::{CERTIFICATE, FORMER_UNTIL, KEY, NEXT_CERTIFICATE, NEXT_KEY, Stored, TRUSTED};
-use super::{Process, canary};
+use super::{CertificatesController, canary};
 use crate::api::names;
 use crate::cluster::objects::{self, MUTATING_WEBHOOK_CONFIGURATIONS, WEBHOOK_CONFIGURATIONS};
 use crate::cluster::request::RequestError;
@@ -36,7 +36,7 @@ impl Outcome {
     }
 }
 
-impl Process {
+impl CertificatesController {
     /// Executes a step. `stored` holds the Secrets as this reconcile read them; a write fails if its Secret has changed
     /// since.
     pub(super) async fn execute(&self, step: &Step, stored: Option<&Stored>) -> Result<Outcome, pki::Error> {

@@ -22,7 +22,7 @@ use crate::controller::flags::Certificates;
 use crate::controller::metrics::Metrics;
 
 /// The certificates controller and its dependencies.
-pub struct Process {
+pub struct CertificatesController {
     pub(crate) client: Client,
     /// The controller's own namespace.
     pub(crate) namespace: String,
@@ -32,7 +32,7 @@ pub struct Process {
     pub(crate) events: Events,
 }
 
-impl Process {
+impl CertificatesController {
     /// Creates a controller whose metrics are not exported.
     pub fn new(client: Client, namespace: &str, certificates: Certificates, lifetimes: Lifetimes) -> Self {
         let metrics = Metrics::register(&mut Registry::default());

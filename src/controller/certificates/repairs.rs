@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::Process;
+use super::CertificatesController;
 use crate::api::events::WebhookEvent;
 use crate::api::names;
 use crate::cluster::events::Importance;
@@ -40,7 +40,7 @@ impl Repairs {
 }
 
 /// Reports which fields of the webhook configuration were restored, in an Event, the log and a metric.
-pub(super) fn report(process: &Process, configuration: &Configuration, changes: &[Change]) {
+pub(super) fn report(process: &CertificatesController, configuration: &Configuration, changes: &[Change]) {
     let what = describe(changes);
     tracing::warn!("certificates: the webhook configuration was changed; put back: {what}");
     for field in changes.iter().flat_map(|change| &change.fields) {

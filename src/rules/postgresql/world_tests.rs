@@ -8,7 +8,7 @@ use std::cell::Cell;
 use serde_json::{Value, json};
 
 use crate::api::Kind;
-use crate::rules::beside;
+use crate::rules::cross_object;
 use crate::rules::finding::Severity;
 use crate::rules::protection::protect;
 use crate::rules::world::{Key, Objects, World};
@@ -74,7 +74,7 @@ fn world(objects: &[Value]) -> Objects {
 
 /// Validates `object` against `objects`, and returns each finding in short form, such as `error spec.database: Forbidden`.
 fn found(kind: Kind, object: &Value, old: Option<&Value>, objects: &[Value]) -> Vec<String> {
-    let findings = beside(kind, object, old, &world(objects));
+    let findings = cross_object(kind, object, old, &world(objects));
     let short = |body: String| body.split(':').next().unwrap_or_default().to_owned();
     findings.iter().map(|f| format!("{} {}: {}", f.severity.as_str(), f.field, short(f.body()))).collect()
 }
@@ -109,7 +109,7 @@ fn names_on_a_server_are_taken_once() {
     let ratcheted = found(TENANT, &update, Some(&same), &others);
     assert!(ratcheted.iter().all(|line| line.starts_with("warning")), "{ratcheted:?}");
 
-    let findings = beside(TENANT, &same, None, &world(&others));
+    let findings = cross_object(TENANT, &same, None, &world(&others));
     assert!(findings.iter().all(|finding| !finding.body().contains("legacy")), "no other object is named");
 }
 
@@ -230,7 +230,7 @@ fn credential_paths_and_delivered_names_are_unique() {
 fn a_database_that_cannot_be_bound_has_one_warning_whatever_the_reason() {
     let available = with(database("legacy", "a", "a"), json!({"status": {"phase": "Available"}}));
     let text = |objects: &[Value]| {
-        let findings = beside(TENANT, &existing("shop", "legacy"), None, &world(objects));
+        let findings = cross_object(TENANT, &existing("shop", "legacy"), None, &world(objects));
         findings.iter().map(|finding| (finding.severity, finding.body())).collect::<Vec<_>>()
     };
 
@@ -291,7 +291,7 @@ fn removing_an_installed_extension_is_rejected_by_name() {
             "status": {"installedExtensions": ["pg_trgm", "hstore", "gone"]}}),
     );
     let new = with(dynamic("a"), json!({"spec": {"extensions": ["hstore"]}}));
-    let findings = beside(TENANT, &new, Some(&old), &world(&[instance("postgres")]));
+    let findings = cross_object(TENANT, &new, Some(&old), &world(&[instance("postgres")]));
     let lines: Vec<String> = findings.iter().map(super::Finding::line).collect();
     assert_eq!(
         lines,
@@ -398,6 +398,6 @@ fn a_long_name_causes_a_bounded_number_of_lookups() {
     let name = format!("{}-postgresql", "-".repeat(10_000));
     let object = with(existing("a", "b"), json!({"spec": {"secretName": name}}));
     let world = CountingWorld::default();
-    let _ = beside(TENANT, &object, None, &world);
+    let _ = cross_object(TENANT, &object, None, &world);
     assert!(world.0.get() < 300, "{}", world.0.get());
 }

@@ -99,7 +99,7 @@ fn a_secret_that_is_not_ours_is_never_touched() {
     (delivery.tenant, delivery.tenant_uid) = ("other", &other);
     let error = team
         .runtime
-        .block_on(covenant::controller::database::delivery::deliver(&team.client, &delivery))
+        .block_on(covenant::controller::database::delivery::sync(&team.client, &delivery, true))
         .unwrap_err();
     assert!(error.to_string().contains("belongs to another Tenant and will be deleted"), "{error}");
     assert_eq!(team.deliver(&login), Ok(Delivered::Unchanged));

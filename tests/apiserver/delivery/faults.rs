@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use covenant::controller::database::credentials::{CredentialStore, StoreError};
-use covenant::controller::database::delivery::{DeliveryError, check_guard, deliver};
+use covenant::controller::database::delivery::{DeliveryError, check_guard, sync};
 use harness::fault::{Fault, Request};
 use harness::user::User;
 use harness::world::fixtures::credential;
@@ -81,7 +81,7 @@ fn missing_permissions_name_the_role_to_bind() {
     let login = credential("first");
     let role = "ask a cluster administrator to give the controller access: kubectl create rolebinding \
         covenant-controller-delivery";
-    let deliver = || team.runtime.block_on(deliver(&client, &team.delivery(&login)));
+    let deliver = || team.runtime.block_on(sync(&client, &team.delivery(&login), true));
     let undelivered = deliver().unwrap_err();
     assert!(matches!(&undelivered, DeliveryError::Refused(why) if why.contains(role)), "{undelivered:?}");
     // `check_guard` probes the admission policy by creating a namespace in a dry run. Without RBAC permission for that, it

@@ -2,7 +2,7 @@
 
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::controller::database::credentials::{Credential, Owner, StoreError};
-use covenant::controller::database::delivery::{Delivery, DeliveryError, deliver};
+use covenant::controller::database::delivery::{Delivery, DeliveryError, sync};
 use harness::fault::Fault;
 use harness::lab::{DATABASE, GROUP, Lab, uid};
 use harness::world::fixtures::credential;
@@ -58,7 +58,7 @@ fn a_secret_without_an_owner_passes_only_from_a_tenant_that_is_gone_to_one_with_
     let deliver_for = |login_role| {
         let delivery =
             Delivery { tenant: "successor", tenant_uid: &successor, login_role, ..team.delivery(&login) };
-        team.runtime.block_on(deliver(&team.client, &delivery))
+        team.runtime.block_on(sync(&team.client, &delivery, true))
     };
 
     assert!(matches!(deliver_for("orders"), Err(DeliveryError::NameTaken(_))), "its Tenant exists");

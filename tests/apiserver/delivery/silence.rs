@@ -61,7 +61,7 @@ fn password_appears_in_no_error_or_log() {
             team.proxy.on_writes(1, quote.clone(), |write: &Request| write.method == "POST");
             outputs.push(format!("{:?}", store.create(&owner, &login).await.unwrap_err()));
             team.proxy.on_writes(1, quote, |write: &Request| write.method == "POST");
-            let error = covenant::controller::database::delivery::deliver(&client, &team.delivery(&login))
+            let error = covenant::controller::database::delivery::sync(&client, &team.delivery(&login), true)
                 .await
                 .unwrap_err();
             outputs.push(format!("{error:?} {error}"));
@@ -70,7 +70,7 @@ fn password_appears_in_no_error_or_log() {
         let stored = store.create(&owner, &login).await.unwrap();
         outputs.push(format!("{stored:?}"));
         store.replace(&owner, &stored, &credential(CANARY)).await.unwrap();
-        covenant::controller::database::delivery::deliver(&client, &team.delivery(&login)).await.unwrap();
+        covenant::controller::database::delivery::sync(&client, &team.delivery(&login), true).await.unwrap();
         outputs.push(format!("{:?}", team.delivery(&login)));
     });
     drop(guard);

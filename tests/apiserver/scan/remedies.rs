@@ -1,6 +1,6 @@
 //! Follows the scan's advice, and lets the real peer judge the result. The inputs are the examples of the reference.
 
-use covenant::rules::scan::ScanReason;
+use covenant::cli::ScanReason;
 use harness::examples::Example;
 use harness::program::covenant;
 use harness::{Finished as _, cluster, namespace};

@@ -45,7 +45,7 @@ impl Repository {
         let location = Location::of(&self.path(folder)).unwrap();
         let excludes =
             excludes.iter().map(|pattern| location.exclude(pattern, Some(&self.path(""))).unwrap());
-        repository::read(&WorkTree::new(&location), &location, &excludes.collect::<Vec<_>>())
+        repository::read(&WorkTree::new(&location), &location, &excludes.collect::<Vec<_>>(), None)
     }
 
     /// Removes the work tree's absolute path from `text`, so that file names become relative.

@@ -1,7 +1,7 @@
 //! Generates `docs/reference/findings.md`, which shows each finding of `covenant scan` with an example from
 //! `examples/REASON.diff`, and follows the advice that those examples get.
 
-use covenant::rules::scan::ScanReason;
+use covenant::cli::ScanReason;
 use harness::environment::Command;
 use harness::examples::{self, Example};
 use harness::program::{Run, run};

@@ -1,4 +1,4 @@
-//! Tests `covenant scan`. The tests of a check are in a file that is named like its own in `src/rules/scan/checks`.
+//! Tests `covenant scan`. The tests of a check are in a file that is named like its own in `src/scan/checks`.
 //!
 //! A *root* is a set of objects that are applied together, such as a kustomize overlay. A *maker* is an object that creates
 //! a Secret, such as an ExternalSecret.

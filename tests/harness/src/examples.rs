@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use covenant::rules::scan::ScanReason;
+use covenant::cli::ScanReason;
 
 use crate::repository;
 

@@ -25,10 +25,10 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::cli::input::object::{Object, Place};
 use crate::cli::server::Server;
 use crate::rules::facts::{ContractFacts, Lookup, SecretFacts};
-use crate::rules::scan::ObjectRef;
-use crate::rules::scan::collect::definitions::changes_maker;
-use crate::rules::scan::makers::{Maker, Makers, Role, plural};
-use crate::rules::scan::unknown::is_unknown;
+use crate::scan::ObjectRef;
+use crate::scan::collect::definitions::changes_maker;
+use crate::scan::makers::{Maker, Makers, Role, plural};
+use crate::scan::unknown::is_unknown;
 
 /// What applying a maker does to its Secret.
 #[derive(Clone, Copy, PartialEq, Eq)]

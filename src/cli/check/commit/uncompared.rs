@@ -11,8 +11,8 @@ use super::fields::Schemas;
 use crate::cli::input::object::Object;
 use crate::cli::server::Server;
 use crate::rules::facts::Lookup;
-use crate::rules::scan::collect::definitions::changes_maker;
-use crate::rules::scan::makers::{Maker, Reach, plural, rows_of};
+use crate::scan::collect::definitions::changes_maker;
+use crate::scan::makers::{Maker, Reach, plural, rows_of};
 
 /// Whether the cluster's version of `manifest` is known to make the Secret of `maker` with the same keys.
 pub(super) fn keeps_keys(server: &Server, manifest: &Object, maker: &Maker) -> bool {

@@ -5,7 +5,7 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{Release, Values};
 use crate::cli::repository::deployment::{Reader, stated};
 use crate::cli::repository::resource::Resource;
-use crate::rules::scan::redraw::Updater;
+use crate::scan::redraw::Updater;
 
 pub(crate) const FIELDS: &[&str] = &[
     "apiVersions",

@@ -1,6 +1,6 @@
 //! The APIs that a cluster is assumed to have. Offline, Helm knows no custom resources, and no kinds at all.
 
-use crate::rules::scan::makers;
+use crate::scan::makers;
 
 /// The kinds that use Secrets, and that charts often render only if the cluster has them.
 const USERS: [(&str, &[&str]); 7] = [

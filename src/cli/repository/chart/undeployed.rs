@@ -8,7 +8,7 @@ use super::release::{DEFAULTS, Release, Values};
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::segments::{ancestors, below, join};
-use crate::rules::scan::roots::DEFAULT_RELEASE;
+use crate::scan::roots::DEFAULT_RELEASE;
 
 /// The kinds of Argo CD and Flux that deploy something.
 const DEPLOYERS: [&str; 3] = ["kind: Application", "kind: HelmRelease", "kustomize.toolkit.fluxcd.io/"];

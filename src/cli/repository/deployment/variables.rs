@@ -11,8 +11,8 @@ use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
 use crate::cli::repository::resource::Resource;
 use crate::rules::plausibility::is_sops_ciphertext;
-use crate::rules::scan::SecretName;
-use crate::rules::scan::handling::{Substitution, has_exposed_placeholder};
+use crate::scan::SecretName;
+use crate::scan::handling::{Substitution, has_exposed_placeholder};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 

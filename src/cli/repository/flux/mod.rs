@@ -7,7 +7,7 @@ use self::source_path::within_source;
 use super::deployment::{Method, Origin, Origins, Reader, Source, Variables, fields};
 use super::resource::Resource;
 use crate::cli::input::yaml::Node;
-use crate::rules::scan::handling::Handling;
+use crate::scan::handling::Handling;
 
 const SPEC: &[&str] = &[
     "commonMetadata",

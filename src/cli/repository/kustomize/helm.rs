@@ -19,7 +19,7 @@ use crate::cli::repository::loader::Parsed;
 use crate::cli::repository::paths::Paths;
 use crate::cli::repository::problem::ProblemKind;
 use crate::cli::repository::resource::Resource;
-use crate::rules::scan::roots::DEFAULT_RELEASE;
+use crate::scan::roots::DEFAULT_RELEASE;
 
 const KIND: &str = "HelmChartInflationGenerator";
 const CHART: Message = Message::new(

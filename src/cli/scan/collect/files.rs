@@ -11,8 +11,8 @@ use crate::cli::scan::changes::Content;
 use crate::cli::scan::report::Gap;
 use crate::cli::scan::side::Side;
 use crate::rules::finding::Severity;
-use crate::rules::scan::ScanReason;
 use crate::rules::text::{counted, first_of};
+use crate::scan::ScanReason;
 
 /// The maximum number of files that a note lists without `--all`.
 const NAMED: usize = 50;

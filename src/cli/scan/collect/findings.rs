@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use crate::cli::input::object::Place;
 use crate::cli::report::{Entry, Finding};
 use crate::cli::scan::indexer::Sources;
-use crate::rules::scan::roots::{Role, Root};
-use crate::rules::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName, redact};
+use crate::scan::roots::{Role, Root};
+use crate::scan::{self, Evaluated, ObjectRef, ScanReason, SecretName, redact};
 
 /// Accumulates the findings of all overlays, merging duplicates.
 pub(crate) struct MergedFindings<'a> {

@@ -5,7 +5,7 @@ use crate::cli::scan::report::{Outcome, Secret};
 use crate::format::shell;
 use crate::go::quote::quote_bounded;
 use crate::rules::finding::Severity;
-use crate::rules::scan::ScanReason;
+use crate::scan::ScanReason;
 
 /// Returns one note for all Helm charts that were not rendered. The chart paths must already be shell-quoted.
 pub(crate) fn charts(charts: Vec<&String>) -> Option<Finding> {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::report::{JsonObject, Outcome, Secret};
 use crate::rules::finding::Severity;
-use crate::rules::scan::roots::{Role, Root};
-use crate::rules::scan::unknown::is_unknown;
-use crate::rules::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
+use crate::scan::roots::{Role, Root};
+use crate::scan::unknown::is_unknown;
+use crate::scan::{Declaration, Evaluated, Evaluation, Finding, ObjectRef, Row, SecretName, redact};
 
 /// Accumulates the Secrets that the overlays use.
 pub(crate) struct MergedSecrets<'a> {

@@ -11,8 +11,8 @@ use crate::cli::report::Entry;
 use crate::cli::repository::{Problem, ProblemKind};
 use crate::cli::scan::indexer::Sources;
 use crate::cli::scan::side::{Built, Side};
-use crate::rules::scan::base::Baseline;
-use crate::rules::scan::roots::{Deployer, Roots};
+use crate::scan::base::Baseline;
+use crate::scan::roots::{Deployer, Roots};
 
 fn problem(kind: ProblemKind) -> Problem {
     let place = Place { file: "prod/web.yaml".into(), document: 1, line: 1 };

@@ -111,14 +111,14 @@ fn status_from_inspection(
     observation: &InstanceObservation,
     instance: &Instance,
 ) -> Option<(InstancePhase, PostgreSQLInstanceStatus, Ready<InstanceReason>)> {
-    if instance.fault.is_none() && *observation == InstanceObservation::Due {
+    if instance.spec_errors.is_none() && *observation == InstanceObservation::Due {
         return None;
     }
 
     let note = instance.note.as_deref().map(with_full_stop);
     let mut fields = instance.status.clone();
 
-    let (phase, ready) = if instance.fault.is_none()
+    let (phase, ready) = if instance.spec_errors.is_none()
         && let InstanceObservation::Ready { generation, version, system_identifier, extensions, note: seen } =
             observation
         && *generation == instance.metadata.generation
@@ -137,8 +137,8 @@ fn status_from_inspection(
         // Keep reporting InstanceIdentityChanged until an inspection finds the recorded server, or a server that an
         // administrator has confirmed.
         identity_changed(instance.message().unwrap_or_default().to_owned())
-    } else if let Some(fault) = &instance.fault {
-        (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, fault.clone()))
+    } else if let Some(errors) = &instance.spec_errors {
+        (InstancePhase::Pending, Ready::no(InstanceReason::InvalidSpec, errors.clone()))
     } else if let InstanceObservation::Failed { reason, message } = observation {
         (InstancePhase::Pending, Ready::no(*reason, texts::from_server(message)).with_notes(note))
     } else {

@@ -77,7 +77,7 @@ pub(super) fn hand_over_revocation(tenant: &Tenant, graph: &Graph) -> Option<Ste
         return None;
     }
     let value = tenant.pending_requests().revoke?;
-    let mut carrying = graph.carrying(&tenant.metadata.uid);
+    let mut carrying = graph.databases_of_tenant(&tenant.metadata.uid);
     let database = carrying.find(|database| database.has_released(tenant) && !database.is_import())?;
 
     let mut status = tenant.status.clone();

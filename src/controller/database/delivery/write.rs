@@ -34,7 +34,7 @@ pub enum DeliveryError {
 
 /// What a successful delivery has done to the Secret.
 #[derive(Debug)]
-pub(crate) enum Written {
+pub enum Written {
     /// The Secret was up to date.
     Nothing,
     /// The Secret was created or updated.
@@ -49,14 +49,9 @@ struct WriteOptions {
     dry_run: bool,
 }
 
-/// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable.
-pub async fn deliver(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
-    sync(client, delivery, true).await.map(drop)
-}
-
-/// Like [`deliver`], but also returns what was written, and the Secret's new version. Unless `may_replace_login` is set,
-/// fails instead of replacing a different password in the Secret.
-pub(crate) async fn sync(
+/// Writes the Tenant's Secret, or restores it if it was deleted, edited or made immutable. Returns what was written, and the
+/// Secret's new version. Unless `may_replace_login` is set, fails instead of replacing a different password in the Secret.
+pub async fn sync(
     client: &Client,
     delivery: &Delivery<'_>,
     may_replace_login: bool,
@@ -64,7 +59,7 @@ pub(crate) async fn sync(
     write(client, delivery, WriteOptions { may_replace_login, dry_run: false }).await
 }
 
-/// Fails if [`deliver`] would fail now. The write is sent as a dry run, so it passes admission and changes nothing.
+/// Fails if [`sync`] would fail now. The write is sent as a dry run, so it passes admission and changes nothing.
 pub(crate) async fn dry_run_write(client: &Client, delivery: &Delivery<'_>) -> Result<(), DeliveryError> {
     write(client, delivery, WriteOptions { may_replace_login: true, dry_run: true }).await.map(drop)
 }

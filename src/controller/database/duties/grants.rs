@@ -101,7 +101,7 @@ pub(super) fn admit(cluster: &ClusterView<'_>, server: &ServerView<'_>) -> State
         return State::Done;
     }
 
-    let is_tenant_valid = cluster.tenant.is_some_and(|tenant| tenant.fault.is_none());
+    let is_tenant_valid = cluster.tenant.is_some_and(|tenant| tenant.spec_errors.is_none());
     let is_owner_ready = cluster.scope == Scope::Provision
         && is_tenant_valid
         && ownership.database.is_ours()

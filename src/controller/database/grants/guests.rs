@@ -8,7 +8,7 @@ use crate::controller::database::objects::{Database, Tenant};
 
 /// All that the objects say about the guests of one Database. A decision holds as long as this stays the same.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GuestList {
+pub(crate) struct GuestList {
     /// The UID and generation of the owner, so that a grant that was added and removed again makes another list.
     owner: Option<(String, i64)>,
     pub(crate) guests: Vec<Guest>,

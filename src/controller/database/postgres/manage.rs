@@ -29,12 +29,6 @@ impl Session {
         self.run(SHORT, &format!("cannot let role \"{role}\" connect to database \"{database}\""), &sql).await
     }
 
-    /// Replaces the password of a role. Only a SCRAM verifier is sent to the server.
-    pub async fn set_password(&self, role: &str, password: &str) -> Result<(), PgError> {
-        let sql = statements::set_password(role, &scram_sha_256(password.as_bytes()));
-        self.run(SHORT, &format!("cannot set the password of role \"{role}\""), &sql).await
-    }
-
     /// Writes `uid` into the comment of each of `roles`, in one transaction, which marks them as belonging to that
     /// PostgreSQLDatabase. Fails and changes nothing if the server, or a role's OID or comment, has changed since the
     /// inspection.

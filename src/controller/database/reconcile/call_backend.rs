@@ -1,7 +1,6 @@
 //! Calls the backend for a planned action, and records and announces its result.
 
 use std::convert::Infallible;
-use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::{Duration, Instant};
 
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
@@ -11,66 +10,33 @@ use crate::api::Kind;
 use crate::api::events::ReplicationEvent;
 use crate::api::refs::TenantRef;
 use crate::cluster::events::{self, Importance};
-use crate::cluster::request::RequestError;
-use crate::controller::database::backend::{CacheView, Change, Check, Job, Report};
-use crate::controller::database::binding::{
-    Act, Delivery, GrantFacts, Observation, SecretName, Step, StepName, WantedSecret,
-};
-use crate::controller::database::duties::{Namesake, Scope};
+use crate::controller::database::backend::{Change, Check, DeliveryAttempt, DutyRequest, Job, Report};
+use crate::controller::database::binding::{Delivery, Observation, SecretName, StepName, WantedSecret};
 use crate::controller::database::objects::{Database, Instance, Metadata, Tenant};
-use crate::controller::database::store::{DeliveryResult, Snapshot};
-use crate::rules::facts::ReadFailure;
+use crate::controller::database::store::{Call, DatabaseCall, Decision, DeliveryResult};
 
 /// A write to a Secret that ends within this time changes no condition.
 const SLOW_DELIVERY: Duration = Duration::from_secs(2);
 
 impl Reconcile<'_> {
-    /// Runs an action on the backend, and records its result in the store. Breaks if the action cannot run.
-    ///
-    /// `snapshot` holds the objects from which `act` was planned. It has no `job` if an object that the action needs is
-    /// missing.
-    pub(super) async fn call_backend(
-        &mut self,
-        act: Act,
-        snapshot: Option<Box<Snapshot>>,
-    ) -> ControlFlow<()> {
+    /// Makes a call to the backend, and records its result in the store.
+    pub(super) async fn call_backend(&mut self, call: Call) {
         self.steps += 1;
         // A backend call may wait a long time for PostgreSQL. Release the API server permit, and treat earlier reads as
         // stale.
         self.permit = None;
         self.reads.expire();
 
-        match (act, snapshot.map(|snapshot| *snapshot)) {
-            (Act::Inspect, Some(Snapshot::Instance(instance))) => {
-                self.inspect_instance(&instance).await;
+        match call {
+            Call::Inspect(instance) => self.inspect_instance(&instance).await,
+            Call::Fulfil(call) => self.check_database(call).await,
+            Call::CheckSecretName(wanted) => self.check_secret_name(&wanted).await,
+            Call::Deliver { tenant, job, is_verified, epoch } => {
+                self.deliver_to_tenant(&tenant, &job, is_verified, epoch).await
             }
-            (
-                Act::Provision | Act::Drop,
-                Some(Snapshot::Database { job, grant_facts, scope, epoch, namesakes }),
-            ) => {
-                let Some(job) = job else { return Break(()) };
-                self.check_database(&job, grant_facts, scope, epoch, namesakes).await;
-            }
-            (Act::Deliver, Some(Snapshot::Tenant { tenant, job, is_verified, epoch, .. })) => {
-                let Some(job) = job else { return Break(()) };
-                self.deliver_to_tenant(&tenant, &job, is_verified, epoch).await;
-            }
-            (Act::CheckSecretName, Some(Snapshot::Tenant { wanted: Some(wanted), .. })) => {
-                self.check_secret_name(&wanted).await;
-            }
-            (Act::Withdraw, Some(Snapshot::Tenant { tenant, .. })) => {
-                self.withdraw_delivery(&tenant).await;
-            }
-            _ => {
-                let bug =
-                    format!("{act:?} was planned for a {}, which is a bug in Covenant", self.kind.as_str());
-                self.error = Some(RequestError::new(ReadFailure::Internal, bug));
-                return Break(());
-            }
+            Call::Withdraw(tenant) => self.withdraw_delivery(&tenant).await,
         }
-
         self.planned_at = Instant::now();
-        Continue(())
     }
 
     /// Inspects the Instance's server, and records the result in the store.
@@ -83,28 +49,26 @@ impl Reconcile<'_> {
         if let Ok(server) = &inspection.result {
             shared.controller.metrics.objects.set_ca_expiry(&instance.metadata.name, server.ca_expiry);
         }
-        let is_full = backend.is_full(instance);
-        shared.update(|store| store.record_inspection(instance, inspection, is_full, Instant::now()));
+        shared.update(|store| store.record_inspection(instance, inspection, Instant::now()));
     }
 
     /// Lets the backend do the work that is due for a Database, as far as `scope` allows, and records the result in the store.
     /// If the job becomes outdated meanwhile, the store cancels `superseded`, and the backend may return early.
-    ///
-    /// `grant_facts` has the grants from and to the Database. `namesakes` are the Databases that a new import may duplicate.
     async fn check_database(
         &mut self,
-        job: &Job,
-        grant_facts: GrantFacts,
-        scope: Scope,
-        epoch: u64,
-        namesakes: Vec<Namesake>,
+        DatabaseCall { job, scope, grant_facts, namesakes, epoch }: DatabaseCall,
     ) {
         let shared = self.shared;
-        let backend = &shared.controller.backend;
-        let superseded = shared.store.lock().begin_check(job, grant_facts.clone());
+        let superseded = shared.store.lock().begin_check(&job, grant_facts.clone());
         let (listener, changes) = unbounded_channel();
-        let cache = CacheView { superseded: superseded.clone(), namesakes, listener };
-        let call = backend.fulfil_until(job, grant_facts.guests.clone(), scope, cache);
+        let call = shared.controller.backend.fulfil(DutyRequest {
+            job: &job,
+            scope,
+            guests: grant_facts.guests.clone(),
+            namesakes,
+            superseded: superseded.clone(),
+            listener,
+        });
         let check = Check { scope, ..self.publish_changes_during(call, &job.database, changes).await };
 
         // A call that an edit has interrupted does not count towards MAX_STEPS, because the planner is not looping.
@@ -115,7 +79,7 @@ impl Reconcile<'_> {
         if let Some(warning) = &check.unconfirmed {
             self.warn_of_unconfirmed(&job.database, warning);
         }
-        shared.update(|store| store.record_check(job, grant_facts, epoch, check, Instant::now()));
+        shared.update(|store| store.record_check(&job, grant_facts, epoch, check, Instant::now()));
     }
 
     /// Lets the backend write the Tenant's Secret, and records the result in the store. The Tenant's status is kept up to date
@@ -134,13 +98,13 @@ impl Reconcile<'_> {
         // An interrupted status update may have left an API server permit and reads behind.
         self.permit = None;
         self.reads.expire();
-        let delivery = self.publish_changes(&tenant.metadata, report).unwrap_or_else(|error| {
+        let DeliveryAttempt { outcome, written } = self.publish_changes(&tenant.metadata, report);
+        let delivery = outcome.unwrap_or_else(|error| {
             self.error = Some(error);
             Some(Delivery::Unknown)
         });
 
         // Pass on the version of the Secret that was written, so that its watch event is not mistaken for an edit.
-        let written = backend.take_written_secret(&job.database.metadata.uid);
         shared.update(|store| store.end_delivery(&job.database, written));
         let result = DeliveryResult::new(tenant, epoch, delivery);
         shared.update(|store| store.record_delivery(&job.database, &result));
@@ -162,10 +126,10 @@ impl Reconcile<'_> {
     }
 
     /// Deletes the Tenant's ExternalSecrets, and tells the planner whether they are gone.
-    async fn withdraw_delivery(&mut self, tenant: &Tenant) {
+    async fn withdraw_delivery(&mut self, tenant: &Metadata) {
         let shared = self.shared;
         let backend = &shared.controller.backend;
-        let withdrawn = backend.withdraw(&tenant.metadata).await;
+        let withdrawn = backend.withdraw(tenant).await;
         for result in withdrawn.deletions {
             shared.controller.metrics.step(StepName::RemoveDelivery, result);
         }
@@ -176,28 +140,27 @@ impl Reconcile<'_> {
     /// minutes.
     async fn publish_changes_during(
         &self,
-        mut call: impl Future<Output = Report<Check>> + Unpin,
+        mut call: impl Future<Output = Check> + Unpin,
         database: &Database,
         mut changes: UnboundedReceiver<Change>,
     ) -> Check {
-        let publish = |changes: Vec<Change>| {
+        let publish = |change: Change| {
             if let Some(tenant) = &database.tenant_ref {
-                self.publish_to_tenant(tenant, &changes);
+                self.publish_to_tenant(tenant, &change);
             }
-            self.publish_changes(&database.metadata, Report { result: (), changes });
+            self.publish_changes(&database.metadata, Report { result: (), changes: vec![change] });
         };
 
-        let report = loop {
+        let check = loop {
             tokio::select! {
-                Some(change) = changes.recv() => publish(vec![change]),
-                report = &mut call => break report,
+                Some(change) = changes.recv() => publish(change),
+                check = &mut call => break check,
             }
         };
         while let Ok(change) = changes.try_recv() {
-            publish(vec![change]);
+            publish(change);
         }
-        publish(report.changes);
-        report.result
+        check
     }
 
     /// Updates the Tenant's status periodically while the write to its Secret is slow, for example because of an admission
@@ -214,7 +177,7 @@ impl Reconcile<'_> {
             // one fails.
             self.attempts.delivery = Some(DeliveryResult::new(tenant, epoch, Some(Delivery::Unknown)));
             while self.steps < MAX_STEPS && self.failed_write.is_none() {
-                let Step::Write(write) = self.plan().step else { break };
+                let Decision::Write(write) = self.plan() else { break };
                 if self.read_or_write(&write).await.is_err() {
                     break;
                 }
@@ -225,10 +188,10 @@ impl Reconcile<'_> {
         }
     }
 
-    /// Publishes those of a Database's changes that concern the team as Events on its Tenant, even if that Tenant is already
+    /// Publishes a Database's change as an Event on its Tenant if it concerns the team, even if that Tenant is already
     /// deleted.
-    fn publish_to_tenant(&self, tenant: &TenantRef, changes: &[Change]) {
-        for Change { kind, message } in changes.iter().filter(|change| change.kind.concerns_team()) {
+    fn publish_to_tenant(&self, tenant: &TenantRef, Change { kind, message }: &Change) {
+        if kind.concerns_team() {
             let regarding =
                 events::reference(Kind::PostgreSQLTenant, &tenant.namespace, &tenant.name, &tenant.uid);
             self.shared.controller.events.publish(

@@ -10,9 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::api::Api;
-use super::binding::{
-    Act, Context, Crds, LiveReads, Object, Outcome, Read, SecretName, Step, StepName, Tried, Write,
-};
+use super::binding::{Context, Crds, LiveReads, Object, Outcome, Read, SecretName, StepName, Tried, Write};
 use super::controller::Shared;
 use super::objects::{ObjectKey, Resource};
 use super::store::{Attempts, Decision};
@@ -117,26 +115,22 @@ impl<'a> Reconcile<'a> {
                 return Ok(Next::After(pause));
             }
 
-            let Decision { step, snapshot, next } = self.plan();
-            match step {
-                Step::Idle => {
+            match self.plan() {
+                Decision::Idle(next) => {
                     self.shared.store.lock().reset_backoff(&self.key);
                     return Ok(next);
                 }
-                Step::Wait => return self.back_off(),
-                Step::Act(Act::ReadCrds) => self.refresh_crds().await,
-                Step::Act(act) => {
+                Decision::Wait => return self.back_off(),
+                Decision::ReadCrds => self.refresh_crds().await,
+                Decision::Call(call) => {
                     // The backend's requests to the API server share a concurrency limit, with one queue for each namespace.
                     let limit = &self.shared.backend_requests;
                     let namespace = self.namespace();
-                    let call = Box::pin(self.call_backend(act, snapshot));
-                    if limit.scope(namespace, call).await.is_break() {
-                        return self.back_off();
-                    }
+                    limit.scope(namespace, Box::pin(self.call_backend(*call))).await;
                 }
                 // This write has failed before, and its retry is not due yet.
-                Step::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
-                Step::Write(write) => {
+                Decision::Write(write) if self.failed_write == Some(write.name) => return self.back_off(),
+                Decision::Write(write) => {
                     if let Err(error) = self.read_or_write(&write).await {
                         self.error = Some(error);
                         return self.back_off();

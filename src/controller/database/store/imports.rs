@@ -15,7 +15,7 @@ impl Store {
         let names = self.graph.instances_to_compare(database);
         let mut instances = names.into_iter().filter_map(|name| self.graph.instance(name));
         // An invalid Instance is never inspected.
-        instances.any(|instance| instance.fault.is_none() && !self.has_inspected(instance))
+        instances.any(|instance| instance.spec_errors.is_none() && !self.has_inspected(instance))
     }
 
     /// The new imports that may be waiting for the inspection of `instance`.

@@ -62,13 +62,12 @@ struct Changes {
 
 impl ServerState {
     /// Compares a new inspection of the server with the recorded one, to find out which databases must be checked again.
-    /// `is_full` says that the server has no free connection slots.
-    fn changes_in(&self, instance: &Instance, inspection: &Inspection, is_full: bool) -> Changes {
-        let Inspection { endpoint, result } = inspection;
+    fn changes_in(&self, instance: &Instance, inspection: &Inspection) -> Changes {
+        let Inspection { endpoint, result, is_full } = inspection;
         let has_moved = endpoint.is_some() && *endpoint != self.endpoint;
         let (inspected_uid, _) = &self.inspected;
         let is_recreated = *inspected_uid != instance.metadata.uid;
-        let affects_all = has_moved || is_recreated || self.differs_in_usability(result, is_full);
+        let affects_all = has_moved || is_recreated || self.differs_in_usability(result, *is_full);
         // A failed inspection has no roles or privileges to compare.
         let Ok(info) = result else { return Changes { has_moved, affects_all, ..Changes::default() } };
 
@@ -94,16 +93,15 @@ impl ServerState {
 
     /// Records what every inspection shows, whether or not it succeeds.
     ///
-    /// `is_full` says that the server has no free connection slots. If the inspection could not determine the endpoint, the
-    /// last known one is kept.
-    fn record_connection(&mut self, instance: &Instance, inspection: &Inspection, is_full: bool) {
+    /// If the inspection could not determine the endpoint, the last known one is kept.
+    fn record_connection(&mut self, instance: &Instance, inspection: &Inspection) {
         self.inspected = version(instance);
         if inspection.endpoint.is_some() {
             self.endpoint.clone_from(&inspection.endpoint);
         }
         self.certificate_error = self.certificate_error_after(&inspection.result);
-        self.can_end_access = can_end_access(&inspection.result, is_full);
-        self.is_full = is_full;
+        self.can_end_access = can_end_access(&inspection.result, inspection.is_full);
+        self.is_full = inspection.is_full;
     }
 
     /// Removes the roles of imported databases from `self.markers`, so that the Instance's status does not report them as
@@ -209,19 +207,17 @@ impl Store {
 
     /// Records the result of checking an Instance's PostgreSQL server, and marks the affected databases as due for a check.
     ///
-    /// `is_full` says that the server has no free connection slots. Also schedules the next inspection, and returns the
-    /// objects to enqueue.
+    /// Also schedules the next inspection, and returns the objects to enqueue.
     pub(crate) fn record_inspection(
         &mut self,
         instance: &Instance,
         inspection: Inspection,
-        is_full: bool,
         now: Instant,
     ) -> Affected {
         let mut affected = self.imports_awaiting(instance);
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
-        let changes = server.changes_in(instance, &inspection, is_full);
-        server.record_connection(instance, &inspection, is_full);
+        let changes = server.changes_in(instance, &inspection);
+        server.record_connection(instance, &inspection);
 
         let pause = match &inspection.result {
             Ok(info) => {

@@ -103,7 +103,11 @@ impl Fixture {
     fn inspect(&mut self, port: u16, result: Result<ServerInfo, Unusable>) -> Affected {
         let (host, address) = ("db".to_owned(), None);
         let endpoint = Some(Endpoint { host, address, port, ssl_mode: SslMode::Disable, authorities: None });
-        self.store.record_inspection(&self.job.instance, Inspection { endpoint, result }, false, self.now)
+        self.store.record_inspection(
+            &self.job.instance,
+            Inspection { endpoint, result, is_full: false },
+            self.now,
+        )
     }
 
     fn observe(&mut self, observation: Observation) -> Affected {

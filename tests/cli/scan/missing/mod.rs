@@ -1,4 +1,4 @@
-//! Tests the explanations of a missing Secret. The files are named like those in `src/rules/scan/checks/missing`.
+//! Tests the explanations of a missing Secret. The files are named like those in `src/scan/checks/missing`.
 
 mod left_out;
 mod namespace;

@@ -7,8 +7,8 @@ use serde_json::json;
 use super::flow::{Line, PRINTED, Trace};
 use super::inputs::Guess;
 use crate::cli::input::yaml::Node;
-use crate::rules::scan::makers::{is_maker_kind, rows_of};
-use crate::rules::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
+use crate::scan::makers::{is_maker_kind, rows_of};
+use crate::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
 
 /// A line such as `key: password`.
 struct Field<'a> {

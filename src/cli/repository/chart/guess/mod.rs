@@ -27,7 +27,7 @@ use crate::cli::helm::Cause;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
-use crate::rules::scan::makers::STAYS_EMPTY;
+use crate::scan::makers::STAYS_EMPTY;
 
 /// The guess that may have made a render fail. `place` is the file and line that Helm names.
 pub(crate) fn behind_failure(

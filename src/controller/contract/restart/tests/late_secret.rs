@@ -255,7 +255,7 @@ fn only_a_pod_that_ran_before_the_secret_is_restarted_however_short_the_delay() 
         (vec![pulling], 110, ("AllPodsCurrent", None)),
     ] {
         let moment = Moment { content: content.clone(), now: at(now) };
-        let plan = plan::plan_entries(vec![moment.web(&rollout, None, &pods)], &content, settings, at(now));
+        let plan = plan::plan(vec![moment.web(&rollout, None, &pods)], &content, settings, at(now));
         assert_eq!(outcome(&plan), expected, "{} Pods at {now}", pods.len());
     }
 }

@@ -45,7 +45,7 @@ impl Worker<'_> {
         });
 
         // Add the warning about login attempts that the last revocation could not terminate.
-        let survivors = self.backend.survivors.lock().get(self.uid()).cloned();
+        let survivors = self.memory().survivors.clone();
         self.journal.lock().exposure = Some(Exposure { survivors, ..exposure });
     }
 }

@@ -222,7 +222,7 @@ impl Worker<'_> {
         state: &mut RunState,
     ) -> Result<(), Stop> {
         // Forget the open transactions that an earlier attempt to grant the privileges was waiting for.
-        self.backend.preparations.lock().remove(self.uid());
+        self.memory().awaited_transactions = None;
         let ownership = self.ownership(state);
         let missing: Vec<&str> =
             ownership.groups().filter(|group| group.found.is_none()).map(|group| &*group.name).collect();
@@ -295,7 +295,7 @@ impl Worker<'_> {
         session: &Session,
         has_defaults: bool,
     ) -> Result<Transactions, Stop> {
-        let remembered = self.backend.preparations.lock().remove(self.uid());
+        let remembered = self.memory().awaited_transactions.take();
         // If the server has no default privileges (`has_defaults` is false), start over, whatever this process remembers.
         let awaited = if has_defaults { remembered } else { None };
         if awaited.is_none() {
@@ -305,7 +305,7 @@ impl Worker<'_> {
         if let Some(awaited) = &awaited {
             open.retain(|id, _| awaited.contains_key(id));
         }
-        self.backend.preparations.lock().insert(self.uid().to_owned(), open.clone());
+        self.memory().awaited_transactions = Some(open.clone());
         Ok(open)
     }
 
@@ -326,7 +326,7 @@ impl Worker<'_> {
         self.check_leadership()?;
         session.mark_groups(&[&readers.name, &writers.name], &[], &prepared_marker(self.uid())).await?;
 
-        self.backend.preparations.lock().remove(self.uid());
+        self.memory().awaited_transactions = None;
         self.report_change(
             ChangeKind::GroupsPrepared,
             format!("Prepared database {:?} for guests", self.database.database),

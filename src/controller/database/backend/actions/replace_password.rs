@@ -73,7 +73,7 @@ impl Worker<'_> {
         }
 
         // New login attempts may begin now, so an earlier wait for the owner's attempts no longer counts.
-        self.backend.closings.forget_role(self.uid(), owner);
+        self.forget_closing_of(owner);
         self.record_test(owner, &password);
         let what =
             if is_revocation { "Revoked the old password, and set a new one" } else { "Set a new password" };

@@ -78,11 +78,7 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
         if let Progress::Finished { warning } = self.await_logins(connection, &roles, LOGIN_WAIT).await? {
-            let mut survivors = self.backend.survivors.lock();
-            match warning {
-                Some(warning) => survivors.insert(self.uid().to_owned(), warning),
-                None => survivors.remove(self.uid()),
-            };
+            self.memory().survivors = warning;
             return Ok(());
         }
 

@@ -58,7 +58,7 @@ impl Worker<'_> {
 
         // Covenant's limit is gone from all roles now, so a later one was set by hand.
         if self.database.connection_limit.is_none() {
-            self.backend.limits.lock().remove(self.uid());
+            self.memory().limits.clear();
         }
         Ok(())
     }
@@ -73,11 +73,10 @@ impl Worker<'_> {
         let limit = self.database.connection_limit;
         // Remember the limit before it is set, because a statement whose reply is lost may have taken effect.
         if let Some(limit) = limit {
-            self.backend.limits.lock().entry(self.uid().to_owned()).or_default().insert(limit);
+            self.memory().limits.insert(limit);
         }
 
-        let is_ours =
-            |limit: &i32| self.backend.limits.lock().get(self.uid()).is_some_and(|it| it.contains(limit));
+        let is_ours = |limit: &i32| self.memory().limits.contains(limit);
         let applied = self.database.status.connection_limit.or(found.connection_limit.filter(is_ours));
         if needs_connection_limit(limit, applied, found) {
             let session = connection.admin_session().await?;

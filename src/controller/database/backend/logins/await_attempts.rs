@@ -13,10 +13,7 @@
 //!
 //! A closing is kept only in memory. Starting it again is always safe, because the roles are still closed.
 
-use std::collections::HashMap;
 use std::time::{Duration, Instant};
-
-use parking_lot::Mutex;
 
 use super::disable::end_sessions;
 use crate::api::stored_phrases::LOGIN_MAY_SURVIVE;
@@ -47,7 +44,7 @@ pub(in super::super) enum Progress {
 }
 
 #[derive(Clone)]
-struct Closing {
+pub(in super::super) struct Closing {
     roles: Vec<String>,
     /// When the server started. No login outlives its server.
     server_start: String,
@@ -69,44 +66,6 @@ struct Round {
     unsignalled: Vec<i32>,
     /// Whether the list is empty, or its deadline has passed.
     is_last: bool,
-}
-
-/// The last closing of each Database, by its UID. A finished one is kept, so that the retries of a later step do not wait again.
-#[derive(Default)]
-pub(in super::super) struct Closings(Mutex<HashMap<String, Closing>>);
-
-impl Closings {
-    /// The disabled roles of the Database `uid` for which Covenant is still waiting for earlier login attempts to finish.
-    pub(in super::super) fn waiting_roles(&self, uid: &str) -> Vec<String> {
-        match self.0.lock().get(uid) {
-            Some(Closing { roles, progress: Progress::Waiting, .. }) => roles.clone(),
-            _ => Vec::new(),
-        }
-    }
-
-    /// Discards the wait for the login attempts of `role`, because the role has been given LOGIN or a password since, so new
-    /// attempts may have begun. Returns whether such a wait was recorded.
-    pub(in super::super) fn forget_role(&self, uid: &str, role: &str) -> bool {
-        let mut closings = self.0.lock();
-        let has_role = closings.get(uid).is_some_and(|closing| closing.covers(&[role]));
-        if has_role {
-            closings.remove(uid);
-        }
-        has_role
-    }
-
-    pub(in super::super) fn forget(&self, uid: &str) {
-        self.0.lock().remove(uid);
-    }
-
-    /// The saved wait for login attempts of the Database `uid`, if it includes all of `roles`.
-    fn find(&self, uid: &str, roles: &[&str]) -> Option<Closing> {
-        self.0.lock().get(uid).filter(|closing| closing.covers(roles)).cloned()
-    }
-
-    fn save(&self, uid: &str, closing: &Closing) {
-        self.0.lock().insert(uid.to_owned(), closing.clone());
-    }
 }
 
 impl Closing {
@@ -158,12 +117,28 @@ impl Closing {
 }
 
 impl Worker<'_> {
+    /// The disabled roles for which Covenant is still waiting for earlier login attempts to finish.
+    pub(in super::super) fn closing_roles(&self) -> Vec<String> {
+        match &self.memory().closing {
+            Some(Closing { roles, progress: Progress::Waiting, .. }) => roles.clone(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Discards the wait for the login attempts of `role`, because the role has been given LOGIN or a password since, so new
+    /// attempts may have begun. Returns whether such a wait was recorded.
+    pub(in super::super) fn forget_closing_of(&self, role: &str) -> bool {
+        self.memory().closing.take_if(|closing| closing.covers(&[role])).is_some()
+    }
+
+    /// The saved wait for login attempts, if it includes all of `roles`.
+    fn closing_of(&self, roles: &[&str]) -> Option<Closing> {
+        self.memory().closing.clone().filter(|closing| closing.covers(roles))
+    }
+
     /// Whether an earlier call has already disabled `roles`, and only the wait for their login attempts in progress is left.
     pub(in super::super) fn is_closing(&self, roles: &[&str]) -> bool {
-        self.backend
-            .closings
-            .find(self.uid(), roles)
-            .is_some_and(|closing| closing.progress == Progress::Waiting)
+        self.closing_of(roles).is_some_and(|closing| closing.progress == Progress::Waiting)
     }
 
     /// Waits for the login attempts that were in progress when `roles` got NOLOGIN, because those could still become
@@ -177,16 +152,15 @@ impl Worker<'_> {
         roles: &[&str],
         max_wait: Duration,
     ) -> Result<Progress, Stop> {
-        let closings = &self.backend.closings;
         let server_start = connection.session().ok_or(Stop::Outdated)?.server_start().await?.started_at;
-        let (mut closing, give_up_at) = match closings.find(self.uid(), roles) {
+        let (mut closing, give_up_at) = match self.closing_of(roles) {
             Some(closing) if closing.server_start == server_start => (closing, Instant::now()),
             _ => (Closing::new(roles, server_start), Instant::now() + max_wait),
         };
 
         loop {
             let result = Box::pin(self.advance(connection, &mut closing)).await;
-            closings.save(self.uid(), &closing);
+            self.memory().closing = Some(closing.clone());
             result?;
             if closing.progress != Progress::Waiting || Instant::now() >= give_up_at {
                 return Ok(closing.progress);

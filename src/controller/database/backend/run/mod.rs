@@ -4,9 +4,9 @@
 //! that closes a login, changes a password or drops, it reads everything again while it holds the connection, and decides
 //! again.
 //!
-//! The controller's call of `Backend::fulfil_until` passes through these functions:
+//! The controller's call of `Backend::fulfil` passes through these functions:
 //!
-//! 1. `run_duties` sets up the call, and builds its report.
+//! 1. `run_duties` sets up the call, and adds what its journal holds to the result.
 //! 2. `run_and_summarize` turns the outcome of all actions into a [`Check`].
 //! 3. `run_actions` is the loop. It gets connections from `queue`, and current inputs from `refresh`.
 //! 4. `dispatch_action` checks the Lease, and releases the connection between the steps of long work.
@@ -33,7 +33,7 @@ use super::worker::commit::unconfirmed_warning;
 use super::worker::state::RunState;
 use super::worker::stop::Stop;
 use super::worker::{Journal, Worker};
-use super::{CacheView, Check, Job, PostgresBackend, Report};
+use super::{Check, DutyRequest, Job, PostgresBackend};
 use crate::controller::database::binding::Observation;
 use crate::controller::database::duties::{
     self, Action, ActionResults, Cause, DropCause, Duties, Duty, Namesake, Scope, Server,
@@ -47,19 +47,12 @@ const MAX_ACTIONS: usize = 64;
 const MAX_RETRIES: usize = 3;
 
 impl PostgresBackend {
-    /// Does the work that is due for one Database, as far as `scope` allows, and reports the result and the changes made. The
-    /// result is marked as outdated if the API server had other rotation requests or guests than the caller passed in.
-    pub(super) async fn run_duties(
-        &self,
-        job: &Job,
-        guests: GuestList,
-        scope: Scope,
-        cache: Option<CacheView>,
-    ) -> Report<Check> {
-        let listener = cache.as_ref().map(|cache| cache.listener.clone());
-        let (superseded, namesakes) = cache.map(|cache| (cache.superseded, cache.namesakes)).unzip();
+    /// Does the work that is due for one Database, as far as the scope allows. The result is marked as outdated if the API
+    /// server had other rotation requests or guests than the caller passed in.
+    pub(super) async fn run_duties(&self, request: DutyRequest<'_>) -> Check {
+        let DutyRequest { job, scope, guests, namesakes, superseded, listener } = request;
         let pool = self.pool(&job.instance);
-        let journal = Mutex::new(Journal { listener, ..Journal::default() });
+        let journal = Mutex::new(Journal::new(listener));
 
         let mut run = Run {
             backend: self,
@@ -69,7 +62,7 @@ impl PostgresBackend {
             guests,
             scope,
             superseded,
-            namesakes: namesakes.unwrap_or_default(),
+            namesakes,
             created: None,
             has_set_password: false,
             login: LoginInvalidation::NotTried,
@@ -94,10 +87,10 @@ impl PostgresBackend {
         // `run.guests` is still the caller's list, while `run.job` is replaced by each read from the API server.
         let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
         result.is_outdated = has_other_guests || requests(&run.job) != requests(job);
-        let Journal { changes, exposure, unconfirmed, .. } = journal.into_inner();
+        let Journal { exposure, unconfirmed, .. } = journal.into_inner();
         result.duties.exposure = exposure;
         result.unconfirmed = unconfirmed_warning(&job.instance.metadata.name, unconfirmed);
-        Report { result, changes }
+        result
     }
 }
 
@@ -115,9 +108,9 @@ struct Run<'a> {
     /// The guests as the cache had them.
     guests: GuestList,
     scope: Scope,
-    /// Cancelled once the cache has a newer job. `None` if the caller cannot handle [`Stop::Postponed`].
-    superseded: Option<CancellationToken>,
-    /// See [`CacheView::namesakes`].
+    /// Cancelled once the cache has a newer job.
+    superseded: CancellationToken,
+    /// See [`DutyRequest::namesakes`].
     namesakes: Vec<Namesake>,
     /// The database that this call has created.
     created: Option<DropCause>,

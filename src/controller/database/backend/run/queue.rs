@@ -48,10 +48,10 @@ impl<'a> Run<'a> {
         if connection.is_reserve() { Scheduling::InOrdinaryQueue } else { Scheduling::Now }
     }
 
-    /// Whether the call must return soon, so that the password that it has set reaches the Tenant's Secret. It returns early
-    /// only to the controller, which passes `superseded` and calls again, and never after creating a database.
+    /// Whether the call must return soon, so that the password that it has set reaches the Tenant's Secret. It never
+    /// returns early after creating a database.
     pub(super) const fn must_deliver(&self) -> bool {
-        self.has_set_password && self.superseded.is_some() && self.created.is_none()
+        self.has_set_password && self.created.is_none()
     }
 
     /// Waits for a connection, and reads the catalog. A call that must end access gets priority, and a new session in case
@@ -121,17 +121,16 @@ impl<'a> Run<'a> {
     /// Completes when a waiting call should give up and be planned again: when the controller has newer objects, or when
     /// `overlap_left`, the rest of a rotation's `maxOverlap`, has passed.
     ///
-    /// Never completes if the caller passed no cancellation token, or if the call may create a database.
+    /// Never completes if the call may create a database.
     async fn wait_until_outdated(&self, overlap_left: Option<Duration>) {
-        let Some(superseded) = &self.superseded else { return pending().await };
         // Do not interrupt: if the Database is deleted meanwhile, only this call knows that there is a new database to drop.
         if self.may_create() {
             return pending().await;
         }
         match overlap_left {
             // If `maxOverlap` is over already, this call has had its chance to end it.
-            None | Some(Duration::ZERO) => superseded.cancelled().await,
-            Some(left) => timeout(left, superseded.cancelled()).await.unwrap_or_default(),
+            None | Some(Duration::ZERO) => self.superseded.cancelled().await,
+            Some(left) => timeout(left, self.superseded.cancelled()).await.unwrap_or_default(),
         }
     }
 

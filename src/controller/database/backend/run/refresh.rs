@@ -46,16 +46,16 @@ impl Run<'_> {
         let worker = self.worker();
         // If a disabled role has LOGIN again, new login attempts may have begun.
         for role in ownership.roles().filter(|role| role.can_login()) {
-            if self.backend.closings.forget_role(worker.uid(), &role.name) {
+            if worker.forget_closing_of(&role.name) {
                 state.results.safeguards.invalidate_access_ended();
             }
         }
         // A closing cannot finish if one of its roles was dropped, because it has to remove the password of each.
-        let waiting_roles = self.backend.closings.waiting_roles(worker.uid());
+        let waiting_roles = worker.closing_roles();
         if ownership.roles().any(|role| role.found.is_none() && waiting_roles.contains(&role.name)) {
-            self.backend.closings.forget(worker.uid());
+            worker.memory().closing = None;
         }
-        state.results.closing_roles = self.backend.closings.waiting_roles(worker.uid());
+        state.results.closing_roles = worker.closing_roles();
     }
 
     /// Reads the Database's credential from the credential store. Covenant stores none of its own for an imported database.

@@ -14,7 +14,7 @@ use crate::controller::database::binding::Delivery;
 use crate::controller::database::credentials::{Credential, StoreError, Stored};
 use crate::controller::database::delivery::{self, DeliveryError, ExternalSecret, Written};
 use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
-use crate::controller::database::objects::{Database, Instance, Tenant};
+use crate::controller::database::objects::{Database, Instance, SecretVersion, Tenant};
 use crate::controller::database::rotation::Method;
 use crate::controller::database::server::Endpoint;
 use crate::process::clock;
@@ -31,6 +31,13 @@ const ENDPOINT_UNKNOWN: &str = "the endpoint of the PostgreSQLInstance is not kn
 const LOGIN_UNCONFIRMED: &str = "Covenant has begun to replace the password, and the credentials in the Secret may no longer \
     work. If this persists, ask the platform team to read the status of the PostgreSQLDatabase.";
 
+/// What one delivery has written, whether or not it succeeds.
+#[derive(Default)]
+pub(in super::super) struct Writes {
+    pub(in super::super) changes: Vec<Change>,
+    pub(in super::super) version: Option<SecretVersion>,
+}
+
 impl PostgresBackend {
     /// Writes the stored credential to the Tenant's Secret, if a login with it has ever been verified. Without such a
     /// credential, only compares an already delivered Secret with the spec. Returns `None` if nothing could be written, but
@@ -42,7 +49,7 @@ impl PostgresBackend {
         tenant: &Tenant,
         job: &Job,
         is_verified_by_this_process: bool,
-        changes: &mut Vec<Change>,
+        writes: &mut Writes,
     ) -> Result<Option<Delivery>, RequestError> {
         let database = &job.database;
         let failed = |reason, message| Ok(Some(Delivery::Failed { reason, message }));
@@ -74,7 +81,7 @@ impl PostgresBackend {
             }
         };
 
-        let result = self.deliver_stored(tenant, job, &stored, changes).await;
+        let result = self.deliver_stored(tenant, job, &stored, writes).await;
         // A Tenant stays Ready after a success, and after a temporary error (`Err`), which is only retried. That is wrong if
         // an unfinished password reset or revocation may have invalidated the credentials in its Secret.
         let leaves_ready = matches!(result, Ok(None | Some(Delivery::Delivered { .. })) | Err(_));
@@ -91,7 +98,7 @@ impl PostgresBackend {
         tenant: &Tenant,
         job: &Job,
         stored: &Stored,
-        changes: &mut Vec<Change>,
+        writes: &mut Writes,
     ) -> Result<Option<Delivery>, RequestError> {
         let instance = &job.instance;
         let failed = |reason, message| Ok(Some(Delivery::Failed { reason, message }));
@@ -114,7 +121,7 @@ impl PostgresBackend {
             },
         };
 
-        match self.write_tested(tenant, job, &access.endpoint, stored, changes).await {
+        match self.write_tested(tenant, job, &access.endpoint, stored, writes).await {
             Ok(delivery) => Ok(Some(delivery)),
             Err(DeliveryError::Untested) => Ok(Some(Delivery::Untested)),
             Err(DeliveryError::NameTaken(message)) => failed(TenantReason::SecretNameTaken, message),
@@ -142,8 +149,7 @@ impl PostgresBackend {
     fn may_have_ended_login(&self, database: &Database, credential: &Credential) -> bool {
         let is_resetting =
             credential.next.is_some() && matches!(credential.rotation.method, Method::Reset { .. });
-        let is_confirmed =
-            self.tested.lock().get(&database.metadata.uid).is_some_and(|tested| tested.is_confirmed);
+        let is_confirmed = self.memory(&database.metadata.uid).tested.is_confirmed;
         (is_resetting || database.status.login_was_open) && !is_confirmed
     }
 
@@ -189,13 +195,13 @@ impl PostgresBackend {
         job: &Job,
         instance_endpoint: &Endpoint,
         stored: &Stored,
-        changes: &mut Vec<Change>,
+        writes: &mut Writes,
     ) -> Result<Delivery, DeliveryError> {
         let Job { database, instance, .. } = job;
         let credential = &stored.credential;
         let uid = &database.metadata.uid;
         let login = LoginDigest::of(&credential.username, credential.password.expose());
-        let tested = self.tested.lock().get(uid).cloned().unwrap_or_default();
+        let tested = self.memory(uid).tested.clone();
         let is_login_tested = tested.may_replace(login);
         // Someone else has changed the stored credential since the last delivery, and no login has tested it yet.
         if tested.is_unknown(login) {
@@ -224,10 +230,10 @@ impl PostgresBackend {
 
         let name = delivery_name(&instance.metadata.name, &tenant.metadata.name);
         let external = ExternalSecret { name: &name, delivery: &delivery };
-        let written = self.write_secret(tenant, &external, stored, is_login_tested).await?;
+        let written = self.write_secret(tenant, &external, stored, is_login_tested, writes).await?;
 
-        self.tested.lock().entry(uid.clone()).or_default().record_delivery(login, clock::now());
-        changes.extend(describe_write(
+        self.memory(uid).tested.record_delivery(login, clock::now());
+        writes.changes.extend(describe_write(
             written,
             &secret,
             tenant.shared_database(database).unwrap_or(&database.database),
@@ -250,6 +256,7 @@ impl PostgresBackend {
         external: &ExternalSecret<'_>,
         stored: &Stored,
         may_replace_login: bool,
+        writes: &mut Writes,
     ) -> Result<Written, DeliveryError> {
         if let Some(entry) = stored.entry() {
             external.sync(&self.client, entry, may_replace_login).await?;
@@ -264,10 +271,7 @@ impl PostgresBackend {
         // The admission policy that limits the controller's writes to Secrets must be installed.
         self.check_guard().await?;
         let (written, version) = delivery::sync(&self.client, external.delivery, may_replace_login).await?;
-        // Remember this write, so that its watch event is not mistaken for someone else's edit.
-        if let Some(version) = version {
-            self.written.lock().insert(external.delivery.database_uid.to_owned(), version);
-        }
+        writes.version = version;
 
         // The credential may have been in OpenBao before. Remove any ExternalSecret that is left from then.
         if self.credentials.has_openbao() || tenant.status.credential_url.is_some() {

@@ -47,7 +47,7 @@ impl Worker<'_> {
             );
             Stop::Failed(DatabaseReason::CredentialStoreFailed, text)
         };
-        if let Some(error) = &tenant.fault {
+        if let Some(error) = &tenant.spec_errors {
             return Err(waits(format!("the PostgreSQLTenant is invalid: {error}")));
         }
 

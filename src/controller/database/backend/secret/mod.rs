@@ -1,6 +1,6 @@
 //! The Tenant's Secret: reads it, tries the credentials that it will hold, and delivers them.
 
-mod deliver;
+pub(super) mod deliver;
 mod delivery_check;
 pub(super) mod read;
 mod try_login;

@@ -90,7 +90,7 @@ impl Worker<'_> {
     /// this process's last delivery.
     fn in_secret_since(&self, username: &str, password: &Password) -> Option<Timestamp> {
         let login = LoginDigest::of(username, password.expose());
-        self.backend.tested.lock().get(self.uid())?.first_seen(login)
+        self.memory().tested.first_seen(login)
     }
 
     /// The Pods that use the Secret. They are listed on demand rather than watched, because they are rarely needed.

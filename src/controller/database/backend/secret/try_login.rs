@@ -54,7 +54,7 @@ impl Worker<'_> {
             }
         }
         let endpoint = connection.access.endpoint.clone();
-        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().endpoint = Some(endpoint);
+        self.memory().tested.endpoint = Some(endpoint);
         LoginTest::Accepted
     }
 

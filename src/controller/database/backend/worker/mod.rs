@@ -9,12 +9,12 @@ pub(super) mod state;
 pub(super) mod stop;
 pub(super) mod stored_login;
 
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex};
 use tokio::sync::mpsc::UnboundedSender;
 
 use self::stop::Stop;
 use super::pool::{Connection, Pool, Priority};
-use super::{Change, ChangeKind, Job, PostgresBackend};
+use super::{Change, ChangeKind, Job, Memory, PostgresBackend};
 use crate::api::postgresql_database::ServerIdentity;
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
 use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
@@ -24,14 +24,18 @@ use crate::controller::database::server::{Catalog, Exposure};
 use crate::process::clock;
 
 /// What one backend call has done, whether or not it succeeds.
-#[derive(Default)]
 pub(super) struct Journal {
-    /// The changes that no listener has received.
-    pub(super) changes: Vec<Change>,
+    /// Gets each change as it happens.
+    listener: UnboundedSender<Change>,
     pub(super) exposure: Option<Exposure>,
-    pub(super) listener: Option<UnboundedSender<Change>>,
     /// The commits that no standby has confirmed, each in a few words.
     pub(super) unconfirmed: Vec<String>,
+}
+
+impl Journal {
+    pub(super) const fn new(listener: UnboundedSender<Change>) -> Self {
+        Self { listener, exposure: None, unconfirmed: Vec::new() }
+    }
 }
 
 /// Carries out actions for one version of a [`Job`].
@@ -69,6 +73,11 @@ impl<'a> Worker<'a> {
         &self.database.metadata.uid
     }
 
+    /// Locks what this process remembers about the Database.
+    pub(super) fn memory(&self) -> MappedMutexGuard<'a, Memory> {
+        self.backend.memory(self.uid())
+    }
+
     /// The name and UID of the Database, under which its credential is stored.
     pub(super) fn credential_owner(&self) -> Owner<'_> {
         Owner { name: &self.database.metadata.name, uid: self.uid() }
@@ -100,13 +109,13 @@ impl<'a> Worker<'a> {
     /// credentials may replace those in the Tenant's Secret.
     pub(super) fn record_test(&self, username: &str, password: &Password) {
         let login = LoginDigest::of(username, password.expose());
-        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().record_test(login);
+        self.memory().tested.record_test(login);
     }
 
     /// Records whether a test has shown that the credentials in the Tenant's Secret still work after a failed password
     /// change.
     pub(super) fn set_login_confirmed(&self, is_confirmed: bool) {
-        self.backend.tested.lock().entry(self.uid().to_owned()).or_default().is_confirmed = is_confirmed;
+        self.memory().tested.is_confirmed = is_confirmed;
     }
 
     /// Waits for a connection from the pool, and looks up the database and its roles with [`Self::read_catalog`].
@@ -147,16 +156,10 @@ impl<'a> Worker<'a> {
         self.report_change_with_advice(kind, what.as_ref(), "");
     }
 
-    /// Reports that `what` was done on the server, followed by `advice`. The change goes to the listener at once if there
-    /// is one, and otherwise into the call's final report.
+    /// Reports that `what` was done on the server, followed by `advice`.
     pub(super) fn report_change_with_advice(&self, kind: ChangeKind, what: &str, advice: &str) {
         let message = format!("{what} on PostgreSQLInstance {:?}.{advice}", self.instance.metadata.name);
-        let change = Change { kind, message };
-        let mut journal = self.journal.lock();
-        match &journal.listener {
-            // The receiver outlives the call.
-            Some(listener) => drop(listener.send(change)),
-            None => journal.changes.push(change),
-        }
+        // The receiver outlives the call.
+        drop(self.journal.lock().listener.send(Change { kind, message }));
     }
 }

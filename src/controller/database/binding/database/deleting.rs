@@ -11,7 +11,9 @@ use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::texts;
-use crate::controller::database::duties::{Cause, DROP_STARTED, Duty, Server, started_message};
+use crate::controller::database::duties::{
+    Cause, DROP_STARTED, DropCause, Duty, Scope, Server, started_message,
+};
 use crate::controller::database::objects::Tenant;
 
 /// Plans the next step for a Database that is being deleted. The deletion is blocked while a Tenant uses or may use the
@@ -158,7 +160,7 @@ fn remove_finalizer_if_dropped(planner: &Planner<'_>) -> Option<Step> {
 
 /// Finishes the deletion of a Database whose drop had started, and was then cancelled, usually with the `abandon`
 /// annotation. Before the finalizer is removed, the backend is asked what is left on the server, so that the Event can
-/// report it. For an abandoned Database, `Act::Drop` makes that request.
+/// report it. For an abandoned Database, the call for the drop makes that request.
 fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
     let database = planner.database;
     // The drop may have finished before it was cancelled.
@@ -167,9 +169,9 @@ fn plan_cancelled_drop(planner: &Planner<'_>) -> Step {
     }
 
     let can_inspect =
-        database.is_abandoned && planner.instance().is_ok_and(|instance| instance.fault.is_none());
+        database.is_abandoned && planner.instance().is_ok_and(|instance| instance.spec_errors.is_none());
     let left = match planner.server {
-        Server::Due if can_inspect => return Step::Act(Act::Drop),
+        Server::Due if can_inspect => return Step::Act(Act::Fulfil(Scope::Drop(DropCause::Deletion))),
         // The server has not been inspected yet, as after a restart of the controller. Wait for that.
         Server::Unusable(_) if can_inspect && planner.context.observation == Observation::NotYet => {
             return Step::Idle;
@@ -253,7 +255,7 @@ fn announce_then_drop(planner: &Planner<'_>) -> Step {
         && !matches!(database.reason(), Some(DatabaseReason::Releasing | DatabaseReason::DeletionBlocked));
     // `NotYet` means that the server has not been inspected since the controller started.
     if is_announced && planner.context.observation != Observation::NotYet {
-        return Step::Act(Act::Drop);
+        return Step::Act(Act::Fulfil(Scope::Drop(DropCause::Deletion)));
     }
     report_pending_drop(planner, DatabaseReason::Dropping, texts::drop_waits(texts::DROP_QUEUED, database))
 }

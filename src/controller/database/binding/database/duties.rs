@@ -14,13 +14,11 @@ use crate::controller::database::binding::context::Context;
 use crate::controller::database::binding::graph::Graph;
 use crate::controller::database::binding::step::{Act, Operation, Status, Step, StepName};
 use crate::controller::database::binding::{pending, requests, texts};
-use crate::controller::database::duties::{
-    self, Cause, ClusterView, DropCause, Duties, Duty, Scope, Server, State,
-};
+use crate::controller::database::duties::{self, Cause, ClusterView, Duties, Duty, Scope, Server, State};
 use crate::controller::database::objects::{Database, REVOKED};
 use crate::controller::database::server::Exposure;
 
-/// Plans the next step for a Database, and returns it with the `Scope` that limits what the backend may do.
+/// Plans the next step for a Database.
 ///
 /// `plan_by_state` plans binding, provisioning and deletion. This function adds the *duties*, the work on the server that is
 /// owed in every state, such as a revocation. A duty that can run takes precedence over a write, and a blocked one is noted
@@ -32,10 +30,10 @@ pub(crate) fn plan(
     server: Server<'_>,
     exposure: Option<&Exposure>,
     now: Timestamp,
-) -> (Step, Scope) {
-    // First save new `rotate` and `revoke` requests in the status. `Scope::Access` allows neither provisioning nor a drop.
+) -> Step {
+    // First save new `rotate` and `revoke` requests in the status.
     if let Some(step) = requests::record_on_database(database) {
-        return (step, Scope::Access);
+        return step;
     }
 
     let planner = Planner { database, graph, context, server, exposure, duties: &Duties::default(), now };
@@ -52,10 +50,8 @@ pub(crate) fn plan(
     let step = plan_by_state(&Planner { database: &prepared, ..planner });
 
     // A step that calls the backend needs nothing added, because the backend lists the duties itself.
-    match step {
-        Step::Act(Act::Drop) => return (step, Scope::Drop(DropCause::Deletion)),
-        Step::Act(_) => return (step, Scope::Provision),
-        Step::Idle | Step::Wait | Step::Write(_) => {}
+    if matches!(step, Step::Act(_)) {
+        return step;
     }
 
     // A duty runs before the planned write, which may be refused. A periodic check runs only if there is nothing to write,
@@ -63,12 +59,12 @@ pub(crate) fn plan(
     let is_stalled = step.as_write().is_none() || context.tried.is_some();
     let is_check_due = matches!(server, Server::Due) && cluster.needs_checks() && is_stalled;
     if duties.next().is_some() || is_check_due {
-        // With this scope, `Act::Provision` only checks the database and runs the duties.
-        return (Step::Act(Act::Provision), Scope::Access);
+        // This scope allows neither provisioning nor a drop.
+        return Step::Act(Act::Fulfil(Scope::Access));
     }
 
     let notes = blocked_password_changes(&cluster, &duties);
-    (add_notes_to_step(step, database, &prepared.status, &notes, now), Scope::Access)
+    add_notes_to_step(step, database, &prepared.status, &notes, now)
 }
 
 /// Returns the Database with its status prepared for `plan_by_state`. The `rotate` and `revoke` requests that the backend

@@ -71,9 +71,9 @@ pub(super) fn waiting_tenant<'a>(planner: &Planner<'a>) -> Option<&'a Tenant> {
     planner.graph.tenant_of(planner.database).filter(|tenant| {
         planner.database.is_kept_for(tenant)
             && !tenant.metadata.is_deleting
-            && tenant.fault.is_none()
+            && tenant.spec_errors.is_none()
             && tenant.recorded_database().is_none_or(|name| name == planner.database.metadata.name)
-            && planner.graph.carrying(&tenant.metadata.uid).next().is_none()
+            && planner.graph.databases_of_tenant(&tenant.metadata.uid).next().is_none()
     })
 }
 

@@ -130,5 +130,6 @@ fn is_server_reachable(planner: &Planner<'_>) -> bool {
         (Server::Unusable(_), Observation::Unreachable { .. })
     );
     let instance = planner.graph.instance(&planner.database.instance);
-    !is_down && instance.is_some_and(|instance| instance.fault.is_none() && !instance.is_another_server())
+    !is_down
+        && instance.is_some_and(|instance| instance.spec_errors.is_none() && !instance.is_another_server())
 }

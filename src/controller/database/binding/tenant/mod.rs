@@ -47,7 +47,7 @@ pub(crate) fn plan(
     evidence: &ReadyEvidence,
     now: Timestamp,
 ) -> Step {
-    let assigned_databases = graph.carrying(&tenant.metadata.uid).collect();
+    let assigned_databases = graph.databases_of_tenant(&tenant.metadata.uid).collect();
     let planner = Planner {
         tenant,
         graph,
@@ -88,11 +88,11 @@ fn plan_by_state(planner: &Planner<'_>) -> Decided {
         return Break(step);
     }
 
-    if let Some(fault) = &tenant.fault {
+    if let Some(errors) = &tenant.spec_errors {
         return Break(planner.report_error(
             planner.phase_when_bound(),
             TenantReason::InvalidSpec,
-            fault.clone(),
+            errors.clone(),
         ));
     }
 

@@ -59,7 +59,7 @@ pub(super) fn must_deliver(planner: &Planner<'_>) -> bool {
         || stop_if_instance_is_untrusted(planner, database, TenantPhase::Bound).is_continue();
     planner.context.delivery == Delivery::Due
         && (tenant.awaits_revocation() || is_secret_behind)
-        && tenant.fault.is_none()
+        && tenant.spec_errors.is_none()
         && is_instance_trusted()
 }
 

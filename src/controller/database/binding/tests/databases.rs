@@ -280,9 +280,9 @@ scenarios! {
     }) => "ReportStatus Pending/InvalidSpec";
     instance_missing: DatabaseWorld { instance: None, ..alone(legacy()) }
         => "ReportStatus Pending/InstanceNotFound";
-    invalid_spec: alone(Database { fault: Some("spec.database: bad".to_owned()), ..legacy() })
+    invalid_spec: alone(Database { spec_errors: Some("spec.database: bad".to_owned()), ..legacy() })
         => "ReportStatus Pending/InvalidSpec";
-    database_with_an_invalid_spec_is_still_released: alone(Database { fault: Some("bad".to_owned()), ..made() })
+    database_with_an_invalid_spec_is_still_released: alone(Database { spec_errors: Some("bad".to_owned()), ..made() })
         => "RecordRelease Releasing/Releasing";
     tenant_ref_without_a_uid: {
         let mut database = made();

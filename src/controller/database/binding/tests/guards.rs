@@ -67,7 +67,10 @@ fn no_policy_is_recorded_and_nothing_is_dropped_while_the_crds_cannot_be_read() 
 
         let deleted = database.released("Delete", true).deleting().phase("Deleting", "Dropping");
         let step = shown(&database_step(&deleted, &graph(&[], &[&deleted]), &context, now()));
-        assert_eq!(step, if is_read { "Act(Drop)" } else { "ReportStatus Deleting/DeletionBlocked" });
+        assert_eq!(
+            step,
+            if is_read { "Act(Fulfil(Drop(Deletion)))" } else { "ReportStatus Deleting/DeletionBlocked" }
+        );
     }
 }
 

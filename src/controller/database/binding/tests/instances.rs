@@ -76,7 +76,7 @@ fn instance_gets_its_finalizer_and_then_its_status() {
     };
     assert_eq!(shown(&observed(protected(), ready(1))), "ReportStatus Ready/Ready");
     assert_eq!(shown(&observed(protected(), ready(0))), "ReportStatus Pending/ServerNotObserved");
-    let invalid = Instance { fault: Some("spec.endpoint.host: bad".to_owned()), ..protected() };
+    let invalid = Instance { spec_errors: Some("spec.endpoint.host: bad".to_owned()), ..protected() };
     assert_eq!(shown(&observed(invalid, ready(1))), "ReportStatus Pending/InvalidSpec");
 }
 

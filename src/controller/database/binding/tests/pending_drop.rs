@@ -57,7 +57,7 @@ fn reconciled(
         Observation::Unreachable { message } => Server::Unusable(message),
         _ => Server::Checked(duties),
     };
-    let (step, _) = binding::database::plan(database, &graph(database, tenant), context, server, None, now());
+    let step = binding::database::plan(database, &graph(database, tenant), context, server, None, now());
     let mut updated = database.clone();
     if let Some(Operation::ReplaceStatus { status: Status::Database(status), .. }) =
         step.as_write().map(|write| &write.operation)

@@ -156,7 +156,7 @@ pub(super) fn database_step(database: &Database, graph: &Graph, context: &Contex
         Observation::Unreachable { message } => Server::Unusable(message),
         _ => Server::Checked(&duties),
     };
-    binding::database::plan(database, graph, context, server, None, now).0
+    binding::database::plan(database, graph, context, server, None, now)
 }
 
 fn graph_of(instance: Option<Instance>, own: Option<Tenant>, databases: Vec<Referred>) -> Graph {

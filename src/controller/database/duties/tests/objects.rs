@@ -8,12 +8,10 @@ use crate::api::conditions::{InstanceReason, TenantReason};
 use crate::api::phases::{DatabasePhase, TenantPhase};
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::controller::database::backend::{Inspection, Unusable};
-use crate::controller::database::binding::{
-    Act, Context, Crds, Operation, Status, Step, StepName, Withdrawal, Write,
-};
+use crate::controller::database::binding::{Context, Crds, Operation, Status, StepName, Withdrawal, Write};
 use crate::controller::database::objects::{Instance, Metadata};
 use crate::controller::database::server::ServerInfo;
-use crate::controller::database::store::{Attempts, Decision, Snapshot, Store};
+use crate::controller::database::store::{Attempts, Call, Decision, Store};
 
 #[derive(Clone)]
 struct Objects {
@@ -69,7 +67,7 @@ impl InstanceState {
                 Some("has not been inspected")
             }
             Self::Reports(Reason::InvalidSpec) => {
-                instance.fault = Some("invalid".to_owned());
+                instance.spec_errors = Some("invalid".to_owned());
                 Some("has not been inspected")
             }
             Self::Reports(Reason::InstanceIdentityChanged) => {
@@ -127,7 +125,7 @@ fn awaited(objects: &mut Objects) {
 
 /// The states in which a Database has this phase.
 fn states(phase: DatabasePhase) -> Vec<(&'static str, Vec<Change>)> {
-    let invalid: Change = |objects| objects.database.fault = Some("invalid".to_owned());
+    let invalid: Change = |objects| objects.database.spec_errors = Some("invalid".to_owned());
     let reopened: Change = |objects| objects.database.tenant_ref = None;
     let unprotected: Change =
         |objects| objects.database.metadata.finalizers = vec!["example.com/keep".to_owned()];
@@ -191,7 +189,7 @@ impl Objects {
             panic!("no Instance")
         };
         Self {
-            instance: Some(Instance { fault: None, ..*instance }),
+            instance: Some(Instance { spec_errors: None, ..*instance }),
             inspection: Some(Ok(ServerInfo { server: "7".to_owned(), ..ServerInfo::default() })),
             database: database(),
             tenant: Some(tenant()),
@@ -224,32 +222,24 @@ impl Objects {
                 Context { crds: Crds::Installed, withdrawal: Withdrawal::Done, ..Context::default() };
             for steps in 0.. {
                 assert!(steps < 12, "{current:?} does not settle");
-                let Decision { step, snapshot, .. } =
-                    store.plan(&current, &mut context, &Attempts::default(), Instant::now());
-                match step {
-                    Step::Act(act) => match (act, *snapshot.unwrap(), self.inspection.clone()) {
-                        (Act::Provision | Act::Drop, Snapshot::Database { job: Some(_), .. }, _) => {
-                            return Some(Outcome::Runs);
-                        }
-                        (Act::Inspect, Snapshot::Instance(instance), Some(result)) => {
-                            store.record_inspection(
-                                &instance,
-                                Inspection { endpoint: None, result },
-                                false,
-                                Instant::now(),
-                            );
+                match store.plan(&current, &mut context, &Attempts::default(), Instant::now()) {
+                    Decision::Call(call) => match (*call, self.inspection.clone()) {
+                        (Call::Fulfil(_), _) => return Some(Outcome::Runs),
+                        (Call::Inspect(instance), Some(result)) => {
+                            let inspection = Inspection { endpoint: None, result, is_full: false };
+                            store.record_inspection(&instance, inspection, Instant::now());
                         }
                         _ => break,
                     },
-                    Step::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => {
+                    Decision::Write(write) if write.name == StepName::RemoveDatabaseFinalizer => {
                         return Some(Outcome::Gone(
                             write.event.map(|event| event.message).unwrap_or_default(),
                         ));
                     }
-                    Step::Write(write) if let Some(object) = written(&store, &write) => {
+                    Decision::Write(write) if let Some(object) = written(&store, &write) => {
                         drop(store.apply(object));
                     }
-                    Step::Write(_) | Step::Wait | Step::Idle => break,
+                    Decision::Write(_) | Decision::ReadCrds | Decision::Wait | Decision::Idle(_) => break,
                 }
             }
         }

@@ -30,8 +30,7 @@ fn a_failed_check_wakes_no_inspection_that_runs_or_has_found_the_server_full() {
     fixture.observe(refused.clone());
     fixture.store.record_inspection(
         &instance,
-        Inspection { endpoint: None, result: Err(down()) },
-        true,
+        Inspection { endpoint: None, result: Err(down()), is_full: true },
         fixture.now,
     );
     fixture.observe(refused);

@@ -46,8 +46,9 @@ fn a_change_of_any_part_of_the_endpoint_is_delivered() {
         Endpoint { authorities: Some("CA".into()), ..same() },
     ] {
         let mut fixture = Fixture::ready();
-        let inspection = Inspection { endpoint: Some(endpoint.clone()), result: Ok(server_with(1)) };
-        fixture.store.record_inspection(&fixture.job.instance, inspection, false, fixture.now);
+        let inspection =
+            Inspection { endpoint: Some(endpoint.clone()), result: Ok(server_with(1)), is_full: false };
+        fixture.store.record_inspection(&fixture.job.instance, inspection, fixture.now);
         assert_eq!(fixture.delivery() == Delivery::Due, endpoint != same(), "{endpoint:?}");
     }
 }

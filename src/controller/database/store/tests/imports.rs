@@ -3,7 +3,7 @@
 use super::*;
 use crate::api::names;
 use crate::cluster::fake_api::merged;
-use crate::controller::database::binding::{Act, Crds};
+use crate::controller::database::binding::Crds;
 use crate::controller::database::objects::Database;
 
 fn import_key() -> ObjectKey {
@@ -15,7 +15,7 @@ fn instance(name: &str) -> Instance {
     let Object::Instance(instance) = object(Resource::Instance, name, json!({})) else {
         panic!("no Instance")
     };
-    Instance { fault: None, ..*instance }
+    Instance { spec_errors: None, ..*instance }
 }
 
 /// A store in which `alias` has been inspected and `main` has not. `import` on `alias` is a namesake of `orders` on `main`.
@@ -46,11 +46,15 @@ impl Start {
         let stored = merged(&json!({"metadata": metadata}), fields);
         let parsed = Object::of_stored(Resource::Database, &stored, &Installation::default());
         let Some(Object::Database(database)) = parsed else { panic!("no Database") };
-        self.store.apply(Object::Database(Box::new(Database { fault: None, ..*database })));
+        self.store.apply(Object::Database(Box::new(Database { spec_errors: None, ..*database })));
     }
 
     fn inspect(&mut self, instance: &Instance, result: Result<ServerInfo, Unusable>) -> Affected {
-        self.store.record_inspection(instance, Inspection { endpoint: None, result }, false, self.now)
+        self.store.record_inspection(
+            instance,
+            Inspection { endpoint: None, result, is_full: false },
+            self.now,
+        )
     }
 
     /// Stores a later version of the Instance `main`.
@@ -68,7 +72,7 @@ impl Start {
     }
 
     fn checks_import(&self) -> bool {
-        matches!(self.plan(&import_key()).step, Step::Act(Act::Provision))
+        matches!(self.plan(&import_key()), Decision::Call(call) if matches!(*call, Call::Fulfil(_)))
     }
 
     fn is_waiting(&self, name: &str) -> bool {
@@ -82,8 +86,8 @@ fn an_import_waits_outside_the_backend_until_any_inspection_wakes_it() {
     for result in [Ok(server_with(1)), Err(down())] {
         let mut start = Start::new(&json!({}));
         let waiting = start.plan(&import_key());
-        assert!(matches!(waiting.step, Step::Write(_)), "{:?}", waiting.step);
-        assert!(format!("{:?}", waiting.step).contains(r#"PostgreSQLInstance \"main\""#));
+        assert!(matches!(waiting, Decision::Write(_)), "{waiting:?}");
+        assert!(format!("{waiting:?}").contains(r#"PostgreSQLInstance \"main\""#));
 
         assert!(start.inspect(&instance("main"), result.clone()).contains(&import_key()));
         assert!(start.checks_import());
@@ -109,12 +113,15 @@ fn the_inspection_of_a_former_spec_or_a_former_instance_does_not_count() {
 fn an_import_does_not_wait_for_an_inspection_that_will_not_come() {
     for (resource, name) in [(Resource::Instance, "main"), (Resource::Database, "orders")] {
         let mut start = Start::new(&json!({}));
-        assert!(matches!(start.plan(&import_key()).next, Next::After(RETRY)), "nothing else wakes it");
+        let import = start.store.graph.get(&import_key()).unwrap();
+        let (_, next_check) =
+            start.store.plan_object(import, &mut Context::default(), &Attempts::default(), start.now);
+        assert_eq!(next_check, Some(start.now + RETRY), "nothing else wakes it");
         start.store.remove(&resource.key(name), name);
         assert!(start.checks_import(), "{name}");
     }
     let mut start = Start::new(&json!({}));
-    start.edit_main(|main| main.fault = Some("invalid".into()));
+    start.edit_main(|main| main.spec_errors = Some("invalid".into()));
     assert!(start.checks_import());
 }
 

@@ -43,11 +43,8 @@ fn another_failure_counts_only_if_it_changes_what_can_be_done_or_trusted() {
 fn an_inspection_without_an_endpoint_keeps_the_last_one() {
     let mut fixture = Fixture::ready();
     let result = Err(Unusable::new(InstanceReason::CredentialNotFound, "gone".into()));
-    let inspection = Inspection { endpoint: None, result };
-    assert_eq!(
-        fixture.store.record_inspection(&fixture.job.instance, inspection, false, fixture.now),
-        both()
-    );
+    let inspection = Inspection { endpoint: None, result, is_full: false };
+    assert_eq!(fixture.store.record_inspection(&fixture.job.instance, inspection, fixture.now), both());
     fixture.inspect(5432, Ok(server_with(1)));
     assert_eq!(fixture.delivery(), delivered());
 }

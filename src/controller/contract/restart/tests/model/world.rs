@@ -231,7 +231,7 @@ impl World {
             observed.record_pods(content, &inputs);
         }
         let content = recorded.or_else(|| stored.content.clone());
-        let mut plan = plan::plan_entries(inputs, &content.clone().unwrap_or_default(), SETTINGS, now);
+        let mut plan = plan::plan(inputs, &content.clone().unwrap_or_default(), SETTINGS, now);
         if starts {
             plan.start();
         }

@@ -6,6 +6,7 @@ mod reads;
 mod servers;
 
 use serde_json::{Value, json};
+use tokio::sync::mpsc::unbounded_channel;
 
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_instance::effective::SslMode;
@@ -101,7 +102,7 @@ impl Bench {
         let backend =
             PostgresBackend::new(api.client(), "own", Fence::open(), CredentialStore::new(api.client()));
         let pool = backend.pool(&job.instance);
-        Self { api, backend, job, pool, journal: Mutex::default() }
+        Self { api, backend, job, pool, journal: Mutex::new(Journal::new(unbounded_channel().0)) }
     }
 
     fn worker(&self) -> Worker<'_> {

@@ -153,7 +153,7 @@ async fn a_delivery_calls_neither_an_unread_credential_lost_nor_an_unread_secret
     let bench = Bench::new();
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
     let tenant = Tenant::of_object(&delivered, &Findings::new()).unwrap();
-    let deliver = async || bench.backend.deliver(&tenant, &bench.job, true).await.result;
+    let deliver = async || bench.backend.deliver(&tenant, &bench.job, true).await.result.outcome;
     assert!(format!("{:?}", deliver().await).contains("is gone, and no current password"));
     for code in FAILURES {
         bench.api.fail(SECRET, code);
@@ -172,7 +172,7 @@ async fn a_delivered_secret_is_compared_with_the_spec_while_the_endpoint_is_unkn
     let delivered = merged(&tenant(), &json!({"status": {"binding": {"name": "main-shop-postgresql"}}}));
     let deliver = async |change: Value| {
         let tenant = Tenant::of_object(&merged(&delivered, &change), &Findings::new()).unwrap();
-        bench.backend.deliver(&tenant, &bench.job, true).await.result.unwrap()
+        bench.backend.deliver(&tenant, &bench.job, true).await.result.outcome.unwrap()
     };
 
     let gone = format!("{:?}", deliver(json!({})).await);

@@ -27,7 +27,17 @@ fn sql(server: &PostgreSql, statements: &str) -> String {
 }
 
 async fn check(bench: &Bench) -> Report<Check> {
-    bench.backend.fulfil(&bench.job, GuestList::default(), Scope::Provision).await
+    let (listener, mut changes) = unbounded_channel();
+    let request = DutyRequest {
+        job: &bench.job,
+        scope: Scope::Provision,
+        guests: GuestList::default(),
+        namesakes: Vec::new(),
+        superseded: CancellationToken::new(),
+        listener,
+    };
+    let result = bench.backend.fulfil(request).await;
+    Report { result, changes: std::iter::from_fn(|| changes.try_recv().ok()).collect() }
 }
 
 /// Only before PostgreSQL 16 can the administrator give itself the ADMIN OPTION.
@@ -93,7 +103,7 @@ async fn a_check_changes_nothing_while_the_credential_or_the_secret_cannot_be_re
         for code in [403, 503] {
             bench.api.fail(part, code);
             let Report { result, changes } = check(&bench).await;
-            let tested = bench.backend.tested.lock().get("d1").cloned().unwrap_or_default();
+            let tested = bench.backend.memory("d1").tested.clone();
             assert!(!tested.may_replace(duties::LoginDigest::of("shop", "one")), "{part}, {code}");
             assert!(changes.is_empty(), "{part}, {code}: {changes:?}");
             let is_reported =

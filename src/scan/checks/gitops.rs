@@ -1,0 +1,89 @@
+//! `AppliedWithForce`, `PlaceholderSubstituted` and `NotDecrypted`: an object is right as written, but Flux or Argo CD spoils it
+//! when it applies it.
+
+use serde_json::Value;
+
+use super::Manifest;
+use crate::api::Kind;
+use crate::api::secret_contract::EffectiveContract;
+use crate::scan::handling::{Deployment, Handling};
+use crate::scan::{Finding, ScanReason, SecretName, word};
+
+const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
+const FLUX_APPLY_POLICY: &str = "kustomize.toolkit.fluxcd.io/ssa";
+const ARGO_SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+
+pub(super) fn forced(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let &Manifest { object, reference, deployment: Some(Deployment { by, handling, .. }), .. } = manifest
+    else {
+        return Vec::new();
+    };
+
+    let (secret, effect) = match Kind::of(&reference.api_version, &reference.kind) {
+        Some(Kind::PostgreSQLTenant) => {
+            (manifest.secret(), "With reclaimPolicy Delete, that drops the database")
+        }
+        Some(Kind::SecretContract) => {
+            let name = EffectiveContract::of_object(object).secret_name;
+            let secret = name.map(|name| SecretName::new(&reference.namespace, name));
+            (secret, "If the contract injects variables, new Pods of its workloads are then refused")
+        }
+        _ => return Vec::new(),
+    };
+
+    let Some(remedy) = remedy_for_force(object, handling, by) else { return Vec::new() };
+    let summary = format!(
+        "{reference} is applied with force, so if an edit is refused as invalid, the GitOps tool deletes \
+         the object and then fails to recreate it. {effect}"
+    );
+    vec![Finding { secret, ..Finding::warning(ScanReason::AppliedWithForce, reference, summary, &remedy) }]
+}
+
+pub(super) fn substituted(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let Some(Deployment { by, .. }) = manifest.deployment.filter(|it| it.handling.loses_placeholders) else {
+        return Vec::new();
+    };
+    let tenant = manifest.reference;
+    let summary = format!(
+        "{by} takes the placeholders in delivery.keys of {tenant} for Flux variables, so the build fails or the \
+         Secret gets empty values"
+    );
+    let remedy = "write them like $${host}. Or, if the Tenant uses no Flux variables, annotate it with \
+                  kustomize.toolkit.fluxcd.io/substitute: disabled";
+    let finding = Finding::warning(ScanReason::PlaceholderSubstituted, tenant, summary, remedy);
+    vec![Finding { secret: manifest.secret(), ..finding }]
+}
+
+pub(super) fn not_decrypted(&Manifest { reference, deployment, .. }: &Manifest<'_>) -> Vec<Finding> {
+    let Some(Deployment { by, .. }) = deployment.filter(|it| it.stays_encrypted) else {
+        return Vec::new();
+    };
+    let summary = format!("{reference} is encrypted by SOPS, but {by} applies it without decryption");
+    let remedy = "set spec.decryption of that Kustomization, with a secretRef for an age or PGP key, or move the \
+                  Secret out of its path";
+    let secret = SecretName::new(&reference.namespace, &reference.name);
+    vec![Finding::warning(ScanReason::NotDecrypted, reference, summary, remedy).about(&secret, None)]
+}
+
+/// Says how to stop the forced apply of `object`. `None` if it is not applied with force.
+fn remedy_for_force(object: &Value, handling: Handling, by: &str) -> Option<String> {
+    let annotations = object.pointer("/metadata/annotations");
+    let sync_options = word(annotations, ARGO_SYNC_OPTIONS).unwrap_or_default();
+    if sync_options.split(',').any(|option| option.trim() == "Force=true") {
+        return Some(format!("remove Force=true from the annotation {ARGO_SYNC_OPTIONS}"));
+    }
+
+    let has = |name: &str, value: &str| {
+        let maps = [annotations, object.pointer("/metadata/labels")];
+        maps.into_iter().filter_map(|map| word(map, name)).any(|it| it.eq_ignore_ascii_case(value))
+    };
+    if has(FLUX_APPLY_POLICY, "IfNotPresent") || has(FLUX_APPLY_POLICY, "Ignore") {
+        None
+    } else if handling.is_forced {
+        Some(format!("remove force from {by}, and set {FLUX_FORCE}: enabled on the objects that need it"))
+    } else if has(FLUX_FORCE, "enabled") {
+        Some(format!("remove {FLUX_FORCE} from it"))
+    } else {
+        None
+    }
+}

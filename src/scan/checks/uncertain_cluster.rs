@@ -1,0 +1,31 @@
+//! `MakerUnknown`: a Secret has a maker, but the files do not say whether it goes to the cluster of the Secret's users.
+
+use super::Scope;
+use super::wording::needed;
+use crate::scan::collect::links::{Cause, Doubt};
+use crate::scan::{Evaluation, Finding, Row, ScanReason};
+
+pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
+    let (Some(Doubt { lender, cause }), Some((user, _))) = (row.doubt(), row.most_affected()) else {
+        return Vec::new();
+    };
+    let secret = root.unhashed(row.secret);
+    let before = change.and_then(|change| change.base_of(root).references_of(&user.object));
+    let is_older = before.unwrap_or_default().iter().any(|it| it.secret == secret && !it.is_evaluated);
+    if is_older || row.evaluation() != Evaluation::MakerPresumed {
+        return Vec::new();
+    }
+
+    let doubt = match cause {
+        Cause::LacksKey(rival) => format!("the cluster may get that of {rival} instead, which lacks a key"),
+        Cause::Replaced(rival) => format!("the cluster may get {rival} instead, which does not make it"),
+        Cause::OtherCluster => "only for some of the clusters that may need it".to_owned(),
+        Cause::OtherName => {
+            "the destinations of the two differ, or one is missing or has a placeholder".to_owned()
+        }
+    };
+    let summary = format!("{lender} makes {}, but {doubt}", needed(row, user));
+    let remedy =
+        "make sure that each cluster gets the Secret with the keys in use, or look it up with --server";
+    vec![Finding::note(ScanReason::MakerUnknown, &user.object, summary, remedy).about(row.secret, None)]
+}

@@ -1,0 +1,144 @@
+//! Collects the objects that neither use nor make Secrets, but affect how others are evaluated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use crate::scan::makers::{Maker, has_issuer, of_certificates};
+use crate::scan::roots::Destination;
+use crate::scan::unknown::{is_unknown, may_be};
+use crate::scan::{ObjectRef, SecretName, word_at};
+
+#[derive(Debug, Default)]
+pub(crate) struct Context {
+    /// The SecretProviderClasses that a volume mounts.
+    pub(crate) mounted_classes: BTreeSet<SecretName>,
+    /// The cert-manager issuers, and whether each uses ACME. A ClusterIssuer has an empty namespace.
+    pub(crate) issuers: BTreeMap<SecretName, bool>,
+    /// Whether an object of Flux or Argo CD may deploy to another cluster than its own.
+    pub(crate) deploys_remotely: bool,
+    /// The cluster that each Application names, by the object's id.
+    pub(crate) destinations: BTreeMap<usize, Destination>,
+    pub(crate) config_maps: BTreeSet<SecretName>,
+    /// The keys of each ConfigMap whose manifest has `data`.
+    pub(crate) config_map_keys: BTreeMap<SecretName, ConfigMapKeys>,
+    pub(crate) gateways_with_issuer: BTreeSet<SecretName>,
+    pub(crate) listener_sets: Vec<ListenerSet>,
+}
+
+#[derive(Debug)]
+pub(crate) struct ConfigMapKeys {
+    /// Sorted.
+    all: Vec<String>,
+    /// The keys that hold a placeholder.
+    unknown: Vec<String>,
+    /// The keys whose value is empty.
+    pub(crate) empty: BTreeSet<String>,
+}
+
+impl ConfigMapKeys {
+    /// Whether the ConfigMap can have `key` once all placeholders are replaced.
+    pub(crate) fn may_have(&self, key: &str) -> bool {
+        let candidates = if is_unknown(key) { &self.all } else { &self.unknown };
+        self.all.binary_search_by(|written| written.as_str().cmp(key)).is_ok()
+            || candidates.iter().any(|written| may_be(written, key))
+    }
+}
+
+/// A ListenerSet that names no issuer. cert-manager then takes that of its Gateway.
+#[derive(Clone, Debug)]
+pub(crate) struct ListenerSet {
+    pub(crate) object: ObjectRef,
+    pub(crate) gateway: SecretName,
+    /// The Secrets that it gets if the Gateway has an issuer.
+    pub(crate) makers: Vec<Maker>,
+}
+
+impl Context {
+    pub(super) fn add(&mut self, object: &Value, reference: &ObjectRef) {
+        let name = |namespace| SecretName::new(namespace, &reference.name);
+        match (reference.group(), reference.kind.as_str()) {
+            ("", "ConfigMap") => self.add_config_map(name(&reference.namespace), object),
+            ("cert-manager.io", kind @ ("Issuer" | "ClusterIssuer")) => {
+                let namespace = if kind == "Issuer" { &reference.namespace } else { "" };
+                self.issuers.insert(name(namespace), object.pointer("/spec/acme").is_some());
+            }
+            ("kustomize.toolkit.fluxcd.io" | "helm.toolkit.fluxcd.io", _) => {
+                self.deploys_remotely |= object.pointer("/spec/kubeConfig").is_some();
+            }
+            ("argoproj.io", "Application") => {
+                let destination = Destination::of_application(object.pointer("/spec/destination"), None);
+                self.deploys_remotely |= destination != Destination::Local;
+                if destination.name().is_some() {
+                    self.destinations.insert(reference.id, destination);
+                }
+            }
+            ("argoproj.io", "ApplicationSet") => {
+                let destination = object.pointer("/spec/template/spec/destination");
+                self.deploys_remotely |= Destination::of_application(destination, None) != Destination::Local;
+            }
+            ("gateway.networking.k8s.io", "Gateway") if has_issuer(object) => {
+                self.gateways_with_issuer.insert(name(&reference.namespace));
+            }
+            ("gateway.networking.k8s.io", "ListenerSet") if !has_issuer(object) => {
+                let namespace = word_at(object, "/spec/parentRef/namespace").unwrap_or(&reference.namespace);
+                self.listener_sets.push(ListenerSet {
+                    object: reference.clone(),
+                    gateway: SecretName::new(
+                        namespace,
+                        word_at(object, "/spec/parentRef/name").unwrap_or_default(),
+                    ),
+                    makers: Maker::with_outputs(object, reference, of_certificates(object)),
+                });
+            }
+            _ => {}
+        }
+    }
+
+    fn add_config_map(&mut self, name: SecretName, object: &Value) {
+        let data = object.get("data").and_then(Value::as_object).into_iter().flatten();
+        let mut all: Vec<_> = data.clone().map(|(key, _)| key.clone()).collect();
+        all.sort_unstable();
+        let unknown = all.iter().filter(|key| is_unknown(key)).cloned().collect();
+        let empty = data.filter(|(_, value)| *value == "").map(|(key, _)| key.clone()).collect();
+
+        // A ConfigMap without data is usually filled by a controller, so its keys are unknown.
+        if all.is_empty() {
+            self.config_map_keys.remove(&name);
+        } else {
+            self.config_map_keys.insert(name.clone(), ConfigMapKeys { all, unknown, empty });
+        }
+        self.config_maps.insert(name);
+    }
+
+    /// Whether `maker` is a cert-manager Certificate with an ACME issuer. Such a Secret has no `ca.crt`.
+    pub(crate) fn has_acme_issuer(&self, maker: &Maker) -> bool {
+        maker.issuer.as_ref().is_some_and(|issuer| self.issuers.get(issuer) == Some(&true))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_config_map_may_have_a_key_that_it_lists_or_that_fits_a_placeholder() {
+        let name = SecretName::new("shop", "settings");
+        let mut context = Context::default();
+        context
+            .add_config_map(name.clone(), &json!({"data": {"PORT": "80", "HOST": "db", "DB_${ENV}": "a"}}));
+
+        for (key, expected) in [
+            ("HOST", true),
+            ("PORT", true),
+            ("DB_TEST", true),
+            ("HO${REST}", true),
+            ("TOKEN", false),
+            ("TOKEN_${ENV}", false),
+        ] {
+            assert_eq!(context.config_map_keys[&name].may_have(key), expected, "{key}");
+        }
+    }
+}

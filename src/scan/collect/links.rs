@@ -1,0 +1,91 @@
+//! What one root gets from the other roots of its repository. The `roots` module fills this in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::scan::makers::{Maker, Role};
+use crate::scan::unknown::may_be;
+use crate::scan::{ObjectRef, SecretName};
+
+#[derive(Debug, Default)]
+pub(crate) struct Links {
+    pub(crate) borrowed: BTreeMap<SecretName, Borrowed>,
+    pub(crate) possible: BTreeMap<SecretName, Possible>,
+    /// Unused Secrets that other roots create. They are suggested when a Secret's name looks like a typo.
+    pub(crate) unused: BTreeMap<SecretName, Maker>,
+    pub(crate) rivals: Vec<Rival>,
+}
+
+/// Two makers in different roots of one cluster, which both write all keys of the same Secret.
+#[derive(Debug)]
+pub(crate) struct Rival {
+    pub(crate) secret: SecretName,
+    pub(crate) own: ObjectRef,
+    pub(crate) other: ObjectRef,
+    /// The name of the root that defines `other`.
+    pub(crate) other_root: String,
+}
+
+/// The objects in other parts of the repository that create a Secret or merge keys into it.
+#[derive(Debug, Default)]
+pub(crate) struct Borrowed {
+    pub(crate) makers: Vec<Maker>,
+    /// All keys that `makers` provide, or `None` if the keys of any of them are unknown.
+    pub(crate) keys: Option<BTreeSet<String>>,
+    /// If only some of the user's clusters lack a key, a phrase that names them. `keys` then has only what they all get.
+    pub(crate) lacking_in: Option<String>,
+    /// For each cluster of the user, the ids of those `makers` that may be there.
+    pub(crate) by_cluster: BTreeSet<BTreeSet<usize>>,
+    /// The required keys that some cluster of the user is not known to get.
+    pub(crate) unconfirmed_keys: BTreeSet<String>,
+    /// Whether the user is also deployed to an environment that gets none of `makers`.
+    pub(crate) is_partial: bool,
+    pub(crate) doubt: Option<Doubt>,
+}
+
+/// Why it is not known whether a cluster of the user gets a maker with the required keys.
+#[derive(Debug)]
+pub(crate) struct Doubt {
+    /// The name of a root that has such a maker.
+    pub(crate) lender: String,
+    pub(crate) cause: Cause,
+}
+
+#[derive(Debug)]
+pub(crate) enum Cause {
+    /// The cluster may get this root instead, whose maker lacks a key.
+    LacksKey(String),
+    /// The cluster may get this root instead, which has no maker.
+    Replaced(String),
+    /// The user may also go to a cluster that gets no maker.
+    OtherCluster,
+    /// The destinations are written differently, and one of them may be missing or have a placeholder.
+    OtherName,
+}
+
+/// The objects that write a Secret if a name or a namespace that is unknown turns out to be the right one.
+#[derive(Debug, Default)]
+pub(crate) struct Possible {
+    /// The first of them that would create the Secret.
+    pub(crate) creator: Option<ObjectRef>,
+    keys: BTreeSet<String>,
+    /// Whether any of them does not list its keys.
+    has_unlisted_keys: bool,
+}
+
+impl Possible {
+    pub(crate) fn add(&mut self, maker: &Maker) {
+        if self.creator.is_none() && maker.role != Role::Merges {
+            self.creator = Some(maker.object.clone());
+        }
+        self.has_unlisted_keys |= maker.keys.is_none();
+        for key in maker.keys.iter().flatten() {
+            if !self.keys.contains(key) {
+                self.keys.insert(key.clone());
+            }
+        }
+    }
+
+    pub(crate) fn may_write(&self, key: &str) -> bool {
+        self.has_unlisted_keys || self.keys.iter().any(|written| may_be(written, key))
+    }
+}

@@ -1,0 +1,363 @@
+//! Builds the rows of the table that `covenant scan` prints, one for each referenced Secret.
+//!
+//! A row lists the Secret's *users* (objects that reference it) and *makers* (objects that create it or merge keys into it),
+//! and records whether the references could be checked.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use super::Facts;
+use super::content::Content;
+use super::links::{Borrowed, Cause, Doubt, Possible};
+use crate::rules::facts::{Lookup, SecretFacts};
+use crate::scan::makers::{Maker, Role, any_creates};
+use crate::scan::references::Confidence;
+use crate::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
+use crate::scan::{ObjectRef, SecretName, Use, User, Way};
+
+/// Everything that the scan knows about one referenced Secret. It is shown as one row of the output table.
+#[derive(Debug)]
+pub(crate) struct Row<'a> {
+    /// The Secret's namespace and name.
+    pub(crate) secret: &'a SecretName,
+    /// The objects that use the Secret, each with its references to it.
+    pub(crate) users: Vec<(&'a User, Vec<&'a Use>)>,
+    /// The objects that create this Secret or merge keys into it, such as an ExternalSecret.
+    pub(crate) makers: Vec<&'a Maker>,
+    /// A guess at the object that creates the Secret. Only set if `makers` is empty.
+    pub(crate) presumed: Option<&'a ObjectRef>,
+    /// Whether the Secret is declared with `--made-elsewhere`, as created outside the scanned manifests.
+    pub(crate) is_made_elsewhere: bool,
+    /// Whether the Secret exists or will be created.
+    pub(crate) presence: Presence,
+    /// The Secret's keys, or `None` if the complete list is unknown.
+    pub(crate) keys: Option<BTreeSet<String>>,
+    /// The keys that the Secret is known to have if `keys` is `None`.
+    pub(crate) listed_keys: BTreeSet<&'a str>,
+    /// Objects that target this Secret but will not write it, such as a SecretProviderClass that no Pod mounts.
+    pub(crate) ineffective: Vec<&'a Maker>,
+    /// The Secret's content, if it was read from the cluster or from a manifest.
+    pub(crate) content: Option<&'a Content>,
+    /// The objects that may write the Secret too.
+    possible: Option<&'a Possible>,
+    /// The hooks that hold the place of the Secret for a while, perhaps with other keys.
+    temporary_copies: &'a [Maker],
+    /// Whether a key with a placeholder is taken as it is written.
+    is_literal: bool,
+    /// What other roots write into the Secret.
+    pub(crate) borrowed: Option<&'a Borrowed>,
+    /// Whether `--made-elsewhere` names the Secret, whatever else makes it.
+    is_declared: bool,
+    /// A user that runs at an event, such as the first install, for which no maker is applied.
+    unserved_user: Option<&'a User>,
+}
+
+/// Whether a Secret exists or will be created.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Presence {
+    /// The scanned manifests create the Secret, or `--made-elsewhere` declares it.
+    Made,
+    /// The Secret exists in the cluster.
+    Stored,
+    /// The Secret is not in the cluster, and applying the scanned manifests will not create it.
+    Absent,
+    /// The scanned manifests do not create the Secret, and it was not looked up in a cluster.
+    NoMaker,
+    /// Looking up the Secret in the cluster failed or was forbidden.
+    Unread,
+}
+
+/// Whether the references to a Secret could be checked and, if not, why.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Evaluation {
+    /// The references were checked: it is known whether the Secret and the referenced keys will exist.
+    Compared,
+    /// The Secret will be created, but only some of its keys are known. A reference needs a key that is not among them.
+    KeysUnknown,
+    /// No object is known to create the Secret, but there is a likely candidate.
+    MakerPresumed,
+    /// Nothing in the scanned manifests creates the Secret.
+    NoMaker,
+    /// Nothing creates the Secret, but all references to it are optional.
+    Optional,
+    /// The Secret could not be read from the cluster.
+    NotReadable,
+}
+
+impl Row<'_> {
+    /// Whether the Secret has at least one non-optional reference.
+    pub(crate) fn is_required(&self) -> bool {
+        self.uses().any(|used| !used.optional)
+    }
+
+    /// The keys that non-optional references name.
+    pub(crate) fn required_keys(&self) -> BTreeSet<&str> {
+        self.uses().filter(|used| !used.optional).filter_map(|used| used.key.as_deref()).collect()
+    }
+
+    /// The objects that create or write the Secret. If none is known, falls back to the Secret's owner in the cluster, and
+    /// then to the guess in `presumed`.
+    pub(crate) fn made_by(&self) -> Vec<&ObjectRef> {
+        if self.makers.is_empty() {
+            let owner = self.content.and_then(|content| content.owner.as_ref());
+            return owner.or(self.presumed).into_iter().collect();
+        }
+        self.makers.iter().map(|maker| &maker.object).collect()
+    }
+
+    /// The reference that suffers the worst consequence if the Secret is missing. `None` if all references are optional.
+    pub(crate) fn most_affected(&self) -> Option<(&User, &Use)> {
+        let uses = self.users.iter().flat_map(|(user, uses)| uses.iter().map(move |used| (*user, *used)));
+        uses.filter(|(_, used)| !used.optional).min_by_key(|(user, used)| {
+            (used.severity(), used.way > Way::SubPath, !user.is_running, user.object.id, used.way)
+        })
+    }
+
+    /// Whether the Secret is required, nothing in the input creates it, and no cluster was asked.
+    pub(crate) fn lacks_maker(&self) -> bool {
+        self.presence == Presence::NoMaker && self.is_required()
+    }
+
+    /// Whether all references to the Secret could be checked and, if not, why.
+    pub(crate) fn evaluation(&self) -> Evaluation {
+        self.evaluation_of(self.uses())
+    }
+
+    /// Whether the Secret is certain not to have `key`.
+    pub(crate) fn lacks(&self, key: &str) -> bool {
+        let Some(keys) = self.keys.as_ref().filter(|keys| !keys.contains(key)) else { return false };
+        let is_guessed = key == GUESSED_KEY || keys.contains(UNLISTED_KEYS);
+        let mut copies = self.temporary_copies.iter();
+        if is_guessed || copies.any(|copy| copy.keys.as_ref().is_none_or(|keys| keys.contains(key))) {
+            return false;
+        }
+        let may_be_written = is_unknown(key)
+            || keys.iter().any(|written| may_be(written, key))
+            || self.possible.is_some_and(|possible| possible.may_write(key));
+        self.is_literal || !may_be_written
+    }
+
+    /// Whether the Secret is certain to have `key`.
+    pub(crate) fn lists(&self, key: &str) -> bool {
+        if self.borrowed.is_some_and(|borrowed| borrowed.unconfirmed_keys.contains(key)) {
+            return false;
+        }
+        match &self.keys {
+            Some(keys) => keys.contains(key),
+            None => self.listed_keys.contains(key),
+        }
+    }
+
+    /// Whether the Secret is certain to have `key` with an empty value. An empty value in a manifest may only hold the place
+    /// for one that another object or an operator writes.
+    pub(crate) fn has_empty(&self, key: &str) -> bool {
+        let may_be_filled = self.keys.is_none()
+            || self.makers.len() > 1
+            || self.is_made_elsewhere
+            || self.possible.is_some_and(|possible| possible.may_write(key));
+        let is_final = self.presence == Presence::Stored || !may_be_filled;
+        is_final && !is_unknown(key) && self.content.is_some_and(|content| content.empty.contains(key))
+    }
+
+    /// Whether another Secret, with these keys and of this type as far as they are known, would serve the references.
+    pub(crate) fn is_served_by(&self, keys: Option<&BTreeSet<String>>, type_: Option<&str>) -> bool {
+        let is_for_pulling = type_.map(|type_| SecretFacts::PULL_TYPES.contains(&type_));
+        let is_served = |used: &Use| match (&used.key, used.way) {
+            (Some(key), _) => keys.is_none_or(|keys| keys.contains(key) || keys.contains(UNLISTED_KEYS)),
+            (None, Way::ImagePull) => is_for_pulling != Some(false),
+            // Nobody turns the files of a certificate or of a registry login into variables.
+            (None, Way::Variable) => is_for_pulling != Some(true) && type_ != Some("kubernetes.io/tls"),
+            (None, _) => true,
+        };
+        self.uses().filter(|used| !used.optional).all(is_served)
+    }
+
+    pub(crate) fn evaluation_of<'a>(&self, mut uses: impl Iterator<Item = &'a Use>) -> Evaluation {
+        let is_decided = |used: &Use| used.key.as_ref().is_none_or(|key| self.lists(key) || self.lacks(key));
+        let is_made_in_part = !self.is_declared && self.borrowed.is_some_and(|it| it.is_partial);
+        match self.presence {
+            Presence::Unread => Evaluation::NotReadable,
+            Presence::Made if self.unserved_user.is_some() => Evaluation::MakerPresumed,
+            Presence::Made if is_made_in_part && self.is_required() => Evaluation::NoMaker,
+            Presence::Made if self.doubt().is_some() => Evaluation::MakerPresumed,
+            Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
+            Presence::Absent | Presence::NoMaker if self.presumed.is_some() => Evaluation::MakerPresumed,
+            Presence::Absent | Presence::NoMaker if uses.all(|used| used.optional) => Evaluation::Optional,
+            Presence::Made | Presence::Stored | Presence::Absent => Evaluation::Compared,
+            Presence::NoMaker => Evaluation::NoMaker,
+        }
+    }
+
+    /// Why it is not known whether the Secret's maker goes to the cluster of its users.
+    pub(crate) fn doubt(&self) -> Option<&Doubt> {
+        let doubt = self.borrowed?.doubt.as_ref()?;
+        (!self.is_declared || matches!(doubt.cause, Cause::LacksKey(_))).then_some(doubt)
+    }
+
+    pub(crate) fn uses(&self) -> impl Iterator<Item = &Use> {
+        self.users.iter().flat_map(|(_, references)| references.iter().copied())
+    }
+
+    /// The Secret's type, if known. For a Secret that does not exist yet, all objects that create it must state the same
+    /// type.
+    pub(crate) fn type_(&self) -> Option<&str> {
+        if self.presence == Presence::Stored {
+            return self.content.map(|content| content.type_.as_str());
+        }
+        let mut stated =
+            self.makers.iter().filter(|it| it.role != Role::Merges).map(|it| it.type_.as_deref());
+        let type_ = stated.next()??;
+        (stated.all(|other| other == Some(type_)) && !self.is_made_elsewhere).then_some(type_)
+    }
+}
+
+/// Maps a Secret name to the known Secrets with that name in all namespaces. Used to resolve references that may point to
+/// any namespace.
+pub(crate) type SecretsByName<'a> = HashMap<&'a str, BTreeSet<&'a SecretName>>;
+
+impl Facts {
+    /// Returns one row for each referenced Secret, sorted by namespace and name.
+    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        let by_name = self.secrets_by_name();
+        let mut users: BTreeMap<&SecretName, Vec<(&User, Vec<&Use>)>> = BTreeMap::new();
+        for user in self.users.iter() {
+            for used in &user.uses {
+                let secret = self.resolve(user, &used.secret, &by_name);
+                if !self.counts(used, secret) {
+                    continue;
+                }
+                let users = users.entry(secret).or_default();
+                match users.last_mut() {
+                    Some((last, references)) if std::ptr::eq(*last, user) => references.push(used),
+                    _ => users.push((user, vec![used])),
+                }
+            }
+        }
+
+        users.into_iter().map(|(secret, users)| self.row(secret, users)).collect()
+    }
+
+    pub(crate) fn secrets_by_name(&self) -> SecretsByName<'_> {
+        let mut by_name = SecretsByName::new();
+        for used in self.users.uses().filter(|used| used.secret.is_anywhere()) {
+            let made = self.makers.slots_named(&used.secret.name).filter(|it| !it.namespace.is_empty());
+            let made = made.filter(|it| !self.settings.is_cluster && !self.own_makers(it).is_empty());
+            by_name.entry(&used.secret.name).or_insert_with(|| made.collect());
+        }
+        if !by_name.is_empty() {
+            for secret in &self.cluster.listed {
+                by_name.get_mut(secret.name.as_str()).map(|secrets| secrets.insert(secret));
+            }
+        }
+        by_name
+    }
+
+    /// Returns the Secret that the reference `wanted` points to. If its namespace is unknown, several Secrets may match by
+    /// name. The best match has all the keys that `user` needs. On a tie, the Secret in the namespace of `user` wins.
+    fn resolve<'a>(
+        &self,
+        user: &User,
+        wanted: &'a SecretName,
+        by_name: &SecretsByName<'a>,
+    ) -> &'a SecretName {
+        if !wanted.is_anywhere() {
+            return wanted;
+        }
+        let Some(secrets) = by_name.get(wanted.name.as_str()) else { return wanted };
+
+        let lacks_a_key = |secret: &SecretName| {
+            let keys = match self.cluster.secrets.get(secret) {
+                Some(Lookup::Found(content)) => Some(content.keys.clone()),
+                _ => self.expected_keys(secret),
+            };
+            let mut taken =
+                user.uses.iter().filter(|it| it.secret == *wanted).filter_map(|it| it.key.as_ref());
+            keys.is_some_and(|keys| taken.any(|key| !keys.contains(key)))
+        };
+
+        let rank =
+            |it: &&SecretName| (secrets.len() > 1 && lacks_a_key(it), it.namespace != user.object.namespace);
+        secrets.iter().copied().min_by_key(rank).unwrap_or(wanted)
+    }
+
+    /// Whether to treat `used` as a real reference to a Secret. Some fields can hold either a Secret's name or a password,
+    /// and the scan must never print a password. So such a field counts only if its value is the name of a known Secret.
+    pub(crate) fn counts(&self, used: &Use, secret: &SecretName) -> bool {
+        match used.origin.confidence {
+            Confidence::Sure | Confidence::MaybeUnused => true,
+            Confidence::SecretOrConfigMap if self.context.config_maps.contains(secret) => false,
+            Confidence::SecretOrConfigMap | Confidence::Weak => {
+                if self.cluster.listed.contains(secret) {
+                    return true;
+                }
+                // Require an exact name. A wildcard is not enough: it could also match a password, which the scan would
+                // then print.
+                let (makers, _) = self.makers_of(secret);
+                !self.settings.is_cluster && makers.iter().any(|maker| maker.secret == secret.name)
+            }
+        }
+    }
+
+    fn unserved_user<'a>(
+        &self,
+        secret: &SecretName,
+        users: &[(&'a User, Vec<&Use>)],
+        makers: &[&Maker],
+    ) -> Option<&'a User> {
+        if self.order.is_trivial() || self.is_declared(secret) {
+            return None;
+        }
+        let requiring = users.iter().filter(|(_, references)| references.iter().any(|it| !it.optional));
+        requiring.map(|(user, _)| *user).find(|user| {
+            let mut all = makers.iter().copied().chain(self.order.temporary_copies(secret));
+            all.all(|maker| self.order.may_miss(&user.object, &maker.object))
+        })
+    }
+
+    fn row<'a>(&'a self, secret: &'a SecretName, users: Vec<(&'a User, Vec<&'a Use>)>) -> Row<'a> {
+        let (makers, ineffective) = self.makers_of(secret);
+        let is_made_elsewhere = self.declarations(secret, &makers).next().is_some();
+        let is_made = !self.settings.is_cluster && (is_made_elsewhere || any_creates(&makers));
+
+        let (presence, content, keys) = match self.cluster.secrets.get(secret) {
+            Some(Lookup::Found(content)) => (Presence::Stored, Some(content), Some(content.keys.clone())),
+            Some(Lookup::Absent) if self.cluster.have_failed(&makers) => (Presence::Absent, None, None),
+            _ if is_made => {
+                let is_replaced = ineffective.iter().any(|maker| maker.object.kind == "Secret");
+                let content = if is_replaced { None } else { self.values.get(secret) };
+                (Presence::Made, content, self.expected_keys(secret))
+            }
+            Some(Lookup::Absent) => (Presence::Absent, None, None),
+            Some(_) => (Presence::Unread, None, None),
+            None => (Presence::NoMaker, None, None),
+        };
+
+        let is_open = matches!(presence, Presence::NoMaker | Presence::Absent) && makers.is_empty();
+        let presumed = if is_open && ineffective.is_empty() { self.presumed_maker(secret) } else { None };
+        let unserved_user = self.unserved_user(secret, &users, &makers);
+        let listed_keys = if keys.is_none() { self.listed_keys(secret, &makers) } else { BTreeSet::new() };
+
+        Row {
+            secret,
+            users,
+            makers,
+            presumed,
+            is_made_elsewhere,
+            presence,
+            keys,
+            listed_keys,
+            ineffective,
+            content,
+            possible: self.links.possible.get(secret),
+            temporary_copies: self.order.temporary_copies(secret),
+            is_literal: self.is_literal(),
+            unserved_user,
+            borrowed: if presence == Presence::Made { self.links.borrowed.get(secret) } else { None },
+            is_declared: self.is_declared(secret),
+        }
+    }
+}
+
+/// Looks up a Secret in `rows`, which are sorted.
+pub(crate) fn row_of<'a, 'b>(rows: &'a [Row<'b>], secret: &SecretName) -> Option<&'a Row<'b>> {
+    rows.get(rows.binary_search_by(|row| row.secret.cmp(secret)).ok()?)
+}

@@ -1,0 +1,126 @@
+//! Detects roots that cannot be applied to the same cluster. A root is a set of manifests that is applied as one unit.
+//!
+//! Two roots are *alternatives* if they define the same object, as the staging and production overlays of one base do. They
+//! are also *rivals* unless all such objects are of a kind that neighbours in one cluster often share.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use serde_json::Value;
+
+use crate::rules::hash_of;
+use crate::scan::ObjectRef;
+use crate::scan::unknown::is_unknown;
+
+/// The kinds of which different applications in one cluster often define the same object.
+#[rustfmt::skip]
+const COMMON_KINDS: [&str; 7] = [
+    "ClusterRole", "ClusterRoleBinding", "ConfigMap", "CustomResourceDefinition", "Role", "RoleBinding", "ServiceAccount",
+];
+
+/// The objects that one set of manifests, such as an overlay, defines. Each object is stored as a hash of its group, kind,
+/// namespace and name.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Inventory {
+    all: HashSet<u64>,
+    /// The objects that are not of the [`COMMON_KINDS`].
+    distinctive: HashSet<u64>,
+}
+
+impl Inventory {
+    /// Adds an object, with `namespace` as its default namespace. `hashed_names` is used to strip kustomize's hash suffix
+    /// from generated names, because the suffix differs between overlays.
+    pub(crate) fn insert(
+        &mut self,
+        object: &Value,
+        namespace: &str,
+        hashed_names: &BTreeMap<String, String>,
+    ) {
+        let mut reference = ObjectRef::new(object, namespace, 0);
+        // Skip Namespace objects. Two sets of manifests that share an object are assumed to be for different clusters. But
+        // sharing a Namespace is common within one cluster.
+        let is_named = object.pointer("/metadata/name").is_some() && !is_unknown(&reference.name);
+        if is_named && !matches!(reference.kind.as_str(), "" | "Namespace") {
+            if let Some(name) = hashed_names.get(&reference.name) {
+                reference.name.clone_from(name);
+            }
+            let hash = digest(&reference);
+            self.all.insert(hash);
+            if !COMMON_KINDS.contains(&reference.kind.as_str()) {
+                self.distinctive.insert(hash);
+            }
+        }
+    }
+
+    /// Records that the manifests are one of several renders of `chart`. Such renders are alternatives, whatever they hold.
+    pub(crate) fn insert_variant_of(&mut self, chart: &str) {
+        self.all.insert(digest(&ObjectRef { name: chart.to_owned(), ..ObjectRef::default() }));
+    }
+
+    /// Whether the manifests define `object`, whose name must have no hash suffix.
+    pub(crate) fn contains(&self, object: &ObjectRef) -> bool {
+        self.all.contains(&digest(object))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    /// Whether the two sets of manifests are for different clusters, like staging and production. The scan assumes so if
+    /// both define the same object.
+    pub(crate) fn is_alternative_to(&self, other: &Self) -> bool {
+        !self.all.is_disjoint(&other.all)
+    }
+
+    pub(super) fn is_rival_of(&self, other: &Self) -> bool {
+        !self.distinctive.is_disjoint(&other.distinctive)
+    }
+
+    /// Whether, on average, more than half of a set's distinctive objects are in the other too.
+    pub(super) fn is_mostly(&self, other: &Self) -> bool {
+        let shared = self.distinctive.intersection(&other.distinctive).count();
+        4 * shared > self.distinctive.len() + other.distinctive.len()
+    }
+
+    /// The number of objects that both sets of manifests define.
+    pub(crate) fn shared_with(&self, other: &Self) -> usize {
+        self.all.intersection(&other.all).count()
+    }
+
+    /// Whether at least half of the smaller set's objects are in the other too, as with two overlays of one application.
+    pub(crate) fn resembles(&self, other: &Self) -> bool {
+        2 * self.shared_with(other) >= self.all.len().min(other.all.len())
+    }
+
+    /// Returns one flag per root. The flag is true if another root defines any of the same objects.
+    pub(crate) fn have_alternatives<'a>(roots: impl Iterator<Item = &'a Self> + Clone) -> Vec<bool> {
+        let mut holders: HashMap<u64, usize> = HashMap::new();
+        for object in roots.clone().flat_map(|root| &root.all) {
+            *holders.entry(*object).or_default() += 1;
+        }
+        roots.map(|root| root.all.iter().any(|object| holders.get(object) > Some(&1))).collect()
+    }
+}
+
+/// Finds rivals without comparing every pair of roots.
+pub(crate) struct Rivals(HashMap<u64, Vec<usize>>);
+
+impl Rivals {
+    pub(crate) fn new<'a>(roots: impl Iterator<Item = &'a Inventory>) -> Self {
+        let mut holders = HashMap::<_, Vec<_>>::new();
+        for (index, root) in roots.enumerate() {
+            for object in &root.distinctive {
+                holders.entry(*object).or_default().push(index);
+            }
+        }
+        Self(holders)
+    }
+
+    /// The indices of the roots that define a distinctive object of `root`. That includes `root` itself.
+    pub(crate) fn of(&self, root: &Inventory) -> BTreeSet<usize> {
+        root.distinctive.iter().filter_map(|object| self.0.get(object)).flatten().copied().collect()
+    }
+}
+
+fn digest(object: &ObjectRef) -> u64 {
+    hash_of([object.group(), &object.kind, &object.namespace, &object.name])
+}
