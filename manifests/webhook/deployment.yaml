@@ -55,7 +55,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: webhook
-          image: covenant:0.1.4
+          image: covenant:0.2.0
           command: [/covenant-webhook]
           args:
             - --tls-cert-file=/etc/covenant/tls/tls.crt
