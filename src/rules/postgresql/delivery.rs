@@ -49,7 +49,7 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail));
         } else if let Some(name) = placeholder_in_other_syntax(value) {
             let detail = format!("has {name} in a syntax that is not substituted; did you mean ${{{name}}}?");
-            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
+            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).into_warning());
         }
     }
 
@@ -72,7 +72,7 @@ pub(super) fn warn_of_fixed_users(delivery: Option<&Value>, findings: &mut Findi
                 "has a fixed user name, so this URL cannot log in after the first rotation; write ${{{ENCODED_USERNAME}}} \
                  as its user"
             );
-            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).as_warning());
+            findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).into_warning());
         }
     }
 }
@@ -120,7 +120,7 @@ fn check_ca_path(path: &str) -> Option<Finding> {
         return Some(finding("must be the absolute path of the file (e.g. '/bindings/db/ca.crt')"));
     }
     if !file.contains('.') {
-        return Some(finding("must name the file; if this is a folder, add '/ca.crt'").as_warning());
+        return Some(finding("must name the file; if this is a folder, add '/ca.crt'").into_warning());
     }
     None
 }

@@ -30,7 +30,7 @@ pub(super) fn validate(rule: RuleId, object: &Value, findings: &mut Findings) {
         if let Some(hook) = hook {
             let field = FieldPath::dotted("metadata.annotations").entry(annotation);
             let detail = Message::new(problem, remedy);
-            findings.push(Finding::invalid(rule, field, Shown::text(hook), detail).as_warning());
+            findings.push(Finding::invalid(rule, field, Shown::text(hook), detail).into_warning());
         }
     }
 }

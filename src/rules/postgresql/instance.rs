@@ -121,5 +121,5 @@ fn check_transport(instance: &EffectiveInstance<'_>, findings: &mut Findings) {
         _ => return,
     };
     let rule = RuleId::InstanceInsecureTransport;
-    findings.push(invalid(rule, "spec.endpoint.sslMode", instance.ssl_mode.as_str(), detail).as_warning());
+    findings.push(invalid(rule, "spec.endpoint.sslMode", instance.ssl_mode.as_str(), detail).into_warning());
 }

@@ -148,7 +148,7 @@ fn drop_warning(before: &EffectiveDatabase<'_>, after: &EffectiveDatabase<'_>) -
     let detail =
         Message { summary: summary.into(), remedy: "if you did not mean that, set Retain again".into() };
     let policy = ReclaimPolicy::Delete.as_str();
-    Some(invalid(RuleId::DatabasePolicyDelete, "spec.reclaimPolicy", policy, detail).as_warning())
+    Some(invalid(RuleId::DatabasePolicyDelete, "spec.reclaimPolicy", policy, detail).into_warning())
 }
 
 fn refused_binding(detail: impl Into<Message>) -> Finding {
@@ -274,7 +274,7 @@ fn old_password_warning(old: &Value) -> Option<Finding> {
         Shown::omitted(),
         text,
     );
-    Some(finding.as_warning())
+    Some(finding.into_warning())
 }
 
 /// Guesses whether someone bypassed admission to set `spec.tenantRef` to the Tenant `uid`. Such a reference is safe to

@@ -73,7 +73,7 @@ fn warn_of_non_portable_keys(contract: &EffectiveContract<'_>, findings: &mut Fi
             );
             let field = keys::path(key).child("name");
             let finding = Finding::invalid(RuleId::ContractNonPortableKey, field, Shown::text(name), detail);
-            findings.push(finding.as_warning());
+            findings.push(finding.into_warning());
         }
     }
 }

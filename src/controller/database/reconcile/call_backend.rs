@@ -32,7 +32,7 @@ impl Reconcile<'_> {
             Call::Fulfil(call) => self.check_database(call).await,
             Call::CheckSecretName(wanted) => self.check_secret_name(&wanted).await,
             Call::Deliver { tenant, job, is_verified, epoch } => {
-                self.deliver_to_tenant(&tenant, &job, is_verified, epoch).await
+                self.deliver_to_tenant(&tenant, &job, is_verified, epoch).await;
             }
             Call::Withdraw(tenant) => self.withdraw_delivery(&tenant).await,
         }
