@@ -1,7 +1,8 @@
-//! Finds out from the Lease of the leader election when a controller last ran. The user's clock plays no part.
+//! Finds out the API server's time, and from the Lease of the leader election when a controller last ran. The user's clock
+//! plays no part.
 
-use http::Request;
 use http::header::DATE;
+use http::{Request, Response};
 use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
@@ -10,7 +11,7 @@ use k8s_openapi::api::coordination::v1::Lease;
 use kube::Client;
 use kube::client::Body;
 
-use super::retry::Policy;
+use super::retry::{Policy, VERSION};
 use crate::api::names;
 
 /// The last renewal of the controller's Lease.
@@ -32,14 +33,26 @@ pub(crate) async fn read(client: &Client) -> Option<Heartbeat> {
     heartbeats.max_by_key(|heartbeat| (heartbeat.namespace == names::NAMESPACE, heartbeat.renewed))
 }
 
+/// The API server's time, or `None` if it does not answer.
+pub(crate) async fn server_time(client: &Client) -> Option<Timestamp> {
+    let (_, now) = tokio::time::timeout(Policy::current()?.timeout, get(client, VERSION)).await.ok()??;
+    Some(now)
+}
+
+/// Returns the response, and the time at which the API server sent it.
+async fn get(client: &Client, target: &str) -> Option<(Response<Body>, Timestamp)> {
+    let response = client.send(Request::get(target).body(Body::empty()).ok()?).await.ok()?;
+    let now = DateTimeParser::new().parse_timestamp(response.headers().get(DATE)?.as_bytes()).ok()?;
+    Some((response, now))
+}
+
 /// Lists the Leases that have the controller's name, because Helm can install Covenant in any namespace.
 async fn list(client: &Client) -> Option<(Vec<Lease>, Timestamp)> {
     let target = format!(
         "/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.name%3D{}",
         names::ELECTION_LEASE
     );
-    let response = client.send(Request::get(target).body(Body::empty()).ok()?).await.ok()?;
-    let now = DateTimeParser::new().parse_timestamp(response.headers().get(DATE)?.as_bytes()).ok()?;
+    let (response, now) = get(client, &target).await?;
     let body = response.into_body().collect().await.ok()?.to_bytes();
     let leases: List<Lease> = serde_json::from_slice(&body).ok()?;
     Some((leases.items, now))

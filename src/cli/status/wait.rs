@@ -6,19 +6,20 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use super::freshness::Freshness;
 use super::requests::{Reading, Tracker};
 use super::restarts::lacks_taken_key;
 use super::subject::Subject;
-use super::{controller, grants};
+use super::{controller, grants, listed};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
-use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
+use crate::api::secret_contract::EffectiveContract;
+use crate::api::secret_contract::effective::EffectiveWorkload;
 use crate::cli::exit::{Failure, tell};
 use crate::cli::json::conditions;
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
-use crate::rules::facts::{Lookup, ReadFailure};
-use crate::status::stored;
+use crate::rules::facts::ReadFailure;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -37,6 +38,8 @@ pub(super) fn wait(
             "name the objects to wait for, as in sctr/web",
         ));
     };
+
+    listed::check_permissions(server, &contracts(&subjects))?;
 
     let mut requests = Tracker::default();
     let mut announced = String::new();
@@ -84,6 +87,10 @@ pub(super) fn wait(
     }
 }
 
+fn contracts(subjects: &[Subject]) -> Vec<&Subject> {
+    subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect()
+}
+
 /// Whether an object that was named on the command line no longer exists.
 fn is_gone(server: &Server, Subject { kind, report, is_named, .. }: &Subject) -> bool {
     *is_named && matches!(server.get(*kind, report.namespace.as_deref(), &report.name), Ok(None))
@@ -108,25 +115,23 @@ fn awaited(
         return Ok(Some(awaited));
     }
 
-    let contracts: Vec<_> = subjects.iter().filter(|subject| subject.kind == Kind::SecretContract).collect();
-    for Subject { report, object, .. } in &contracts {
-        let namespace = report.namespace.as_deref().unwrap_or_default();
-        // Only a status that can be read as a whole ends the wait, because any other may hide a finding.
-        let observed = stored::<SecretContractStatus>(object).observed_secret.unwrap_or_default();
-        match server.secret_version(namespace, &observed.name) {
-            Lookup::Found(version) if version == observed.resource_version => {}
-            Lookup::Forbidden => {
-                let what = format!("you may not get the Secret {namespace}/{}", observed.name);
-                return Err(Failure::new(
-                    what,
-                    "--wait needs that permission to check that the contract's status reflects the latest version of the Secret",
-                ));
-            }
-            _ => {
-                return Ok(Some(format!(
-                    "the controller has not seen the latest Secret version for {}",
-                    report.title()
-                )));
+    let contracts = contracts(subjects);
+    let mut round = listed::Round::new(server);
+    for contract in &contracts {
+        let awaited = match Freshness::of(server, contract) {
+            Freshness::Fresh(written) => round.awaited(&contract.object, written),
+            Freshness::Unread(failure) => Err(failure),
+            stale @ Freshness::Stale => Ok(stale.doubt(contract)),
+        };
+        match awaited {
+            Ok(None) => {}
+            Ok(awaited) => return Ok(awaited),
+            Err(failure) => {
+                if failure == ReadFailure::Status(403) {
+                    listed::check_permissions(server, &contracts)?;
+                }
+                let title = contract.report.title();
+                return Ok(Some(format!("the Secret or the Pods of {title} cannot be read: {failure}")));
             }
         }
     }
@@ -148,7 +153,7 @@ fn awaited_in_status(Subject { object, report, .. }: &Subject) -> Option<String>
     } else if !report.is_ready() {
         let reason = if report.is_outdated { None } else { report.reason.as_deref() };
         Some(format!("{title} is not Ready ({})", reason.map_or("not evaluated yet", in_plain_words)))
-    } else if pods.map_or_else(|| names_workloads(object), |pods| pods.status != ConditionStatus::True) {
+    } else if pods.map_or_else(|| names_restartable(object), |pods| pods.status != ConditionStatus::True) {
         Some(format!("PodsCurrent of {title} is not True"))
     } else if lacks_taken_key(object) {
         // Keep waiting: a Pod that needs a missing key cannot start, and PodsCurrent does not report such Pods.
@@ -223,6 +228,10 @@ fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure
 
 fn names_workloads(contract: &Value) -> bool {
     !EffectiveContract::of_object(contract).workloads.is_empty()
+}
+
+fn names_restartable(contract: &Value) -> bool {
+    EffectiveContract::of_object(contract).workloads.iter().any(EffectiveWorkload::is_restartable)
 }
 
 #[cfg(test)]

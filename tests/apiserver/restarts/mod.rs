@@ -14,6 +14,7 @@ mod model;
 mod nightly;
 mod order;
 mod several;
+mod status;
 mod unwell;
 mod warnings;
 
@@ -173,6 +174,7 @@ fn status_names_outdated_pods_and_waits_for_the_latest_secret() {
     let command = report.out.lines().find_map(|line| line.trim().strip_prefix("kubectl ")).unwrap();
     assert_eq!(app.kubectl(command).success(), "deployment.apps/web restarted\n");
     app.start_pod("2100-01-01T00:00:00Z");
+    app.stay_ready();
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     let before = proxy.hits(lists);
     app.touch_secret("2");
@@ -204,6 +206,8 @@ fn status_keeps_waiting_while_pods_need_a_missing_key() {
     waited.assert_code(1).assert_stderr_has("a key that the Secret lacks");
 
     app.set_key("token", "present");
+    app.start_pod(FUTURE);
+    app.stay_ready();
     assert_eq!(app.status(&["--wait=2m"]).code, 0);
     controller.kill();
 }
@@ -367,6 +371,7 @@ fn assert_one_restart_despite_crashes(is_after: bool) {
             Controller::start_with(cluster, &proxy.kubeconfig, &format!("{name}-again"), &app.flags())
         });
 
+        app.stay_ready();
         assert_eq!(app.status(&["--wait=2m"]).code, 0);
         assert_eq!(app.generation(), round + 2, "{marker}, after: {is_after}");
         second.kill();

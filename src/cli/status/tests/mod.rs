@@ -1,5 +1,6 @@
 //! Tests of the arguments, and of the whole output for stored objects.
 
+mod exit_code;
 mod first_lines;
 mod lists;
 mod objects;

@@ -56,7 +56,7 @@ fn revocation_waits_for_the_server(world: &World, team: &User, admin: &User, sta
     );
     // The team may neither list Events nor read the Instance.
     let own = team.output(status);
-    own.assert_code(0);
+    own.assert_code(1);
     assert!(own.out.starts_with(&first), "{}", own.out);
     let all = admin.output("status -A").out;
     assert!(all.contains(&first), "{all}");
