@@ -11,10 +11,10 @@ closed_words! {
         /// An object refers to a key that the Secret does not have, and that no object will add to it. If the Secret's keys are not
         /// all known, a likely typo is a warning, and with --base any other new key is a note.
         KeyNotMade,
-        /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it. This is
-        /// also reported for a Secret that the API server would refuse, because of its name or because it lacks a key that
-        /// its type requires.
+        /// A referenced Secret does not exist in the cluster or, with --complete, nothing in the input creates it.
         SecretNotMade,
+        /// The API server would refuse a Secret: its name or a key is not valid, or it lacks a key that its type requires.
+        SecretRefused,
         /// Nothing creates a referenced Secret, but another Secret may be the intended one. It has a similar name, the same
         /// name in another namespace, or the referenced keys.
         SimilarSecret,
@@ -34,6 +34,8 @@ closed_words! {
         MakerConflict,
         /// A SealedSecret's template names a different namespace or name than its metadata, so it probably cannot be decrypted.
         SealedForOtherNamespace,
+        /// A value in a SealedSecret is not sealed, or is cut off. The controller then unseals none of its keys.
+        ValueNotSealed,
         /// A Secret in imagePullSecrets has a type that the kubelet ignores, or lacks the key that its type requires.
         PullSecretIgnored,
         /// A container cannot start because of its mounts, or because a value cannot be an environment variable.
@@ -42,8 +44,7 @@ closed_words! {
         /// a line break or have quotes or spaces around them, URL passwords that are not percent-encoded, and base64 applied
         /// twice. It also covers certificates and private keys that are malformed, swapped, expired or mismatched, and
         /// ciphertext of SOPS in the cluster, or in a manifest without a sops field. Further cases are null values,
-        /// variables that are not UTF-8, pull Secrets without a login, truncated OpenSSH keys, and values in a SealedSecret
-        /// that are not sealed.
+        /// variables that are not UTF-8, pull Secrets without a login, and truncated OpenSSH keys.
         ImplausibleValue,
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.
@@ -56,9 +57,10 @@ closed_words! {
         /// A workload asks for the variables of a contract that is not in the input. With --complete, this is the error
         /// NotInjected.
         ContractUnknown,
-        /// Some referenced Secrets are not created by anything in the input. A Job, an operator or a person may create them. Or a
-        /// Secret has a maker, but the files do not say whether that goes to the cluster that needs it.
+        /// Some referenced Secrets are not created by anything in the input. A Job, an operator or a person may create them.
         MakerUnknown,
+        /// A Secret has a maker, but the files do not say whether that goes to the cluster that needs it.
+        ClusterUncertain,
         /// You lack permission to read some objects in the cluster, so they are not checked.
         NotReadable,
         /// The input has neither a Pod template nor a reference to a Secret, so nothing was checked. With --complete, this is an error.
@@ -165,6 +167,11 @@ impl Finding {
     pub(super) const fn is_about_missing_secret(&self) -> bool {
         use ScanReason::{MakerLeftOut, MakerRemoved, SecretNotMade, SimilarSecret};
         matches!(self.reason, SecretNotMade | SimilarSecret | MakerLeftOut | MakerRemoved)
+    }
+
+    /// Whether the finding only says that the scan cannot tell what creates its Secret.
+    pub(crate) const fn is_about_unknown_maker(&self) -> bool {
+        matches!(self.reason, ScanReason::MakerUnknown | ScanReason::ClusterUncertain)
     }
 
     pub(super) fn about(self, secret: &SecretName, key: Option<&str>) -> Self {

@@ -1,4 +1,4 @@
-//! `SecretNotMade`: the API server would refuse a Secret, whether or not anything uses it.
+//! `SecretRefused`: the API server would refuse a Secret, whether or not anything uses it.
 
 use super::Manifest;
 use crate::format::{is_dns_subdomain, is_secret_key};
@@ -57,7 +57,7 @@ pub(super) fn invalid_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
         let summary = format!("the API server refuses {secret} of {reference}: a key is not valid");
         let remedy = "use only letters, digits, -, _ and . in keys";
         Some(
-            Finding::error(ScanReason::SecretNotMade, reference, summary, remedy)
+            Finding::error(ScanReason::SecretRefused, reference, summary, remedy)
                 .about(&secret, None)
                 .at(&field),
         )
@@ -86,7 +86,7 @@ pub(super) fn refusal(maker: &Maker) -> Option<Finding> {
     };
     let summary = format!("the API server refuses {subject}: {}", flaws.join(", and "));
     Some(
-        Finding::error(ScanReason::SecretNotMade, &maker.object, summary, &remedies.join("; "))
+        Finding::error(ScanReason::SecretRefused, &maker.object, summary, &remedies.join("; "))
             .about(&secret, None),
     )
 }

@@ -2,7 +2,7 @@
 //!
 //! - `SealedForOtherNamespace`: it was probably encrypted for another namespace or name. kubeseal records both in
 //!   `spec.template`.
-//! - `ImplausibleValue`: a value in `spec.encryptedData` is not what kubeseal writes.
+//! - `ValueNotSealed`: a value in `spec.encryptedData` is not what kubeseal writes.
 
 use serde_json::Value;
 
@@ -85,7 +85,7 @@ pub(super) fn unsealed_values(manifest: &Manifest<'_>) -> Vec<Finding> {
         );
         let remedy =
             "seal the value with kubeseal; if a credential was committed as plain text or base64, replace it";
-        let finding = Finding::warning(ScanReason::ImplausibleValue, reference, summary, remedy);
+        let finding = Finding::warning(ScanReason::ValueNotSealed, reference, summary, remedy);
         findings.push(finding.about(&secret, Some(key)).at(&format!("{ENCRYPTED_DATA}{}", step(key))));
     }
     findings

@@ -1,4 +1,4 @@
-//! `MakerUnknown`: a Secret has a maker, but the files do not say whether it goes to the cluster of the Secret's users.
+//! `ClusterUncertain`: a Secret has a maker, but the files do not say whether it goes to the cluster of the Secret's users.
 
 use super::Scope;
 use super::wording::needed;
@@ -27,5 +27,5 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
     let summary = format!("{lender} makes {}, but {doubt}", needed(row, user));
     let remedy =
         "make sure that each cluster gets the Secret with the keys in use, or look it up with --server";
-    vec![Finding::note(ScanReason::MakerUnknown, &user.object, summary, remedy).about(row.secret, None)]
+    vec![Finding::note(ScanReason::ClusterUncertain, &user.object, summary, remedy).about(row.secret, None)]
 }

@@ -2,16 +2,13 @@
 
 use super::Scope;
 use crate::rules::text::listed;
-use crate::scan::collect::cluster::{CHECK_FOR_RANDOM_VALUES, ValueChange};
+use crate::scan::collect::cluster::ValueChange;
 use crate::scan::redraw::{Redrawn, Updater};
 use crate::scan::{Finding, ObjectRef, ScanReason, SecretName, redact};
 
 /// The maximum number of keys listed in one message.
 const MAX_LISTED: usize = 6;
 
-const DATABASE_KEEPS_PASSWORD: &str = "a database container reads its initial password from this Secret, and keeps the \
-    old one in its volume, so its clients could not log in after a restart. Keep the old value, or set the new \
-    password in the database too";
 /// The deployer prunes the chart's Secret once the chart no longer renders it, so the copy needs another name.
 const KEEP_CURRENT_VALUES: &str = "before the next commit, copy the live Secret under another name, and make the chart \
     use the copy. Do not set a new password in the values: it would replace the one in use";
@@ -21,13 +18,10 @@ const KEEP_OR_IGNORE_VALUES: &str = "before the next commit, give the chart a re
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {
     let cluster = &scope.facts.cluster;
-    let note = |ValueChange { manifest, keys }: &ValueChange| {
-        let secret = SecretName::new(&manifest.namespace, &manifest.name);
-        let is_password = keys.iter().any(|key| cluster.database_passwords.has_key(&secret, key));
-        let remedy = if is_password { DATABASE_KEEPS_PASSWORD } else { CHECK_FOR_RANDOM_VALUES };
-        let mut keys = keys.iter().map(String::as_str);
-        let summary = format!("the value of {} would change in {secret}", listed(keys.clone(), MAX_LISTED));
-        Finding::note(ScanReason::ValueChanges, manifest, summary, remedy).about(&secret, keys.next())
+    let note = |change: &ValueChange| {
+        let remedy = change.remedy(&cluster.database_passwords);
+        Finding::note(ScanReason::ValueChanges, &change.manifest, change.summary(), remedy)
+            .about(&change.secret(), change.keys.first().map(String::as_str))
     };
     cluster.value_changes.iter().map(note).collect()
 }

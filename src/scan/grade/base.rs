@@ -7,7 +7,7 @@ use crate::rules::finding::Severity;
 use crate::scan::base::Change;
 use crate::scan::checks::Scope;
 use crate::scan::collect::row::row_of;
-use crate::scan::{Finding, Row, ScanReason};
+use crate::scan::{Finding, Row};
 
 pub(super) fn compare(
     &Scope { rows, root, .. }: &Scope<'_>,
@@ -15,7 +15,7 @@ pub(super) fn compare(
     mut findings: Vec<Finding>,
 ) -> Graded {
     let base = change.base_of(root);
-    let mut notes: Vec<_> = findings.extract_if(.., |it| it.reason == ScanReason::MakerUnknown).collect();
+    let mut notes: Vec<_> = findings.extract_if(.., |it| it.is_about_unknown_maker()).collect();
     let older: Vec<_> = findings.extract_if(.., |it| base.had(root, it, rows)).collect();
 
     for finding in findings.iter_mut().filter(|it| it.severity != Severity::Note) {

@@ -233,6 +233,12 @@ fn changed_database_password_gets_its_own_advice(cluster: &Cluster) {
     let Findings { found, messages } = before(values("CANARY-2", "CANARY-1"));
     assert_eq!(found, ["note ValueChanges db"], "{messages}");
     assert!(messages.contains(ADVICE), "{messages}");
+    let check = |password: &str| {
+        let arguments = ["check", "--server", "--affected", "-"];
+        run(cluster, "drawn", &arguments, &values(password, "CANARY-1").to_string()).to_string()
+    };
+    assert!(check("CANARY-2").contains(ADVICE));
+    assert!(!check("${PASSWORD}").contains("would change"));
     let Findings { found, messages } = before(values("CANARY-1", "CANARY-2"));
     assert_eq!(found, ["note ValueChanges db"], "{messages}");
     assert!(!messages.contains(ADVICE), "{messages}");

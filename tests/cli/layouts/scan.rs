@@ -7,7 +7,7 @@ use super::estate::{manifest, with, workload};
 use super::{deploy, external, secret, service, whole, without_token};
 use crate::repository::Repository;
 
-const NOT_EVALUATED: &str = "MakerPresumed; note MakerUnknown";
+const NOT_EVALUATED: &str = "MakerPresumed; note ClusterUncertain";
 
 /// One Argo CD deploys `web` to two clusters, and a folder of its own to each.
 fn two_clusters(name: &str, dev: &[Value], prod: &[Value]) -> Repository {
@@ -120,7 +120,7 @@ fn rival_makers_of_an_uncertain_cluster_leave_the_reference_unevaluated() {
     assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
     assert!(text(&repository).contains("may get that of ./prod instead, which lacks a key"));
 
-    assert_eq!(repository.scanned(&["--base", "HEAD"]), "note MakerUnknown");
+    assert_eq!(repository.scanned(&["--base", "HEAD"]), "note ClusterUncertain");
     assert_eq!(repository.commit().scanned(&["--base", "HEAD"]), "", "the doubt is not new");
 }
 

@@ -143,7 +143,7 @@ fn a_hub_may_send_secrets_to_a_cluster_with_its_own_flux() {
     repository.folder("hub", &[flux("secrets", "secrets", "spoke", kubeconfig("spoke"))]);
     repository.folder("spoke", &[local_flux("web", "web")]);
 
-    assert_eq!(repository.scanned(&[]), "MakerPresumed; note MakerUnknown");
+    assert_eq!(repository.scanned(&[]), "MakerPresumed; note ClusterUncertain");
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn one_cluster_may_have_two_kubeconfigs() {
         [("secrets", "admin"), ("web", "team")].map(|(it, login)| flux(it, it, "prod", kubeconfig(login)));
     repository.files(&bootstrap("hub")).folder("hub", &deployers);
 
-    assert_eq!(repository.scanned(&[]), "MakerPresumed; note MakerUnknown");
+    assert_eq!(repository.scanned(&[]), "MakerPresumed; note ClusterUncertain");
 }
 
 #[test]

@@ -31,7 +31,7 @@ fn an_invalid_name_or_key_is_located_and_never_printed() {
             [mail(), mounting(json!({"name": "v", "secret": {"secretName": PASSWORD}}), json!({}))],
             "InvalidReference",
         ),
-        ([external("mail", PASSWORD, json!({})), variable("mail", "TOKEN")], "SecretNotMade"),
+        ([external("mail", PASSWORD, json!({})), variable("mail", "TOKEN")], "SecretRefused"),
     ] {
         let line = text(&objects).lines().position(|line| line.contains(PASSWORD)).unwrap() + 1;
         let report = scan(&["-o", "json"], &objects).json();

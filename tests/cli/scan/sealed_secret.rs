@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use super::objects::{found, scan, taking, taking_whole, text, web};
 use super::scan_file;
 use crate::manifests::deployment;
+use crate::repository::Repository;
 
-const WARNING: &str = "warning ImplausibleValue";
+const WARNING: &str = "warning ValueNotSealed";
 
 fn sealed(value: &Value) -> Value {
     json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": "db"},
@@ -86,4 +87,16 @@ fn a_renamed_sealed_secret_cannot_be_decrypted_unless_its_scope_is_wider() {
         ["other", "namespace-wide", "cluster-wide"].map(scan),
         ["warning SealedForOtherNamespace", "", ""]
     );
+}
+
+#[test]
+fn ignoring_implausible_values_does_not_hide_a_committed_password() {
+    let repository = Repository::new("unsealed");
+    repository.file("db.yaml", &text(&[sealed(&json!("CANARY12")), taking_whole("db")]));
+
+    for (ignored, code) in [("ImplausibleValue", 1), ("ValueNotSealed", 0)] {
+        repository
+            .file(".covenant.yaml", &format!("scan: {{ignore: [{{finding: {ignored}, secret: db}}]}}\n"));
+        assert_eq!(repository.scan(&["--strict"]).code, code, "{ignored}");
+    }
 }

@@ -18,8 +18,9 @@ pub(crate) struct MergedFindings<'a> {
     indices: HashMap<Key<'a>, usize>,
     /// The objects that use Secrets and have no finding, by ID. JUnit output lists each as a passed test.
     passed: BTreeMap<usize, ObjectRef>,
-    /// The index in `found` of the note about each Secret without a maker. There is one, however many roots use the Secret.
-    unmade: HashMap<SecretName, usize>,
+    /// The index in `found` of the note about each Secret without a known maker, by its reason. There is one, however many
+    /// roots use the Secret.
+    unmade: HashMap<(&'static str, SecretName), usize>,
     /// The texts that findings give as their Secret, but that may be passwords.
     unprintable: HashSet<SecretName>,
 }
@@ -78,10 +79,10 @@ impl<'a> MergedFindings<'a> {
         };
         let index = keys.iter().find_map(|key| self.indices.get(key).filter(is_of_others)).copied();
         let mut index = index.unwrap_or(self.found.len());
-        if finding.reason == ScanReason::MakerUnknown
+        if finding.is_about_unknown_maker()
             && let Some(secret) = &finding.secret
         {
-            index = *self.unmade.entry(secret.clone()).or_insert(index);
+            index = *self.unmade.entry((finding.reason.as_str(), secret.clone())).or_insert(index);
         }
 
         if let Some((first, roots)) = self.found.get_mut(index) {

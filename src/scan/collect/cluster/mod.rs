@@ -19,7 +19,7 @@ pub(crate) use self::pulls::FailedPull;
 use self::pulls::FailedPulls;
 pub(crate) use self::running::Manager;
 use self::running::RunningPods;
-pub(crate) use self::value_changes::{CHECK_FOR_RANDOM_VALUES, ValueChange, changed_keys};
+pub(crate) use self::value_changes::ValueChange;
 use super::Facts;
 use super::content::Content;
 use super::user::has_condition;

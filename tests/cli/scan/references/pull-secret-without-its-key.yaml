@@ -1,6 +1,6 @@
 # The API server refuses this type without the key .dockerconfigjson. That is one error, at the maker.
 # flags: --complete
-# findings: error SecretNotMade
+# findings: error SecretRefused
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata: {name: pull, namespace: shop}
