@@ -612,6 +612,13 @@ crds/postgresqldatabases.yaml: |
                     cluster. The URL contains no password and no token.
                   maxLength: 2048
                   type: string
+                duplicateOf:
+                  description: >-
+                    The Database that already manages what this one imports, through another
+                    Instance of the same server. Covenant refuses the import until that Database is gone,
+                    or is shown to be on another server.
+                  maxLength: 253
+                  type: string
                 formerPassword:
                   description: >-
                     What became of the password that a deleted Tenant knew. Revoked: the Database

@@ -3,19 +3,12 @@
 //! They are a stored format: a status outlives the controller that wrote it, and the CLI may be of another version. To reword
 //! a phrase, keep recognizing its old text too.
 
+use super::conditions::AccessReason;
+
 /// Introduces each note after a message. `covenant status` starts a new line there.
 pub(crate) const NOTE_SEPARATOR: &str = " Note: ";
 
-/// The start of the message for a revocation that has ended all access, but could not set a new password.
-pub(crate) const LOGINS_CLOSED: &str = "The revocation has closed the logins and ended their sessions.";
-/// Ends the first clause of a note about a revocation that the server has not confirmed.
-pub(crate) const MAY_STILL_WORK: &str = "the old password may still work";
-/// The message of PasswordChangePending on a Tenant whose revocation the server has confirmed.
-pub(crate) const AWAITS_DELIVERY: &str = "the revocation is complete once the new password is delivered.";
-/// Says that closed roles wait for logins that are under way. That passes by itself, whatever the reason beside it suggests.
-pub(crate) const AWAITS_LOGINS: &str = "Covenant waits for the logins that began earlier, which may be any client's. That takes \
-    up to the server's authentication_timeout, one minute by default.";
-/// Opens the note about a login that was under way during a revocation. `covenant revoke` repeats that note.
+/// Opens the note about a login that was under way during a revocation.
 pub(crate) const LOGIN_MAY_SURVIVE: &str = "A login could not be ended, and may survive";
 /// The ways in which a message of Ready says that a password may still work. `covenant status` keeps such a clause when it
 /// leaves out the rest of an old Event.
@@ -26,7 +19,7 @@ pub(crate) const PASSWORD_WARNINGS: [&str; 7] = [
     "password stays valid",
     "can still log in",
     "both roles can log in",
-    LOGIN_MAY_SURVIVE,
+    "may survive",
 ];
 
 /// Opens every message and Event about a pending drop, for as long as the database may still exist. Stored messages
@@ -52,12 +45,25 @@ pub(crate) const OTHER_ROLES_UNKNOWN: &str = "Covenant could not check for acces
 /// Opens the note about a database to which PUBLIC may connect.
 pub(crate) const OPEN_TO_ALL: &str = "Every role of the server may connect to the database.";
 
-/// Opens the message of an import that is a duplicate.
-pub(crate) const NOT_IMPORTED: &str = "It is not imported:";
+/// Opens the message of an import that is a duplicate. The other Database's name and a quote follow.
+pub(crate) const NOT_IMPORTED: &str = "It is not imported: PostgreSQLDatabase \"";
 
-/// Opens the message of an import that duplicates the Database `name`. The refusal outlasts an outage through this text.
-pub(crate) fn duplicate_of(name: &str) -> String {
-    format!("{NOT_IMPORTED} PostgreSQLDatabase \"{name}\"")
+/// The Database that the message of a refused import names. A controller before 0.2.0 wrote no `status.duplicateOf`, and an
+/// outage can hide the duplicate from this one.
+pub(crate) fn duplicate_in(message: &str) -> Option<&str> {
+    Some(message.strip_prefix(NOT_IMPORTED)?.split_once('"')?.0)
+}
+
+/// What a note says about who else can connect. A controller before 0.2.0 wrote no condition for that, and an outage keeps
+/// this one from finding it out again.
+pub(crate) fn access_in(note: &str) -> Option<AccessReason> {
+    let openings = [
+        (LOGIN_MAY_SURVIVE, AccessReason::LoginNotEnded),
+        (OTHER_ROLES, AccessReason::RolesAdmitted),
+        (OTHER_ROLES_UNKNOWN, AccessReason::AccessNotChecked),
+        (OPEN_TO_ALL, AccessReason::OpenToAll),
+    ];
+    openings.into_iter().find(|(opening, _)| note.starts_with(opening)).map(|(_, reason)| reason)
 }
 
 /// The note on an Available Database whose Instance is not Ready. The controller removes it by its text.
@@ -75,14 +81,6 @@ mod tests {
     #[test]
     fn phrases_keep_their_stored_text() {
         assert_eq!(NOTE_SEPARATOR, " Note: ");
-        assert_eq!(LOGINS_CLOSED, "The revocation has closed the logins and ended their sessions.");
-        assert_eq!(MAY_STILL_WORK, "the old password may still work");
-        assert_eq!(AWAITS_DELIVERY, "the revocation is complete once the new password is delivered.");
-        assert_eq!(
-            AWAITS_LOGINS,
-            "Covenant waits for the logins that began earlier, which may be any client's. That takes \
-             up to the server's authentication_timeout, one minute by default."
-        );
         assert_eq!(LOGIN_MAY_SURVIVE, "A login could not be ended, and may survive");
         assert_eq!(
             DROP_PENDING,
@@ -100,8 +98,8 @@ mod tests {
         assert_eq!(OTHER_ROLES, "At the last check, other roles could connect:");
         assert_eq!(OTHER_ROLES_UNKNOWN, "Covenant could not check for access that was given by hand.");
         assert_eq!(OPEN_TO_ALL, "Every role of the server may connect to the database.");
-        assert_eq!(NOT_IMPORTED, "It is not imported:");
-        assert_eq!(duplicate_of("orders"), "It is not imported: PostgreSQLDatabase \"orders\"");
+        let refusal = "It is not imported: PostgreSQLDatabase \"orders\" already manages the role \"a\"";
+        assert_eq!(duplicate_in(refusal), Some("orders"));
         assert_eq!(
             unbindable_for_now("main"),
             "no tenant can bind it while PostgreSQLInstance \"main\" is not Ready; that object's message says why."

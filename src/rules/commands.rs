@@ -5,9 +5,7 @@
 use std::ops::Range;
 
 use super::text;
-use crate::api::stored_phrases::{
-    LOGIN_MAY_SURVIVE, NOTE_SEPARATOR, OPEN_TO_ALL, OTHER_ROLES, OTHER_ROLES_UNKNOWN,
-};
+use crate::api::stored_phrases::NOTE_SEPARATOR;
 
 /// The beginnings of shell commands. A message introduces them with a colon. Only earlier releases wrote the last one.
 const PROGRAMS: [&str; 4] = ["kubectl ", "helm ", "covenant ", "request=$("];
@@ -89,12 +87,6 @@ pub(crate) fn notes(message: &str) -> Vec<&str> {
 
 fn split_at_note(message: &str) -> Option<(&str, &str)> {
     unquoted(message, &["\""]).find_map(|(before, rest)| Some((before, rest.strip_prefix(NOTE_SEPARATOR)?)))
-}
-
-/// The notes of `message` that say who else can connect to a database.
-pub(crate) fn connect_notes(message: &str) -> Vec<String> {
-    let openings = [LOGIN_MAY_SURVIVE, OTHER_ROLES, OTHER_ROLES_UNKNOWN, OPEN_TO_ALL];
-    notes(message).into_iter().filter(|note| starts_with_any(note, &openings)).map(str::to_owned).collect()
 }
 
 /// Whether `message` suggests a shell command.

@@ -30,6 +30,19 @@ closed_words! {
         /// On a Database: True while Covenant must revoke a grant but cannot do so yet, and otherwise absent. The grant is
         /// either another Tenant's access to this database, or this Database's access to another one.
         GrantsEnding,
+        /// On a Tenant or Database: True while a revocation is unfinished, but the server already refuses the old password.
+        /// Absent before that, and once the revocation is complete.
+        OldPasswordEnded,
+        /// On a Tenant or Database: True while a revocation, a re-opening or a drop waits for the login attempts that were
+        /// in progress, and otherwise absent. The wait ends by itself.
+        AwaitingLogins,
+        /// On a Tenant or Database: True if the last revocation may have missed a login attempt with the old password, and
+        /// otherwise absent. It stays until a revocation misses none.
+        LoginMaySurvive,
+        /// On a Database: True if the last check found that PUBLIC, or a role that Covenant has not let in, can connect.
+        /// Unknown if Covenant could not check that, and otherwise absent. A Tenant reports PUBLIC too, but single roles
+        /// only for an hour after a revocation.
+        OtherRolesCanConnect,
     }
 }
 

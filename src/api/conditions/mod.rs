@@ -3,6 +3,7 @@
 //! The doc comments on the enums' variants are shown to users: `covenant explain` prints them. The code that merges and
 //! compares conditions is in `rules::conditions`.
 
+mod access;
 mod contract;
 mod database;
 mod health;
@@ -13,6 +14,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use access::AccessReason;
 pub use contract::{
     ContractCondition, ContractReason, ViolationReason, ViolationRule, WorkloadFindingReason,
 };

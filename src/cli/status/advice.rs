@@ -3,12 +3,15 @@
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use crate::api::conditions::{ConditionStatus, PodsCondition, PodsReason, READY};
+use crate::api::conditions::{
+    Condition, ConditionStatus, DatabaseCondition, PodsCondition, PodsReason, READY,
+};
 use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_PENDING, LAST_SEEN, NEVER_READY};
+use crate::api::stored_phrases::{DROP_PENDING, LAST_SEEN, NEVER_READY};
 use crate::api::{Kind, names, raw};
+use crate::cli::json::conditions;
 use crate::format::shell::quote;
 use crate::rules::restart_advice;
 
@@ -66,8 +69,8 @@ pub(super) fn check_controller() -> Remedy {
     Remedy { step: "check that the controller is running", command: Some(command), is_in_messages: false }
 }
 
-/// The step for a message whose reason alone would suggest a harmful or useless one.
-pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
+/// The step for a message of `object` whose reason alone would suggest a harmful or useless one.
+pub(super) fn step_of_message(object: &Value, message: &str) -> Option<&'static str> {
     if message.starts_with(DROP_PENDING) {
         Some(
             "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; otherwise, as soon as nothing \
@@ -78,7 +81,7 @@ pub(super) fn step_of_message(message: &str) -> Option<&'static str> {
             "the last check failed, so the message has two parts: a problem found earlier, and the error that \
              stopped the check. Fix that error first; the next check will show whether the earlier problem remains",
         )
-    } else if message.contains(AWAITS_LOGINS) {
+    } else if Condition::find_true(&conditions(object), DatabaseCondition::AwaitingLogins).is_some() {
         Some("wait; Covenant continues when those login attempts have finished")
     } else if message.contains(NEVER_READY) {
         Some(

@@ -5,9 +5,9 @@ use serde_json::Value;
 use super::advice::{MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
 use super::revocation::{self, Stage};
 use crate::api::Kind;
-use crate::api::conditions::{ConditionStatus, DatabaseCondition};
+use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_tenant::grants::GrantState;
-use crate::api::stored_phrases::{DROP_PENDING, LOGIN_MAY_SURVIVE};
+use crate::api::stored_phrases::DROP_PENDING;
 use crate::cli::json::conditions;
 use crate::cli::view::TenantView;
 
@@ -33,15 +33,12 @@ impl Alarm {
             Stage::Undelivered => Self::Undelivered,
         }));
 
-        for condition in conditions(object) {
-            if condition.type_ == DatabaseCondition::GrantsEnding.as_str()
-                && condition.status == ConditionStatus::True
-            {
-                alarms.push(Self::RemainingAccess);
-            }
-            if condition.message.contains(LOGIN_MAY_SURVIVE) {
-                alarms.push(Self::SurvivingLogin);
-            }
+        let conditions = conditions(object);
+        for (type_, alarm) in [
+            (DatabaseCondition::GrantsEnding, Self::RemainingAccess),
+            (DatabaseCondition::LoginMaySurvive, Self::SurvivingLogin),
+        ] {
+            alarms.extend(Condition::find_true(&conditions, type_).map(|_| alarm));
         }
 
         if kind == Kind::PostgreSQLTenant {

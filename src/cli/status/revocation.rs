@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use super::advice::{self, Problem};
 use crate::api::Kind;
-use crate::api::conditions::{Condition, ConditionStatus, DatabaseCondition, PasswordChangeReason, READY};
-use crate::api::stored_phrases::{AWAITS_DELIVERY, LOGINS_CLOSED, MAY_STILL_WORK};
+use crate::api::conditions::{AccessReason, Condition, DatabaseCondition, PasswordChangeReason};
+use crate::api::texts::MAY_STILL_WORK;
 use crate::cli::json::{conditions, name_of};
 use crate::cli::view::{DatabaseView, TenantView};
 
@@ -34,18 +34,12 @@ pub(super) fn reported(kind: Kind, object: &Value) -> Option<Stage> {
     }
 
     let conditions = conditions(object);
-    let pending = conditions.iter().find(|it| it.type_ == PENDING && it.status == ConditionStatus::True)?;
-    let is_closed =
-        |it: &Condition| [READY, PENDING].contains(&it.type_.as_str()) && it.message.contains(LOGINS_CLOSED);
-
-    if pending.message == AWAITS_DELIVERY {
-        Some(Stage::Undelivered)
-    } else if conditions.iter().any(is_closed) && !pending.message.contains(MAY_STILL_WORK) {
-        Some(Stage::LoginsClosed)
-    } else if pending.reason == PasswordChangeReason::RevocationPending.as_str() {
-        Some(Stage::Requested)
-    } else {
-        None
+    let pending = Condition::find_true(&conditions, DatabaseCondition::PasswordChangePending)?;
+    let ended = Condition::find_ended_password(&conditions);
+    match ended.and_then(|ended| AccessReason::from_word(&ended.reason)) {
+        Some(AccessReason::AwaitingDelivery) => Some(Stage::Undelivered),
+        Some(AccessReason::LoginsClosed) => Some(Stage::LoginsClosed),
+        _ => (pending.reason == PasswordChangeReason::RevocationPending.as_str()).then_some(Stage::Requested),
     }
 }
 

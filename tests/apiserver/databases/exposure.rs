@@ -3,7 +3,7 @@
 use harness::lab::{DATABASE, INSTANCE, TENANT, message};
 use harness::world::fixtures::import;
 use harness::world::restores::claim;
-use harness::world::team::rotating_database;
+use harness::world::team::{condition, rotating_database};
 use harness::world::{World, guest_of, majors, new_database, on_each};
 use serde_json::json;
 
@@ -164,13 +164,19 @@ fn during_an_outage_a_released_database_keeps_its_note_or_says_that_access_is_un
         let before = world.until_message(DATABASE, &shop, FRIEND_NOTE);
 
         world.server.stop().unwrap();
-        world.restart_controllers();
+        world.kill();
+        world.store_status_of_0_1_4(&shop);
+        world.start();
         world.release("blog");
 
         world.until_message(DATABASE, &blog, UNKNOWN);
         assert_eq!(check(world, &shop), before);
+        let others = |database| condition(&world.lab.get(DATABASE, database), "OtherRolesCanConnect");
+        assert_eq!([&others(&shop)["status"], &others(&shop)["reason"]], ["True", "RolesAdmitted"]);
+        assert_eq!([&others(&blog)["status"], &others(&blog)["reason"]], ["Unknown", "AccessNotChecked"]);
         world.server.restart().unwrap();
         world.lab.until(DATABASE, &blog, "without a note", |database| !message(database).contains("Note:"));
+        assert!(others(&blog).is_null());
     });
 }
 

@@ -3,7 +3,7 @@
 use harness::lab::{DATABASE, TENANT, ready_status};
 use harness::world::new_database;
 use harness::world::restores::assert_successor_is_left_alone;
-use harness::world::team::rotating_database;
+use harness::world::team::{condition, rotating_database};
 use serde_json::json;
 
 use super::Platform;
@@ -29,6 +29,9 @@ fn access_ends_while_the_store_is_sealed_and_the_password_comes_after() {
         let message = world.until_message(TENANT, "shop", HALF_DONE);
         assert!(message.contains("sealed"), "{message}");
         assert!(!message.contains("may still work"), "{message}");
+        world.lab.until(kind, name, "closed", |found| {
+            condition(found, "OldPasswordEnded")["reason"] == "LoginsClosed"
+        });
         assert_eq!((world.open_logins().as_str(), world.session_count().as_str()), ("", "0"));
         assert_eq!(world.status_of_shop_within("0s").code, 1);
 

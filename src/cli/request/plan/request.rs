@@ -2,9 +2,8 @@
 
 use serde_json::Value;
 
-use super::objects::{Objects, current_ready, with_cause};
+use super::objects::{Objects, awaits_logins, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
-use crate::api::stored_phrases::AWAITS_LOGINS;
 use crate::cli::view::Target;
 
 /// A request that can apply to its object.
@@ -60,7 +59,7 @@ impl Progress {
     /// Replaces this progress with `Blocked` if the Database reports a problem that does not pass by itself.
     pub(super) fn unless_blocked(self, database: &Value) -> Self {
         let Some(ready) = current_ready(database) else { return self };
-        if ready.message.contains(AWAITS_LOGINS) {
+        if awaits_logins(database) {
             return self;
         }
         match DatabaseReason::from_word(&ready.reason) {

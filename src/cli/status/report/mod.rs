@@ -93,11 +93,7 @@ impl Report {
             details: (kind == Kind::PostgreSQLDatabase)
                 .then(|| Details::of_database(&DatabaseView::of(object))),
             problems,
-            notes: conditions
-                .iter()
-                .filter(|condition| condition.status == ConditionStatus::True && has_note(&condition.message))
-                .map(|condition| condition.message.clone())
-                .collect(),
+            notes: notes(&conditions),
             stored,
             is_outdated,
             is_deleted: is_deleting(object),
@@ -155,6 +151,23 @@ impl Report {
     pub(super) fn is_ready(&self) -> bool {
         self.ready == ConditionStatus::True
     }
+}
+
+/// The messages of the True conditions that have a note, and the warning of LoginMaySurvive if Ready does not repeat it.
+fn notes(conditions: &[Condition]) -> Vec<String> {
+    // Ready repeats as much of this condition as the reader needs.
+    let others = conditions.iter().filter(|it| it.type_ != DatabaseCondition::OtherRolesCanConnect.as_str());
+    let mut notes: Vec<String> = others
+        .filter(|condition| condition.status == ConditionStatus::True && has_note(&condition.message))
+        .map(|condition| condition.message.clone())
+        .collect();
+
+    if let Some(survivor) = Condition::find_true(conditions, DatabaseCondition::LoginMaySurvive)
+        && !Condition::find(conditions, READY).is_some_and(|ready| ready.message.contains(&survivor.message))
+    {
+        notes.push(format!("Note: {}", survivor.message));
+    }
+    notes
 }
 
 /// Returns a problem for each failing condition, followed by those about outdated Pods.
@@ -220,7 +233,7 @@ fn remedy(
         let is_in_messages = lists_findings(condition, status) || message_has_remedy(&condition.reason);
         return Some(Remedy { step, command: command(&condition.reason, object), is_in_messages });
     }
-    let is_step_of_message = advice::step_of_message(&condition.message).is_some();
+    let is_step_of_message = advice::step_of_message(object, &condition.message).is_some();
     let is_in_messages = is_step_of_message || !step_adds_to_message(kind, &condition.reason);
     Some(Remedy { step, command: None, is_in_messages })
 }
@@ -247,7 +260,7 @@ fn best_step(
         return "";
     }
 
-    if let Some(step) = advice::step_of_message(&condition.message) {
+    if let Some(step) = advice::step_of_message(object, &condition.message) {
         return step;
     }
     let is_refused = condition.reason == TenantReason::CredentialRefused.as_str();

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::objects::{NOT_REVOKED, OUTAGE, Object, contract, database, grant, ready, tenant};
 use crate::api::Kind;
-use crate::api::stored_phrases::{AWAITS_DELIVERY, DROP_PENDING, LOGIN_MAY_SURVIVE, LOGINS_CLOSED};
+use crate::api::stored_phrases::DROP_PENDING;
 
 const OPEN: &str = ": its revocation is not done, and the old password may still work";
 const CLOSED: &str = ": its revocation has disabled login, but has set no new password yet";
@@ -22,12 +22,28 @@ fn assert_first_lines<const N: usize>(cases: [(Object, &str); N]) {
 }
 
 fn undelivered() -> Object {
-    tenant().failing("DeliveryFailed", "A policy denies it.").revoking("NewPasswordPending", AWAITS_DELIVERY)
+    tenant()
+        .failing("DeliveryFailed", "A policy denies it.")
+        .revoking("NewPasswordPending", "it awaits its delivery.")
+        .with("OldPasswordEnded", "True", "AwaitingDelivery", "It is replaced.")
 }
 
 #[test]
 fn a_revocation_is_open_until_the_server_has_confirmed_it() {
-    let closed = |object: Object| object.failing("CredentialRefused", LOGINS_CLOSED);
+    let closed = |object: Object| {
+        object.failing("CredentialRefused", "No login.").with(
+            "OldPasswordEnded",
+            "True",
+            "LoginsClosed",
+            "They are closed.",
+        )
+    };
+    // A controller that does not know OldPasswordEnded has left it behind, and has reported a later revocation.
+    let mut left_behind = closed(tenant()).revoking("RevocationPending", NOT_REVOKED);
+    for condition in left_behind.json["status"]["conditions"].as_array_mut().unwrap() {
+        let hour = if condition["type"] == "OldPasswordEnded" { 7 } else { 8 };
+        condition["lastTransitionTime"] = json!(format!("2026-10-10T0{hour}:00:00Z"));
+    }
     let half_done = "the revocation is not done until there is a new password.";
     let restored = tenant().failing("Conflict", "Whose?");
     let mut restored = restored.revoking("RevocationPending", "it cannot be confirmed.");
@@ -46,7 +62,8 @@ fn a_revocation_is_open_until_the_server_has_confirmed_it() {
         (restored, " is not Ready: Conflict"),
         (closed(tenant()).revoking("RevocationPending", half_done), CLOSED),
         (closed(database()).revoking("NewPasswordPending", "the new password is not verified yet."), CLOSED),
-        (closed(tenant()).revoking("RevocationPending", NOT_REVOKED), OPEN),
+        (left_behind, OPEN),
+        (closed(tenant()).asking("1"), OPEN),
         (undelivered(), REVOKED),
         // These conditions are about an earlier request.
         (undelivered().asking("2"), OPEN),
@@ -60,7 +77,6 @@ fn a_revocation_is_open_until_the_server_has_confirmed_it() {
 #[test]
 fn other_dangers_come_before_ready_too() {
     let dropping = || database().failing("ServerUnreachable", DROP_PENDING);
-    let survivor = format!("All is well. Note: {LOGIN_MAY_SURVIVE}: pid 7.");
     assert_first_lines([
         (database().with("GrantsEnding", "True", "AccessRemains", "PUBLIC may connect."), ACCESS),
         (database().with("GrantsEnding", "False", "Granted", "No grant ends."), " is Ready"),
@@ -68,7 +84,7 @@ fn other_dangers_come_before_ready_too() {
         (dropping(), ": its data will be dropped"),
         (dropping().revoking("RevocationPending", NOT_REVOKED), OPEN),
         (
-            tenant().with("Ready", "True", "Ready", &survivor),
+            tenant().with("LoginMaySurvive", "True", "LoginNotEnded", "It has the pid 7."),
             ": a login attempt with an old password may have survived",
         ),
     ]);

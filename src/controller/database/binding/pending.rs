@@ -1,19 +1,25 @@
-//! Reports an unfinished password change, in the PasswordChangePending condition and in a note after the Ready message.
+//! Reports an unfinished password change, in the conditions PasswordChangePending and OldPasswordEnded, and in a note after
+//! the Ready message.
 //!
 //! Planners keep the stored Ready message while they have no news from the server. The condition records what was appended
 //! to that message, so the note can be replaced whatever its wording is.
 
 use jiff::Timestamp;
 
+use super::access::AccessConditions;
 use super::notes::end_sentence;
 use crate::api::conditions::{
-    Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason, READY,
+    AccessReason, Condition, ConditionStatus, DatabaseCondition, MAX_MESSAGE_BYTES, PasswordChangeReason,
+    READY,
 };
 use crate::api::stored_phrases::NOTE_SEPARATOR;
+use crate::controller::database::duties::login_advice::LOGINS_CLOSED;
+use crate::controller::database::server::AccessWarning;
 use crate::rules::commands;
 use crate::rules::conditions::{Wanted, merged};
 
 const TYPE: &str = DatabaseCondition::PasswordChangePending.as_str();
+const ENDED: DatabaseCondition = DatabaseCondition::OldPasswordEnded;
 /// The size limit for a note. It leaves room for the start of the Ready message.
 const NOTE_BYTES: usize = MAX_MESSAGE_BYTES - 192;
 
@@ -21,11 +27,26 @@ const NOTE_BYTES: usize = MAX_MESSAGE_BYTES - 192;
 pub(super) struct PendingChange {
     reason: PasswordChangeReason,
     note: String,
+    /// The condition OldPasswordEnded, if the server already refuses the old password.
+    ended: Option<AccessWarning>,
 }
 
 impl PendingChange {
     pub(super) fn new(reason: PasswordChangeReason, note: String) -> Self {
-        Self { reason, note: commands::cut(note, NOTE_BYTES) }
+        Self { reason, note: commands::cut(note, NOTE_BYTES), ended: None }
+    }
+
+    /// A revocation that the server has confirmed, and whose password is not in the Tenant's Secret.
+    pub(super) fn undelivered() -> Self {
+        let note = "the revocation is complete once the new password is delivered.";
+        let message = "The server refuses the old password, and the new one is not in the Secret yet.";
+        let ended = Some(AccessWarning::new(AccessReason::AwaitingDelivery, message));
+        Self { ended, ..Self::new(PasswordChangeReason::NewPasswordPending, note.to_owned()) }
+    }
+
+    /// Records that the revocation has disabled the roles and ended their sessions.
+    pub(super) fn with_closed_logins(self) -> Self {
+        Self { ended: Some(AccessWarning::new(AccessReason::LoginsClosed, LOGINS_CLOSED)), ..self }
     }
 
     /// Appends the note of `other`, a less urgent password change, to this one's. Leaves it out if the Ready `message` and
@@ -52,8 +73,8 @@ impl PendingChange {
         message.extend([NOTE_SEPARATOR, &self.note]);
     }
 
-    /// Adds the condition PasswordChangePending to `conditions`, with its transition time from `stored`. Ready stays the
-    /// first condition.
+    /// Adds the conditions of this change to `conditions`, with their transition times from `stored`. Ready stays the first
+    /// condition.
     pub(super) fn record(
         self,
         conditions: &mut Vec<Condition>,
@@ -61,7 +82,9 @@ impl PendingChange {
         generation: i64,
         now: Timestamp,
     ) {
-        conditions.extend(find(stored).cloned());
+        conditions.extend(find(stored).into_iter().chain(Condition::find_ended_password(stored)).cloned());
+        AccessConditions { conditions, generation, now }.set(ENDED, self.ended);
+
         let wanted = Wanted {
             type_: TYPE,
             status: ConditionStatus::True,
@@ -86,10 +109,15 @@ pub(super) fn plain_message(conditions: &[Condition]) -> String {
     plain.unwrap_or(message).to_owned()
 }
 
-/// Removes the condition PasswordChangePending, and its note from the Ready message.
+/// Whether [`remove`] would change `conditions`.
+pub(super) fn is_reported(conditions: &[Condition]) -> bool {
+    find(conditions).is_some() || Condition::find(conditions, ENDED.as_str()).is_some()
+}
+
+/// Removes the conditions of a pending change, and its note from the Ready message.
 pub(super) fn remove(conditions: &mut Vec<Condition>) {
     let plain = plain_message(conditions);
-    conditions.retain(|condition| condition.type_ != TYPE);
+    conditions.retain(|condition| condition.type_ != TYPE && condition.type_ != ENDED.as_str());
     if let Some(ready) = conditions.iter_mut().find(|condition| condition.type_ == READY) {
         ready.message = plain;
     }

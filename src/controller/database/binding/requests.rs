@@ -5,10 +5,10 @@
 use super::graph::{Graph, Object};
 use super::pending;
 use super::step::{Step, StepName};
+use crate::api::conditions::Condition;
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, Requests};
-use crate::api::stored_phrases::AWAITS_DELIVERY;
 use crate::controller::database::objects::{Database, Metadata, Tenant};
 
 impl Object {
@@ -49,7 +49,7 @@ pub(super) fn record_on_tenant(tenant: &Tenant, graph: &Graph) -> Option<Step> {
     let mut status = PostgreSQLTenantStatus { pending_requests, ..tenant.status.clone() };
     // The server has confirmed an earlier revocation, which must not pass for a confirmation of this one.
     let is_new = status.pending_requests.wants_revocation(&tenant.status.pending_requests);
-    if is_new && pending::find(&status.conditions).is_some_and(|change| change.message == AWAITS_DELIVERY) {
+    if is_new && Condition::find_ended_password(&status.conditions).is_some() {
         pending::remove(&mut status.conditions);
     }
     Some(tenant.write_status(StepName::RecordRequest, status))

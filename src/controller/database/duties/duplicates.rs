@@ -6,8 +6,7 @@
 //! Servers are compared by their start times, which are read for each decision. System identifiers are equal for clones, and
 //! a cached start time would make a restart look like a clone.
 
-use crate::api::phases::DatabasePhase;
-use crate::api::stored_phrases::{NOT_IMPORTED, duplicate_of};
+use crate::api::stored_phrases::NOT_IMPORTED;
 use crate::controller::database::objects::{Database, Instance};
 use crate::controller::database::server::ServerStart;
 
@@ -30,9 +29,7 @@ impl Database {
     /// Whether the status says that this import was refused as a duplicate. The refusal remains until the servers are shown
     /// to differ. Otherwise, an outage or an edit would offer the database to a second team.
     pub(crate) fn is_refused_duplicate(&self) -> bool {
-        self.is_new_import()
-            && self.phase() == Some(DatabasePhase::Pending)
-            && self.message().is_some_and(|message| message.starts_with(NOT_IMPORTED))
+        self.is_new_import() && self.status.duplicate_of.is_some()
     }
 }
 
@@ -133,10 +130,7 @@ impl Namesake {
 
     /// Whether an earlier comparison has refused `own` as a duplicate of this Database.
     fn is_recorded_duplicate_of(&self, own: &Database) -> bool {
-        own.is_refused_duplicate()
-            && own
-                .message()
-                .is_some_and(|message| message.starts_with(&duplicate_of(&self.database.metadata.name)))
+        own.is_new_import() && own.status.duplicate_of.as_ref() == Some(&self.database.metadata.name)
     }
 
     /// Whether this Database is on the server `own`, judging by equal server start times.
@@ -181,11 +175,11 @@ impl Namesake {
     pub(crate) fn import_conflict(&self, own: &Database) -> String {
         let instance = &self.database.instance;
         format!(
-            "{} already manages {} through PostgreSQLInstance \"{instance}\". Both Instances pointed to the same server \
+            "{NOT_IMPORTED}{}\" already manages {} through PostgreSQLInstance \"{instance}\". Both Instances pointed to the same server \
              when they last answered. Check which of the two PostgreSQLDatabases you want. If this one is a mistake, make \
              sure that its reclaimPolicy is Retain, and delete it. To move the database, see \
              docs/databases/move.md#move-it-to-another-instance",
-            duplicate_of(&self.database.metadata.name),
+            self.database.metadata.name,
             self.shared_name(own)
         )
     }

@@ -3,12 +3,15 @@
 use jiff::Timestamp;
 
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::stored_phrases::{AWAITS_LOGINS, LOGINS_CLOSED};
+use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::CatalogRole;
 use crate::format::sql::identifier;
 use crate::rules::conditions::time;
+
+/// The start of the message for a revocation that has ended all access, but could not set a new password.
+pub(crate) const LOGINS_CLOSED: &str = "The revocation has closed the logins and ended their sessions.";
 
 /// The warning to show before advising a new password for a Database that is being returned to its recreated Tenant. The
 /// old password may fail because another team was given the database after the backup was taken.

@@ -39,8 +39,11 @@ pub(crate) enum Signal {
 
 impl Session {
     /// Lists the login attempts in progress that may belong to `roles`. PostgreSQL does not show their user yet, so the
-    /// list can include attempts of other roles. It is empty if the admin role may not read `pg_locks`.
-    pub(crate) async fn unfinished_logins(&self, roles: &[&str]) -> Result<Vec<UnfinishedLogin>, PgError> {
+    /// list can include attempts of other roles. Returns `None` if the admin role may not read `pg_locks`.
+    pub(crate) async fn unfinished_logins(
+        &self,
+        roles: &[&str],
+    ) -> Result<Option<Vec<UnfinishedLogin>>, PgError> {
         let client = self.client.lock().await;
         let work = async {
             let mut logins = Vec::new();
@@ -54,8 +57,8 @@ impl Session {
             Ok(logins)
         };
         match self.within(SHORT, "cannot list login attempts in progress", work).await {
-            Err(error) if error.kind == PgErrorKind::NotPermitted => Ok(Vec::new()),
-            result => result,
+            Err(error) if error.kind == PgErrorKind::NotPermitted => Ok(None),
+            result => result.map(Some),
         }
     }
 

@@ -28,6 +28,38 @@ fn a_refused_duplicate_stays_refused_when_it_gets_retain_during_an_outage() {
 
 #[test]
 #[ignore = "slow"]
+fn a_refused_duplicate_stays_refused_through_an_upgrade_during_an_outage() {
+    let world = &world_with_alias("duplicate-upgraded");
+    let lab = &world.lab;
+    let (original, login) = create_original(world, "shop", "Retain");
+    import(world, "second", "alias", &login);
+    let refused = lab.until_reason(DATABASE, "second", "Conflict");
+    assert_eq!(refused["status"]["duplicateOf"], original);
+
+    without_instance(world, "main", || {
+        world.kill();
+        world.store_status_of_0_1_4("second");
+        world.start();
+
+        lab.until(DATABASE, "second", "recorded", |found| found["status"]["duplicateOf"] == original);
+
+        // From now on, the message decides nothing.
+        world.kill();
+        let mut conditions = refused["status"]["conditions"].clone();
+        conditions[0]["message"] = json!("Other words.");
+        lab.patch_status(DATABASE, "second", &json!({"conditions": conditions}));
+        world.start();
+        world.until_message(DATABASE, "second", "already manages");
+    });
+    world.assert_ready_unchanged(&refused);
+
+    world.release("shop");
+    lab.delete_and_wait(DATABASE, &original);
+    assert!(lab.until_reason(DATABASE, "second", "Available")["status"]["duplicateOf"].is_null());
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_credential() {
     let world = &world_with_alias("duplicate-restart");
     let lab = &world.lab;

@@ -52,6 +52,13 @@ impl World {
         self.check_again(tenant);
     }
 
+    /// Leaves of a Database's status what release 0.1.4 has stored: its facts about access are only in the Ready message.
+    pub fn store_status_of_0_1_4(&self, database: &str) {
+        let mut conditions = self.lab.get(DATABASE, database)["status"]["conditions"].take();
+        conditions.as_array_mut().unwrap().retain(|condition| condition["type"] == "Ready");
+        self.lab.patch_status(DATABASE, database, &json!({"conditions": conditions, "duplicateOf": null}));
+    }
+
     /// Asserts that the status and reason of Ready have not changed since the Tenant was `first`.
     #[track_caller]
     pub fn assert_ready_unchanged(&self, first: &Value) {

@@ -30,7 +30,8 @@ pub fn advice_to_restore_owner(database: &Value) -> Option<String> {
     ending["message"].as_str().filter(|message| message.contains("OWNER TO")).map(str::to_owned)
 }
 
-fn condition(object: &Value, type_: &str) -> Value {
+/// The condition `type_`, or null.
+pub fn condition(object: &Value, type_: &str) -> Value {
     let mut conditions = object["status"]["conditions"].as_array().into_iter().flatten();
     conditions.find(|condition| condition["type"] == type_).cloned().unwrap_or_default()
 }

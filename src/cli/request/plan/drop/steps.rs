@@ -4,8 +4,9 @@ use super::checks::{check_database, loss_of};
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, DatabaseReason};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::{Release, ServerIdentity};
-use crate::api::stored_phrases::{AWAITS_LOGINS, UNVERIFIED};
-use crate::cli::request::plan::objects::{condition, current_ready, with_cause};
+use crate::api::stored_phrases::UNVERIFIED;
+use crate::api::texts::AWAITS_LOGINS;
+use crate::cli::request::plan::objects::{awaits_logins, condition, current_ready, with_cause};
 use crate::cli::request::plan::request::Progress;
 use crate::cli::view::DatabaseView;
 
@@ -116,7 +117,7 @@ pub(crate) fn deletion_progress(deleted_uid: &str, database: &DatabaseView<'_>) 
 /// of the drop that the user has just confirmed.
 fn waiting(awaited: &str, database: &DatabaseView<'_>) -> Progress {
     let Some(ready) = current_ready(database.object) else { return Progress::Pending(awaited.to_owned()) };
-    if ready.message.contains(AWAITS_LOGINS) {
+    if awaits_logins(database.object) {
         return Progress::Pending(format!("{awaited}. {AWAITS_LOGINS}"));
     }
 

@@ -9,7 +9,7 @@ use super::steps::Stage::{Agreed, Marked, PolicySet};
 use super::steps::{Agreement, deletion_progress};
 use crate::api::Kind;
 use crate::api::names::DATABASE_FINALIZER;
-use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_UNFINISHED, UNVERIFIED};
+use crate::api::stored_phrases::{DROP_UNFINISHED, UNVERIFIED};
 use crate::cli::request::plan::tests::objects;
 use crate::cli::view::DatabaseView;
 
@@ -217,7 +217,7 @@ fn a_drop_sets_the_mark_first_and_stops_if_it_is_removed() {
 
 #[test]
 fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
-    let awaits_logins = format!("Alarm. {AWAITS_LOGINS}");
+    let awaiting = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"CredentialRefused"},{"type":"AwaitingLogins","status":"True"}]"#;
     let unverified = format!("{UNVERIFIED} Alarm.");
     let revoking = r#"pgdb.status.conditions=[{"type":"Ready","status":"False","reason":"ServerNotObserved"},{"type":"PasswordChangePending","status":"True"}]"#;
 
@@ -225,7 +225,7 @@ fn a_drop_quotes_the_controller_only_if_something_is_in_the_way() {
         ("pgdb.ready=ServerNotObserved", unverified.as_str(), false),
         ("pgdb.ready=ServerNotObserved", "Alarm.", true),
         ("pgdb.ready=Dropping", "Alarm.", false),
-        ("pgdb.ready=Dropping", &awaits_logins, false),
+        (awaiting, "Alarm.", false),
         ("pgdb.ready=ServerUnreachable", "Alarm.", true),
         ("pgdb.ready=DropBlocked", "Alarm.", true),
         (revoking, &unverified, true),

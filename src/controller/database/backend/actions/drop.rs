@@ -5,7 +5,8 @@
 //! database is dropped by logging in as its owner.
 
 use crate::api::conditions::{ConditionStatus, DatabaseReason, READY};
-use crate::api::stored_phrases::{AWAITS_LOGINS, DROP_PENDING};
+use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::backend::logins::await_attempts::{LOGIN_WAIT, Progress};
 use crate::controller::database::backend::logins::disable::disabled_message;

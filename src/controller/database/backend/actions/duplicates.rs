@@ -14,7 +14,7 @@ use crate::controller::database::backend::pool::{Connection, Priority};
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::state::{Readings, RunState};
 use crate::controller::database::backend::worker::stop::Stop;
-use crate::controller::database::binding::Object;
+use crate::controller::database::binding::{Comparison, Object};
 use crate::controller::database::duties::{
     DropVerdict, Duplicate, Namesake, OwnServer, Purpose, Spared, find_duplicate,
 };
@@ -32,6 +32,7 @@ impl Worker<'_> {
     /// server that does not answer does not block the import.
     pub(super) async fn refuse_duplicate(&self, namesakes: &[Namesake]) -> Result<(), Stop> {
         if namesakes.is_empty() {
+            self.journal.lock().comparison = Comparison::NoDuplicate;
             return Ok(());
         }
         let (mut connection, _) = self.connect_and_read_catalog().await?;
@@ -46,9 +47,14 @@ impl Worker<'_> {
         };
         match find_duplicate(self.database, Purpose::Import, &server, &readings.namesakes) {
             Duplicate::Found(other) => {
+                self.journal.lock().comparison =
+                    Comparison::DuplicateOf(other.database.metadata.name.clone());
                 Err(Stop::Failed(DatabaseReason::Conflict, other.import_conflict(self.database)))
             }
-            Duplicate::Absent | Duplicate::Unknown(_) => Ok(()),
+            Duplicate::Absent | Duplicate::Unknown(_) => {
+                self.journal.lock().comparison = Comparison::NoDuplicate;
+                Ok(())
+            }
         }
     }
 

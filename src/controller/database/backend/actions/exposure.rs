@@ -42,10 +42,8 @@ impl Worker<'_> {
             expected: guests.map(String::as_str).chain(logins).collect(),
             has_tenant: self.tenant.is_some(),
             since_revocation: is_revoked.then(|| clock::now().duration_since(credential.changed_at)),
+            missed_logins: rotation.missed_logins.as_ref(),
         });
-
-        // Add the warning about login attempts that the last revocation could not terminate.
-        let survivors = self.memory().survivors.clone();
-        self.journal.lock().exposure = Some(Exposure { survivors, ..exposure });
+        self.journal.lock().exposure = Some(exposure);
     }
 }

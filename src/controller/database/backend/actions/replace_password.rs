@@ -10,7 +10,7 @@ use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
-use crate::controller::database::rotation::Rotation;
+use crate::controller::database::rotation::{Method, Rotation};
 use crate::controller::database::server::twin_name;
 use crate::process::clock;
 
@@ -49,6 +49,12 @@ impl Worker<'_> {
         let twin = ownership.twin.ours().map(|_| twin_name(owner));
         let password = before.next.clone().ok_or(Stop::Outdated)?;
 
+        // A change that ends no session does not end an earlier survivor's either.
+        let mut rotation = before.rotation.after_reset();
+        if matches!(before.rotation.method, Method::Reset { ends_sessions: true, .. }) {
+            rotation.missed_logins = self.missed_logins_of(owner);
+        }
+
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
         if opens_owner {
             // The end of a rotation may have disabled the owner. Login attempts with its old password must be over before
@@ -81,7 +87,6 @@ impl Worker<'_> {
 
         // Store the new password as the current one without testing it first: the old password no longer works, so there is
         // nothing to fall back to. The login is verified in the next step.
-        let rotation = before.rotation.after_reset();
         let username = owner.to_owned();
         let changed_at = clock::now();
         let write = self.update_credential(

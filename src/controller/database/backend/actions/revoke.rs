@@ -2,7 +2,7 @@
 //! progress. A `revoke` request asks for that, and so does re-opening a Database. `replace_password` then sets a new one.
 
 use crate::api::conditions::DatabaseReason;
-use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::backend::logins::await_attempts::{LOGIN_WAIT, Progress};
 use crate::controller::database::backend::logins::disable::{Record, disabled_message};
@@ -68,8 +68,7 @@ impl Worker<'_> {
     }
 
     /// Waits briefly for the login attempts that were in progress when a revocation disabled `roles`. Fails with
-    /// `AwaitsLogins` while some are left, so that a later call continues. Keeps a warning for the status if any could not be
-    /// terminated.
+    /// `AwaitsLogins` while some are left, so that a later call continues.
     async fn await_revoked_logins(
         &self,
         connection: &mut Connection<'_>,
@@ -77,8 +76,7 @@ impl Worker<'_> {
         roles: &[String],
     ) -> Result<(), Stop> {
         let roles: Vec<&str> = roles.iter().map(String::as_str).collect();
-        if let Progress::Finished { warning } = self.await_logins(connection, &roles, LOGIN_WAIT).await? {
-            self.memory().survivors = warning;
+        if self.await_logins(connection, &roles, LOGIN_WAIT).await? != Progress::Waiting {
             return Ok(());
         }
 
@@ -87,6 +85,7 @@ impl Worker<'_> {
         if !ownership.owner.is_ours() || ownership.disputed_logins().next().is_some() {
             return Err(Stop::AwaitsLogins(DatabaseReason::Provisioning, AWAITS_LOGINS.to_owned()));
         }
+        self.journal.lock().has_closed_logins = true;
         Err(Stop::AwaitsLogins(DatabaseReason::CredentialRefused, login_advice::revocation_awaits_logins()))
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use crate::api::conditions::DatabaseReason;
-use crate::api::stored_phrases::AWAITS_LOGINS;
+use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::backend::logins::await_attempts::Progress;
 use crate::controller::database::backend::logins::disable::{Record, disabled_message};

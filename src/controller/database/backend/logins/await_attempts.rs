@@ -16,13 +16,13 @@
 use std::time::{Duration, Instant};
 
 use super::disable::end_sessions;
-use crate::api::stored_phrases::LOGIN_MAY_SURVIVE;
 use crate::controller::database::backend::ChangeKind;
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
+use crate::controller::database::duties::Duty;
 use crate::controller::database::postgres::{PgError, Session, Signal, UnfinishedLogin};
-use crate::rules::text::first_of;
+use crate::controller::database::server::Survivors;
 
 /// How long the call that starts a closing usually waits for it, before it reports the wait.
 pub(in super::super) const LOGIN_WAIT: Duration = Duration::from_secs(2);
@@ -30,16 +30,15 @@ pub(in super::super) const LOGIN_WAIT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that a login gets beyond `authentication_timeout`, for its other steps.
 const MARGIN: Duration = Duration::from_secs(3);
-const MAX_NAMED: usize = 5;
 
 /// How far a closing is.
 #[derive(Clone, PartialEq, Eq)]
 #[must_use]
 pub(in super::super) enum Progress {
     Waiting,
-    /// The roles may be opened or dropped. `warning` names the logins that could not be ended.
+    /// The roles may be opened or dropped. `missed` has the logins that could still become sessions.
     Finished {
-        warning: Option<String>,
+        missed: Option<Survivors>,
     },
 }
 
@@ -62,8 +61,8 @@ struct LoginList {
 
 /// What one round has left.
 struct Round {
-    /// The process IDs of the logins that have a database, and could not be signalled.
-    unsignalled: Vec<i32>,
+    /// The logins that have a database and could not be signalled, or the fact that none could be listed.
+    missed: Option<Survivors>,
     /// Whether the list is empty, or its deadline has passed.
     is_last: bool,
 }
@@ -85,7 +84,10 @@ impl Closing {
     async fn run_round(&mut self, session: &Session) -> Result<Round, PgError> {
         let roles: Vec<&str> = self.roles.iter().map(String::as_str).collect();
         let started_at = Instant::now();
-        let mut current = session.unfinished_logins(&roles).await?;
+        let Some(mut current) = session.unfinished_logins(&roles).await? else {
+            end_sessions(session, &roles).await?;
+            return Ok(Round { missed: Some(Survivors::NotListed), is_last: true });
+        };
         let deadline = if let Some(list) = &self.list {
             current.retain(|login| list.logins.iter().any(|listed| listed.is_same_as(login)));
             list.deadline
@@ -112,7 +114,7 @@ impl Closing {
         self.list = Some(LoginList { logins, deadline });
         // This comes last, because a login that is over may have become a session.
         end_sessions(session, &roles).await?;
-        Ok(Round { unsignalled, is_last })
+        Ok(Round { missed: (!unsignalled.is_empty()).then_some(Survivors::NotEnded(unsignalled)), is_last })
     }
 }
 
@@ -134,6 +136,14 @@ impl Worker<'_> {
     /// The saved wait for login attempts, if it includes all of `roles`.
     fn closing_of(&self, roles: &[&str]) -> Option<Closing> {
         self.memory().closing.clone().filter(|closing| closing.covers(roles))
+    }
+
+    /// The login attempts that the finished wait for `role` may have missed.
+    pub(in super::super) fn missed_logins_of(&self, role: &str) -> Option<Survivors> {
+        match self.closing_of(&[role])?.progress {
+            Progress::Finished { missed } => missed,
+            Progress::Waiting => None,
+        }
     }
 
     /// Whether an earlier call has already disabled `roles`, and only the wait for their login attempts in progress is left.
@@ -183,7 +193,7 @@ impl Worker<'_> {
     async fn advance(&self, connection: &Connection<'_>, closing: &mut Closing) -> Result<(), Stop> {
         while closing.progress == Progress::Waiting {
             let round = closing.run_round(connection.session().ok_or(Stop::Outdated)?).await?;
-            let has_every_signal_worked = round.unsignalled.is_empty();
+            let has_every_signal_worked = !matches!(round.missed, Some(Survivors::NotEnded(_)));
             if has_every_signal_worked && !closing.has_removed_passwords {
                 // A session may have set a new password for its own role before the round terminated it.
                 self.remove_passwords(connection, &closing.roles).await?;
@@ -192,8 +202,10 @@ impl Worker<'_> {
                 closing.list = None;
             } else if round.is_last {
                 // No listed attempt is left, or the deadline has passed.
-                closing.progress =
-                    Progress::Finished { warning: self.warn_of_surviving_logins(&round.unsignalled) };
+                if let Some(missed) = &round.missed {
+                    self.warn_of_missed_logins(missed);
+                }
+                closing.progress = Progress::Finished { missed: round.missed };
             } else {
                 // Some attempts are still in progress. The caller polls again later.
                 break;
@@ -214,25 +226,17 @@ impl Worker<'_> {
         }
     }
 
-    /// Reports the login attempts `pids`, which could not be terminated and may still become sessions. Returns the warning,
-    /// or `None` if there are none.
-    fn warn_of_surviving_logins(&self, pids: &[i32]) -> Option<String> {
-        if pids.is_empty() {
-            return None;
+    /// Reports the login attempts that may still become sessions.
+    fn warn_of_missed_logins(&self, missed: &Survivors) {
+        // A server that hides `pg_locks` would otherwise get the advice to revoke with each rotation and drop.
+        if *missed == Survivors::NotListed && !self.cluster().asks_for(Duty::Revoke) {
+            return;
         }
-
-        let pids = first_of(pids.iter().map(i32::to_string), MAX_NAMED);
-        let remedy = if self.database.has_started_drop() {
-            "Ask a superuser to end it."
-        } else {
-            "It may be waiting for a lock. If the old password leaked, revoke again once that login finishes."
-        };
-        let warning = format!("{LOGIN_MAY_SURVIVE}: pid {pids}. {remedy}");
+        let warning = missed.warning(self.database.has_started_drop()).message;
         self.report_change_with_advice(
             ChangeKind::LoginClosed,
             "Stopped waiting for logins",
             &format!(" {warning}"),
         );
-        Some(warning)
     }
 }

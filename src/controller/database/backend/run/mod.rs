@@ -34,7 +34,7 @@ use super::worker::state::RunState;
 use super::worker::stop::Stop;
 use super::worker::{Journal, Worker};
 use super::{Check, DutyRequest, Job, PostgresBackend};
-use crate::controller::database::binding::Observation;
+use crate::controller::database::binding::{AccessFacts, Observation};
 use crate::controller::database::duties::{
     self, Action, ActionResults, Cause, DropCause, Duties, Duty, Namesake, Scope, Server,
 };
@@ -87,7 +87,14 @@ impl PostgresBackend {
         // `run.guests` is still the caller's list, while `run.job` is replaced by each read from the API server.
         let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
         result.is_outdated = has_other_guests || requests(&run.job) != requests(job);
-        let Journal { exposure, unconfirmed, .. } = journal.into_inner();
+        let Journal { exposure, comparison, has_closed_logins, unconfirmed, .. } = journal.into_inner();
+        // After any other result, the check has got past the revocation, or has lost the server.
+        let is_held_up = matches!(result.observation, Observation::Failed { .. });
+        result.access = AccessFacts {
+            has_closed_logins: has_closed_logins && is_held_up,
+            awaits_logins: result.awaits_logins && is_held_up,
+            comparison,
+        };
         result.duties.exposure = exposure;
         result.unconfirmed = unconfirmed_warning(&job.instance.metadata.name, unconfirmed);
         result

@@ -1,11 +1,11 @@
 //! Sums up a Database's duties as the observation from which its Ready condition is written.
 
 use crate::api::conditions::DatabaseReason;
-use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::state::RunState;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
+use crate::controller::database::duties::login_advice::LOGINS_CLOSED;
 use crate::controller::database::duties::{Cause, Duties, Duty, Scope, State};
 use crate::controller::database::rotation::Waiting;
 use crate::controller::database::server::twin_name;
@@ -24,6 +24,7 @@ impl Worker<'_> {
             && state.results.safeguards.has_ended_access()
             && duties.is_done(Duty::Revoke)
         {
+            self.journal.lock().has_closed_logins = true;
             let message = format!("{LOGINS_CLOSED} The new password is not set yet: {cause}");
             return Err(Stop::Failed(DatabaseReason::CredentialRefused, message));
         }

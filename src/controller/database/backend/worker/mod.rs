@@ -16,6 +16,7 @@ use self::stop::Stop;
 use super::pool::{Connection, Pool, Priority};
 use super::{Change, ChangeKind, Job, Memory, PostgresBackend};
 use crate::api::postgresql_database::ServerIdentity;
+use crate::controller::database::binding::Comparison;
 use crate::controller::database::credentials::{Credential, Owner, Password, Stored};
 use crate::controller::database::duties::{ClusterView, LoginDigest, Scope};
 use crate::controller::database::objects::{Database, Instance, Tenant};
@@ -28,13 +29,22 @@ pub(super) struct Journal {
     /// Gets each change as it happens.
     listener: UnboundedSender<Change>,
     pub(super) exposure: Option<Exposure>,
+    pub(super) comparison: Comparison,
+    /// Whether the call has left a revocation unfinished, with every role disabled and without sessions.
+    pub(super) has_closed_logins: bool,
     /// The commits that no standby has confirmed, each in a few words.
     pub(super) unconfirmed: Vec<String>,
 }
 
 impl Journal {
     pub(super) const fn new(listener: UnboundedSender<Change>) -> Self {
-        Self { listener, exposure: None, unconfirmed: Vec::new() }
+        Self {
+            listener,
+            exposure: None,
+            comparison: Comparison::NotMade,
+            has_closed_logins: false,
+            unconfirmed: Vec::new(),
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use jiff::Timestamp;
 
-use super::{Planner, grants, plan_by_state};
+use super::{Planner, access, grants, plan_by_state};
 use crate::api::conditions::{PasswordChangeReason, READY, RotationReason};
 use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
 use crate::controller::database::binding::context::Context;
@@ -33,6 +33,9 @@ pub(crate) fn plan(
 ) -> Step {
     // First save new `rotate` and `revoke` requests in the status.
     if let Some(step) = requests::record_on_database(database) {
+        return step;
+    }
+    if let Some(step) = access::record_earlier_refusal(database, context) {
         return step;
     }
 
@@ -63,8 +66,10 @@ pub(crate) fn plan(
         return Step::Act(Act::Fulfil(Scope::Access));
     }
 
-    let notes = blocked_password_changes(&cluster, &duties);
-    add_notes_to_step(step, database, &prepared.status, &notes, now)
+    // The last check says nothing about a request that came after it, or about a server that is not trusted.
+    let has_closed_logins = matches!(server, Server::Checked(_)) && context.has_closed_logins();
+    let notes = blocked_password_changes(&cluster, &duties, has_closed_logins);
+    access::add_to_step(&planner, add_notes_to_step(step, database, &prepared.status, &notes, now))
 }
 
 /// Returns the Database with its status prepared for `plan_by_state`. The `rotate` and `revoke` requests that the backend
@@ -72,7 +77,7 @@ pub(crate) fn plan(
 /// again if it still applies.
 fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, Database> {
     let mut prepared = Cow::Borrowed(database);
-    if pending::find(&database.status.conditions).is_some() {
+    if pending::is_reported(&database.status.conditions) {
         pending::remove(&mut prepared.to_mut().status.conditions);
     }
 
@@ -100,19 +105,32 @@ fn prepare_for_planning<'a>(database: &'a Database, duties: &Duties) -> Cow<'a, 
     prepared
 }
 
+/// A password change that cannot go on.
+struct BlockedChange<'a> {
+    reason: PasswordChangeReason,
+    cause: &'a str,
+    /// Whether it has disabled the roles and ended their sessions.
+    has_closed_logins: bool,
+}
+
 /// Lists the password changes that are blocked, each with its cause, for the Ready message: a revocation or else a new
 /// password, and disabling the old role after a rotation.
 fn blocked_password_changes<'a>(
     cluster: &ClusterView<'_>,
     duties: &'a Duties,
-) -> Vec<(PasswordChangeReason, &'a str)> {
+    has_closed_logins: bool,
+) -> Vec<BlockedChange<'a>> {
     let is_blocked = |duty| cluster.asks_for(duty) && !duties.is_done(duty);
-    let cause = |duty| duties.cause(duty).map_or("", Cause::message);
+    let blocked = |reason, duty| BlockedChange {
+        reason,
+        cause: duties.cause(duty).map_or("", Cause::message),
+        has_closed_logins,
+    };
     let mut notes = Vec::new();
     if is_blocked(Duty::Revoke) {
-        notes.push((PasswordChangeReason::RevocationPending, cause(Duty::Revoke)));
+        notes.push(blocked(PasswordChangeReason::RevocationPending, Duty::Revoke));
     } else if is_blocked(Duty::SetPassword) {
-        notes.push((PasswordChangeReason::NewPasswordPending, cause(Duty::SetPassword)));
+        notes.push(blocked(PasswordChangeReason::NewPasswordPending, Duty::SetPassword));
     }
 
     // `Retire` disables the old role after a rotation. Waiting for that is normal, and the Tenant's condition
@@ -120,7 +138,8 @@ fn blocked_password_changes<'a>(
     if let State::Blocked(Cause::Waiting(waiting)) = duties.state(Duty::Retire)
         && waiting.reason == RotationReason::RotationBlocked
     {
-        notes.push((PasswordChangeReason::RetirementPending, waiting.message.as_str()));
+        let reason = PasswordChangeReason::RetirementPending;
+        notes.push(BlockedChange { reason, cause: &waiting.message, has_closed_logins: false });
     }
     notes
 }
@@ -133,7 +152,7 @@ fn add_notes_to_step(
     mut step: Step,
     stored: &Database,
     prepared: &PostgreSQLDatabaseStatus,
-    notes: &[(PasswordChangeReason, &str)],
+    notes: &[BlockedChange<'_>],
     now: Timestamp,
 ) -> Step {
     if notes.is_empty() && *prepared == stored.status {
@@ -146,7 +165,8 @@ fn add_notes_to_step(
         }
         if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
             add_notes_to_status(status, stored, notes, now);
-            return if **status == stored.status { Step::Idle } else { step };
+            let is_stored = stored.write_status(write.name, (**status).clone()) == Step::Idle;
+            return if is_stored { Step::Idle } else { step };
         }
     }
 
@@ -163,14 +183,16 @@ fn add_notes_to_step(
 fn add_notes_to_status(
     status: &mut PostgreSQLDatabaseStatus,
     stored: &Database,
-    notes: &[(PasswordChangeReason, &str)],
+    notes: &[BlockedChange<'_>],
     now: Timestamp,
 ) {
     let Some(ready) = status.conditions.iter_mut().find(|condition| condition.type_ == READY) else {
         return;
     };
     // The Ready message is passed so that the notes neither repeat its cause nor exceed its size limit.
-    let worded = notes.iter().map(|(reason, cause)| texts::blocked_duty(*reason, cause, &ready.message));
+    let worded = notes
+        .iter()
+        .map(|note| texts::blocked_duty(note.reason, note.cause, &ready.message, note.has_closed_logins));
     if let Some(joined) = worded.reduce(|first, next| first.and(&next, &ready.message)) {
         joined.append_to(&mut ready.message);
         joined.record(&mut status.conditions, &stored.status.conditions, stored.metadata.generation, now);

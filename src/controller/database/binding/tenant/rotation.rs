@@ -11,7 +11,7 @@ use crate::api::names::{REVOKE_ANNOTATION, ROTATE_ANNOTATION};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::PostgreSQLTenantStatus;
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::stored_phrases::AWAITS_DELIVERY;
+use crate::controller::database::binding::access::AccessConditions;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::pending::{self, PendingChange};
 use crate::controller::database::binding::report::Ready;
@@ -84,6 +84,14 @@ pub(super) fn add_request_progress(
         status.conditions = conditions(planner, database, &status);
     }
 
+    if find_delivered_database(planner).is_some() {
+        let (generation, now) = (tenant.metadata.generation, planner.now);
+        AccessConditions { conditions: &mut status.conditions, generation, now }
+            .set_awaiting_logins(planner.context);
+    } else {
+        status.conditions.retain(|condition| condition.type_ != DatabaseCondition::AwaitingLogins.as_str());
+    }
+
     if let Some(change) = pending_change(planner, &status, &ready) {
         // Fold the other notes into the message, so that this note comes last.
         ready.message = ready.text();
@@ -135,11 +143,12 @@ fn pending_change(
 
     Some(match &planner.context.observation {
         Observation::Unreachable { message } | Observation::Failed { message, .. } => {
-            texts::blocked_duty(RevocationPending, &texts::for_team(message, planner.tenant), &ready.text())
+            let cause = texts::for_team(message, planner.tenant);
+            texts::blocked_duty(RevocationPending, &cause, &ready.text(), planner.context.has_closed_logins())
         }
         // The server has carried out this revocation, but the new password is not in the Secret yet.
         Observation::Verified { verification, .. } if verification.tenant_revocation == pending.revoke => {
-            PendingChange::new(NewPasswordPending, AWAITS_DELIVERY.to_owned())
+            PendingChange::undelivered()
         }
         _ => PendingChange::new(RevocationPending, pending_revocation_note(database)),
     })

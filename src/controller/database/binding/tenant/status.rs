@@ -3,10 +3,11 @@
 use super::bind::bound_fields;
 use super::verdicts::ReadyVerdict;
 use super::{Planner, evaluate, rotation};
-use crate::api::conditions::TenantReason;
+use crate::api::conditions::{DatabaseCondition, TenantReason};
 use crate::api::phases::TenantPhase;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
+use crate::controller::database::binding::access::AccessConditions;
 use crate::controller::database::binding::notes::Note;
 use crate::controller::database::binding::observation::{Delivery, Observation};
 use crate::controller::database::binding::report::Ready;
@@ -63,11 +64,13 @@ fn may_deliver(planner: &Planner<'_>, login: Option<&ReadyVerdict>) -> bool {
 fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVerdict) -> Step {
     let phase = phase_for_verdict(verdict);
     // The phase Bound means that the login or the Secret does not work. In the other phases, both do.
-    let fields = if phase == TenantPhase::Bound {
+    let mut fields = if phase == TenantPhase::Bound {
         bound_fields(planner, database)
     } else {
         delivered_fields(planner, database)
     };
+
+    let exposure_notes = record_exposure(planner, &mut fields);
 
     let mut notes: Vec<Note> = Vec::new();
     if matches!(planner.context.delivery, Delivery::Delivered { has_earlier_endpoint: true, .. }) {
@@ -76,7 +79,7 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
     if phase != TenantPhase::Bound {
         notes.extend(rotation::ignored_request_note(planner, database, &fields).map(Note::from));
         notes.extend(inherited_password_note(planner));
-        notes.extend(planner.evidence.exposure_notes.iter().cloned().map(Note::from));
+        notes.extend(exposure_notes);
     }
 
     let ready = match verdict {
@@ -92,6 +95,25 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
         }
     };
     planner.report(StepName::ReportStatus, phase, fields, ready)
+}
+
+/// Updates the conditions about access that Covenant has not given, and returns their notes. The conditions stay as they are
+/// until this process has looked for such access.
+fn record_exposure(planner: &Planner<'_>, fields: &mut PostgreSQLTenantStatus) -> Vec<Note> {
+    let Some(exposure) = &planner.evidence.exposure else { return Vec::new() };
+    let generation = planner.tenant.metadata.generation;
+    let mut conditions =
+        AccessConditions { conditions: &mut fields.conditions, generation, now: planner.now };
+
+    let mut notes = Vec::new();
+    for (type_, warning) in [
+        (DatabaseCondition::LoginMaySurvive, exposure.missed_logins.clone()),
+        (DatabaseCondition::OtherRolesCanConnect, exposure.other_access_for_team()),
+    ] {
+        notes.extend(warning.iter().map(|warning| Note::from(warning.message.clone())));
+        conditions.set(type_, warning);
+    }
+    notes
 }
 
 /// The phase of a bound Tenant: Ready if all checks pass, Provisioning if only an extension or the access to a shared

@@ -107,7 +107,7 @@ fn outcome(stored: Stored, login: Login, secret: Secret, observation: Observatio
         },
         is_login_ended: matches!(secret, Secret::DeliveredButEnded | Secret::FitsButEnded),
         fits_spec: matches!(secret, Secret::Fits | Secret::FitsButEnded),
-        exposure_notes: Vec::new(),
+        exposure: None,
     };
     let objects = world(stored_tenant(stored), vec![made().on_record("t1").seen()]);
     let world = TenantWorld { observation, delivery: delivery(secret), evidence, claims: held(), ..objects };

@@ -6,7 +6,6 @@ use crate::api::conditions::{Condition, ConditionStatus, DatabaseReason, Rotatio
 use crate::api::postgresql_database::ServerIdentity;
 use crate::api::postgresql_tenant::DeliveredSecret;
 use crate::api::postgresql_tenant::rotation::{LoginStatus, RotationPolicy};
-use crate::api::stored_phrases::{AWAITS_DELIVERY, MAY_STILL_WORK};
 use crate::controller::database::binding::{
     Delivery, LoginResult, Observation, Operation, Status, Step, Verification,
 };
@@ -229,7 +228,7 @@ fn a_request_on_the_database_replaces_what_was_said_about_the_overlap() {
     assert_eq!(found, COMPLETE);
 }
 
-/// `covenant status` takes `AWAITS_DELIVERY` as the server's confirmation of the recorded request.
+/// `covenant status` takes `OldPasswordEnded` as the server's confirmation of the recorded request.
 #[test]
 fn only_the_confirmed_revocation_awaits_its_delivery() {
     let write_status = |tenant: &mut Tenant, observation| {
@@ -238,15 +237,16 @@ fn only_the_confirmed_revocation_awaits_its_delivery() {
             panic!("{step:?}")
         };
         tenant.status = (**status).clone();
-        let pending = status.conditions.iter().find(|condition| condition.type_ == "PasswordChangePending");
-        pending.map(|condition| condition.message.clone())
+        let types = ["PasswordChangePending", "OldPasswordEnded"];
+        let found = types.map(|type_| status.conditions.iter().find(|condition| condition.type_ == type_));
+        found.into_iter().flatten().map(|condition| condition.reason.clone()).collect::<Vec<_>>()
     };
 
     let mut tenant = asking_to_revoke(in_overlap());
-    assert_eq!(write_status(&mut tenant, revoked("1")).unwrap(), AWAITS_DELIVERY);
+    assert_eq!(write_status(&mut tenant, revoked("1")), ["NewPasswordPending", "AwaitingDelivery"]);
 
     tenant.requests.revoke = Some("2".to_owned());
-    assert_eq!(write_status(&mut tenant, revoked("1")), None);
+    assert!(write_status(&mut tenant, revoked("1")).is_empty());
     assert_eq!(tenant.status.pending_requests, tenant.requests);
-    assert!(write_status(&mut tenant, revoked("1")).unwrap().contains(MAY_STILL_WORK));
+    assert_eq!(write_status(&mut tenant, revoked("1")), ["RevocationPending"]);
 }

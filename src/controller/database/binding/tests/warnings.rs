@@ -7,7 +7,8 @@ use crate::api::conditions::{DatabaseReason, MAX_MESSAGE_BYTES};
 use crate::api::postgresql_database::{PostgreSQLDatabaseStatus, ServerIdentity};
 use crate::api::postgresql_tenant::rotation::Requests;
 use crate::api::refs::TenantRef;
-use crate::api::stored_phrases::{AWAITS_LOGINS, PASSWORD_WARNINGS};
+use crate::api::stored_phrases::PASSWORD_WARNINGS;
+use crate::api::texts::AWAITS_LOGINS;
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::{Observation, Operation, Status, Step, StepName, pending, texts};
 use crate::controller::database::duties::login_advice;
@@ -125,10 +126,9 @@ fn a_revocation_that_waits_for_a_login_leaves_room_for_the_advice_about_public()
             ..ExposureFacts::default()
         });
         let released = texts::released(&database, &former, &database.status, false, None);
-        let mut message =
-            Ready::no(DatabaseReason::Released, released).with_notes(exposure.connect_notes()).text();
+        let mut message = Ready::no(DatabaseReason::Released, released).with_notes(exposure.public).text();
 
-        texts::blocked_duty(RevocationPending, &login_advice::revocation_awaits_logins(), &message)
+        texts::blocked_duty(RevocationPending, &login_advice::revocation_awaits_logins(), &message, true)
             .append_to(&mut message);
 
         let command = format!("REVOKE CONNECT, TEMPORARY ON DATABASE \"{name}\" FROM PUBLIC");

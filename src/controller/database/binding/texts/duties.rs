@@ -2,7 +2,6 @@
 
 use super::deletion::with_abandon_command;
 use crate::api::conditions::PasswordChangeReason;
-use crate::api::stored_phrases::LOGINS_CLOSED;
 use crate::controller::database::binding::pending::PendingChange;
 use crate::controller::database::objects::Database;
 use crate::rules::commands;
@@ -13,15 +12,15 @@ pub(crate) const NOT_REVOKED: &str = "the revocation is not done, and the old pa
 const CAUSE_BYTES: usize = 704;
 
 /// Builds the note about a blocked password change, to be appended to the Ready `message`. It gives the `cause`, unless
-/// `message` already contains it.
+/// `message` already contains it. `has_closed_logins` says that a revocation has disabled the roles and ended their sessions.
 pub(in super::super) fn blocked_duty(
     reason: PasswordChangeReason,
     cause: &str,
     message: &str,
+    has_closed_logins: bool,
 ) -> PendingChange {
     let opening = match reason {
-        // The revocation has already disabled the roles and ended their sessions.
-        PasswordChangeReason::RevocationPending if cause.contains(LOGINS_CLOSED) => {
+        PasswordChangeReason::RevocationPending if has_closed_logins => {
             "the revocation is not done until there is a new password"
         }
         PasswordChangeReason::RevocationPending => NOT_REVOKED,
@@ -32,10 +31,9 @@ pub(in super::super) fn blocked_duty(
 
     let cause = commands::bounded(cause, CAUSE_BYTES);
     let is_repeated = message.contains(cause.trim_end_matches(['.', '…']));
-    PendingChange::new(
-        reason,
-        if is_repeated { format!("{opening}.") } else { format!("{opening}: {cause}") },
-    )
+    let note = if is_repeated { format!("{opening}.") } else { format!("{opening}: {cause}") };
+    let change = PendingChange::new(reason, note);
+    if has_closed_logins { change.with_closed_logins() } else { change }
 }
 
 pub(crate) fn deletion_waits_for_revocation(database: &Database) -> String {

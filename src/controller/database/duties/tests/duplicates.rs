@@ -135,7 +135,7 @@ fn only_evidence_ends_the_conflict_of_an_import() {
         verdict(own, Purpose::Import, &own_server("7", ["1", "1"]), &[namesake("7", started_at)])
     };
     assert_eq!(of_import(&own, ""), "unknown");
-    own.status.conditions[0].message = namesake("7", "1").import_conflict(&own);
+    own.status.duplicate_of = Some(namesake("7", "1").database.metadata.name);
     assert_eq!([of_import(&own, ""), of_import(&own, "2")], ["found", "absent"]);
 }
 
@@ -177,14 +177,12 @@ fn a_missing_instance_is_called_missing() {
     assert!(!message.contains("Repair"), "{message}");
 }
 
-/// An import with the refusal that earlier releases have stored.
+/// An import that was refused as a duplicate of `orders`.
 fn refused_import() -> Database {
     let mut own = Database { source: IMPORT.to_owned(), tenant_ref: None, ..database() };
     own.status.identity = None;
     own.status.phase = Some("Pending".to_owned());
-    own.status.conditions[0].message =
-        r#"It is not imported: PostgreSQLDatabase "orders" has the database "shop" already, through"#
-            .to_owned();
+    own.status.duplicate_of = Some("orders".to_owned());
     own
 }
 

@@ -15,7 +15,7 @@ fn open_to_all() -> Fixture {
 #[test]
 fn a_note_about_access_brings_no_check_forward() {
     let fixture = open_to_all();
-    assert_eq!(fixture.evidence().exposure_notes.len(), 1);
+    assert!(fixture.evidence().exposure.unwrap().public.is_some());
     assert_eq!(fixture.observation_after(60 * MINUTE), verified());
 }
 
@@ -23,5 +23,5 @@ fn a_note_about_access_brings_no_check_forward() {
 fn a_check_that_could_not_look_keeps_the_note() {
     let mut fixture = open_to_all();
     fixture.observe(Observation::Unreachable { message: "down".into() });
-    assert_eq!(fixture.evidence().exposure_notes.len(), 1);
+    assert!(fixture.evidence().exposure.unwrap().public.is_some());
 }

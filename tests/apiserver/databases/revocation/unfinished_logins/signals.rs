@@ -1,6 +1,8 @@
 //! Logins that Covenant cannot end with `pg_terminate_backend` (the *signal*), or must not.
 
+use harness::lab::{DATABASE, TENANT, message};
 use harness::world::fixtures::until_event;
+use harness::world::team::condition;
 use harness::world::{World, new_database, on_each};
 
 use super::{begin_waiting_revocation, blocked_login, blocked_pids, lock_lobby, set_authentication_timeout};
@@ -36,8 +38,21 @@ fn revoke_names_a_login_that_could_not_be_ended_and_a_second_revoke_ends_it() {
         drop(lock);
         assert!(login.works());
 
+        // Neither a new controller nor a new password ends that session, so the warning stays.
+        world.restart_controllers();
+        world.rotate_through_database("shop", "1");
+        world.lab.until_idle();
+        let database = world.database_of("shop");
+        let objects = || [world.lab.get(TENANT, "shop"), world.lab.get(DATABASE, &database)];
+        for object in objects() {
+            assert_eq!(condition(&object, "LoginMaySurvive")["reason"], "LoginNotEnded", "{object:#}");
+            assert!(message(&object).contains(&warning), "{object:#}");
+        }
+
         let output = revoke(world, "pgt/shop");
 
+        world.lab.until_idle();
+        assert!(objects().iter().all(|object| condition(object, "LoginMaySurvive").is_null()));
         assert!(!output.contains("may survive"), "{output}");
         assert!(!login.works());
     });

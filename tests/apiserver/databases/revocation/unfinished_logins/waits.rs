@@ -1,9 +1,10 @@
 //! A revocation lists the logins that are under way, and keeps the role closed until they end: one may have the old password.
 //! A `HeldLogin` pauses in its password exchange. `works()` lets it finish, and returns whether it got a session.
 
-use harness::lab::{TENANT, message};
+use harness::lab::{DATABASE, TENANT, message};
 use harness::wait_until;
 use harness::world::held_login::HeldLogin;
+use harness::world::team::condition;
 use harness::world::wired::{hold, hold_last};
 use harness::world::{World, majors, new_database, on_each};
 
@@ -29,10 +30,18 @@ fn a_retry_does_not_wait_for_later_logins() {
         begin_waiting_revocation(world, "shop");
 
         let later = HeldLogin::start(&world.server, &world.administrator());
+        let database = world.database_of("shop");
+        let reasons = |(kind, name)| {
+            let object = world.lab.get(kind, name);
+            ["OldPasswordEnded", "AwaitingLogins"].map(|type_| condition(&object, type_)["reason"].clone())
+        };
+        let both = [(TENANT, "shop"), (DATABASE, database.as_str())];
+        wait_until("both report the wait", || both.map(reasons) == [["LoginsClosed", "LoginsInProgress"]; 2]);
         assert!(earlier.works());
 
         world.until_usable("shop");
         assert!(later.works());
+        wait_until("the wait is over", || both.map(reasons).iter().flatten().all(serde_json::Value::is_null));
     });
 }
 
@@ -210,14 +219,22 @@ fn a_revocation_stops_waiting_for_a_stalled_login_after_authentication_timeout()
 
 #[test]
 #[ignore = "slow"]
-fn a_revocation_works_without_pg_locks() {
+fn a_revocation_works_without_pg_locks_and_warns() {
     on_each("hidden-locks", |world| {
         let leaked = world.tenant("shop", &new_database());
         let _session = world.open_session(&leaked, "shop", "SELECT 1");
         world.sql("postgres", "REVOKE SELECT ON pg_locks FROM PUBLIC");
 
-        world.revoke("shop", "1");
+        let output = world.lab.run_command(&format!("covenant revoke pgt/shop -n {}", world.lab.namespace));
 
+        world.lab.until_idle();
         assert_eq!(world.session_count(), "0");
+        assert!(output.contains("may not read pg_locks"), "{output}");
+        let warning = || condition(&world.lab.get(TENANT, "shop"), "LoginMaySurvive");
+        assert_eq!(warning()["reason"], "LoginsNotListed");
+
+        world.sql("postgres", "GRANT SELECT ON pg_locks TO PUBLIC");
+        world.revoke("shop", "again");
+        wait_until("the warning is gone", || warning().is_null());
     });
 }

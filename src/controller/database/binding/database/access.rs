@@ -1,0 +1,63 @@
+//! Keeps the facts about access up to date in a Database's status, whichever planner writes the rest.
+
+use super::{Planner, exposure};
+use crate::api::conditions::DatabaseCondition;
+use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::PostgreSQLDatabaseStatus;
+use crate::api::stored_phrases;
+use crate::controller::database::binding::access::{AccessConditions, Comparison};
+use crate::controller::database::binding::context::Context;
+use crate::controller::database::binding::step::{Operation, Status, Step, StepName};
+use crate::controller::database::objects::Database;
+
+/// Plans the write of `status.duplicateOf` for an import that a controller before 0.2.0 has refused. It must precede the first
+/// check, which would accept the import if the other Database's Instance cannot be used.
+pub(super) fn record_earlier_refusal(database: &Database, context: &Context) -> Option<Step> {
+    let is_unrecorded =
+        database.status.duplicate_of.is_none() && *context.comparison() == Comparison::NotMade;
+    if !is_unrecorded || !database.is_new_import() || database.metadata.is_deleting {
+        return None;
+    }
+    let duplicate_of = Some(stored_phrases::duplicate_in(database.message()?)?.to_owned());
+    let status = PostgreSQLDatabaseStatus { duplicate_of, ..database.status.clone() };
+    Some(database.write_status(StepName::ReportStatus, status))
+}
+
+/// Adds the facts to `step` if it writes the status. They get a write of their own only if nothing else is to be done, so they
+/// delay no work.
+pub(super) fn add_to_step(planner: &Planner<'_>, mut step: Step) -> Step {
+    let database = planner.database;
+    match &mut step {
+        Step::Write(write) => {
+            if let Operation::ReplaceStatus { status: Status::Database(status), .. } = &mut write.operation {
+                add_to_status(planner, status);
+            }
+            step
+        }
+        Step::Idle | Step::Wait if database.status.phase.is_some() => {
+            let mut status = database.status.clone();
+            add_to_status(planner, &mut status);
+            match database.write_status(StepName::ReportStatus, status) {
+                Step::Idle => step,
+                write => write,
+            }
+        }
+        _ => step,
+    }
+}
+
+fn add_to_status(planner: &Planner<'_>, status: &mut PostgreSQLDatabaseStatus) {
+    match planner.context.comparison() {
+        Comparison::NotMade => {}
+        Comparison::NoDuplicate => status.duplicate_of = None,
+        Comparison::DuplicateOf(name) => status.duplicate_of = Some(name.clone()),
+    }
+
+    let is_released = status.phase.as_deref() == Some(DatabasePhase::Released.as_str());
+    let generation = planner.database.metadata.generation;
+    let mut conditions =
+        AccessConditions { conditions: &mut status.conditions, generation, now: planner.now };
+    conditions.set_awaiting_logins(planner.context);
+    conditions.set(DatabaseCondition::LoginMaySurvive, exposure::missed_logins(planner));
+    conditions.set(DatabaseCondition::OtherRolesCanConnect, exposure::other_access(planner, is_released));
+}
