@@ -8,6 +8,7 @@ use crate::cli::input::builds;
 use crate::cli::input::object::Object;
 use crate::cli::input::source::KUSTOMIZATION_NAMES;
 use crate::rules::facts::SecretFacts;
+use crate::scan::sops::is_ciphertext;
 
 /// The keys of a Secret without a `sops` field whose values are ciphertext from the Secret's own manifest.
 ///
@@ -20,7 +21,7 @@ pub(crate) fn undecryptable_keys(manifest: &Object, secret: &SecretFacts) -> Vec
 
     let mut keys = Vec::new();
     for (key, value) in &secret.data {
-        if is_one_ciphertext(value.expose()) && is_written_in(manifest, key) {
+        if str::from_utf8(value.expose()).is_ok_and(is_ciphertext) && is_written_in(manifest, key) {
             keys.push(key.clone());
         }
     }
@@ -29,13 +30,6 @@ pub(crate) fn undecryptable_keys(manifest: &Object, secret: &SecretFacts) -> Vec
         return Vec::new();
     }
     keys
-}
-
-/// Whether the whole value is one `ENC[…]`. A value that is an encrypted file has its own metadata.
-fn is_one_ciphertext(value: &[u8]) -> bool {
-    let Ok(text) = str::from_utf8(value) else { return false };
-    let fields = text.trim().strip_prefix("ENC[AES256_GCM,data:").and_then(|rest| rest.strip_suffix(']'));
-    fields.is_some_and(|fields| fields.contains(",iv:") && !fields.contains(']'))
 }
 
 /// Whether the value of `key` is in the same YAML document as the Secret, and so does not come from a patch.

@@ -42,6 +42,16 @@ impl Estate {
         if let Some(redrawn) = deployment.and_then(|it| it.redrawn) {
             self.facts.redrawn.insert(reference.clone(), redrawn.clone());
         }
+        if let Some(substitution) = deployment.and_then(|it| it.substitution) {
+            self.facts.substitutions.add(object, reference, substitution);
+        }
+        // A finding names its object, and must show no ciphertext.
+        if let Some(documents) = deployment.map(|it| it.encrypted).filter(|it| !it.is_empty())
+            && !reference.is_encrypted()
+        {
+            self.facts.encrypted.insert(reference.clone(), documents.to_vec());
+        }
+
         self.check_object(object, reference, &collected, deployment);
         collected.is_relevant
     }
@@ -142,7 +152,12 @@ impl Estate {
         let findings = self.object_findings.get(&identity).into_iter().flatten();
         let pod = self.facts.users.pods.get(&identity).into_iter();
         let of_pod = pod.flat_map(|pod| pod.config_maps.iter().map(|it| &it.field).chain(&pod.empty_names));
-        findings.filter_map(|it| it.field.as_deref()).chain(of_pod.map(String::as_str)).collect()
+        let encrypted = self.facts.encrypted.get(reference).into_iter().flatten().flat_map(|it| it.fields());
+        let substitution = self.facts.substitutions.incomplete.get(&reference.id).into_iter();
+        let variables = substitution.flat_map(|(_, it)| it.undefined.values().filter_map(|it| it.first()));
+
+        let others = of_pod.chain(encrypted).chain(variables).map(String::as_str);
+        findings.filter_map(|it| it.field.as_deref()).chain(others).collect()
     }
 
     pub(super) fn object_findings(&self) -> impl Iterator<Item = &Finding> {

@@ -90,15 +90,24 @@ closed_words! {
         /// Applying a Secret's manifest would change a value in the cluster. With --server, this is a note. With --helm, it is
         /// a warning if a chart generates a new value at each render, and Argo CD or Flux would apply it.
         ValueChanges,
+        /// A Secret in the cluster has a key that its manifest no longer lists. kubectl and Helm do not remove a key that
+        /// stringData has set. Keys that an operator or a person has added are not reported.
+        KeyLeftBehind,
         /// A Flux Kustomization without decryption applies a Secret that is encrypted by SOPS.
         NotDecrypted,
+        /// A file that SOPS encrypted has a value in plain text, although the file's own rule selects it. SOPS then refuses the
+        /// whole file. Files that select their values by comments are not checked.
+        ValueNotEncrypted,
+        /// With --base: a ciphertext of SOPS is unchanged, but is now under another key, where it cannot be decrypted.
+        CiphertextMoved,
         /// Flux would replace the placeholders in a Tenant's delivery.keys with its own variables.
         PlaceholderSubstituted,
         /// Flux or Argo CD applies a Tenant or a contract with force, so an invalid edit deletes it.
         AppliedWithForce,
         /// A reference has a name or a key that no Secret can have, or is in a field that a Pod does not have.
         InvalidReference,
-        /// A part of an ExternalSecret has no effect: a field is at the wrong level, or two entries have the same secretKey.
+        /// A part of an ExternalSecret has no effect: a field is at the wrong level, two entries have the same secretKey, or a
+        /// template replaces the fetched values without reading any.
         MakerFieldIgnored,
         /// A Pod refers to a ConfigMap that is not in the input, and an unused Secret has that name.
         SecretAsConfigMap,
@@ -108,8 +117,11 @@ closed_words! {
         FileNotReadable,
         /// A container takes the password of a Tenant with spec.rotation, but not the user name, which changes with it.
         UsernameNotTaken,
-        /// No source of a Flux Kustomization defines a variable that has no default, and one of its Secrets has a similar key.
+        /// No source of a Flux Kustomization defines a variable that has no default. Either the variable is in a Secret's
+        /// value, or a Secret among the sources has a similar key.
         VariableNotDefined,
+        /// A manifest uses a variable that a container gets from a Secret, but Flux takes it for one of its own, and empties it.
+        VariableNotEscaped,
         /// Helm or Argo CD waits for a workload before it applies the object that creates the workload's Secret, so a first
         /// install cannot finish.
         MakerTooLate,

@@ -3,9 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::SecretName;
+use serde_json::Value;
+
+use super::pointer::find_strings;
 use super::redraw::Redrawn;
+use super::sops::Encrypted;
+use super::{ObjectRef, SecretName, redact, steps};
+use crate::api::Message;
 use crate::api::postgresql_tenant::delivery::placeholders;
+use crate::go::quote::quote_bounded;
 
 /// How the Flux Kustomization that deploys an object treats it. All is false if no Kustomization is known to deploy it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,17 +48,92 @@ pub(crate) struct Deployment<'a> {
     pub(crate) handling: Handling,
     /// Whether the object is a Secret that SOPS encrypted, and that is applied without decryption.
     pub(crate) stays_encrypted: bool,
-    pub(crate) substitution: Option<&'a Substitution>,
+    /// The documents of SOPS that the object comes from.
+    pub(crate) encrypted: &'a [Rc<Encrypted>],
+    /// Set if Flux substitutes variables in the object's root.
+    pub(crate) substitution: Option<&'a Rc<Substitution>>,
     pub(crate) redrawn: Option<&'a Redrawn>,
 }
 
-/// The variables that Flux misses in one manifest. Only recorded if all keys of all sources are known.
+/// What is known about the sources of a Flux Kustomization's variables.
+#[derive(Debug, Default)]
+pub(crate) struct Sources {
+    /// The variables that Secrets define, each with its Secret.
+    pub(crate) secret_keys: BTreeMap<String, SecretName>,
+    /// The names of the ConfigMaps and Secrets whose keys are not known.
+    pub(crate) unread: BTreeSet<String>,
+}
+
+/// The variables that Flux misses in one manifest.
 #[derive(Debug)]
 pub(crate) struct Substitution {
-    /// The variables that the manifest names, with or without a default, and that no source defines.
-    pub(crate) undefined: BTreeSet<String>,
-    /// The variables that Secrets define, each with its Secret.
-    pub(crate) secret_keys: Rc<BTreeMap<String, SecretName>>,
+    /// The variables without a default that no known source defines, each with JSON pointers to the fields that have it.
+    pub(crate) undefined: BTreeMap<String, Vec<String>>,
+    pub(crate) sources: Rc<Sources>,
+}
+
+/// A value of a Secret that loses a part, because no source defines a variable in it.
+pub(crate) struct EmptiedValue<'a> {
+    pub(crate) key: String,
+    /// A JSON pointer to the value.
+    pub(crate) field: &'a str,
+    /// Never print these: a password may have `${` by chance.
+    pub(crate) variables: Vec<&'a str>,
+}
+
+impl Substitution {
+    /// Finds the variables `names` in `manifest`, which is as it was before the substitution.
+    pub(crate) fn new(manifest: &Value, names: &BTreeSet<String>, sources: Rc<Sources>) -> Self {
+        /// The maximum number of variables that are checked in one manifest.
+        const MAX_VARIABLES: usize = 256;
+
+        let mut undefined = BTreeMap::<_, Vec<_>>::new();
+        for (field, text) in find_strings(manifest, &|text| text.contains("${")) {
+            let unescaped = text.replace("$$", " ");
+            let used = unescaped.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+            for name in used.filter(|name| names.contains(*name)).collect::<BTreeSet<_>>() {
+                if undefined.len() < MAX_VARIABLES || undefined.contains_key(name) {
+                    undefined.entry(name.to_owned()).or_default().push(field.clone());
+                }
+            }
+        }
+        Self { undefined, sources }
+    }
+
+    /// The values that certainly lose a part, if `object` is a Secret or an ExternalSecret with a template.
+    pub(crate) fn emptied_values(&self, object: &ObjectRef) -> Vec<EmptiedValue<'_>> {
+        let maps: &[&str] = match (object.group(), object.kind.as_str()) {
+            _ if !self.sources.unread.is_empty() => &[],
+            ("", "Secret") => &["/data", "/stringData"],
+            _ if object.is_external_secret() => &["/spec/target/template/data"],
+            _ => &[],
+        };
+
+        let mut by_field = BTreeMap::<&str, Vec<&str>>::new();
+        for (name, fields) in &self.undefined {
+            for field in fields {
+                by_field.entry(field).or_default().push(name);
+            }
+        }
+        let values = by_field.into_iter().filter_map(|(field, variables)| {
+            let key = maps.iter().find_map(|map| steps(field.strip_prefix(map)?)?.next())?;
+            Some(EmptiedValue { key, field, variables })
+        });
+        values.collect()
+    }
+}
+
+impl EmptiedValue<'_> {
+    /// `by` is the Kustomization that applies `object`.
+    pub(crate) fn message(&self, object: &ObjectRef, by: &str) -> Message {
+        let summary = format!(
+            "the key {} of {object} uses a variable that no substitution source of {by} defines, so Flux replaces it \
+             with nothing, or fails",
+            quote_bounded(redact::key(&self.key))
+        );
+        let remedy = "define the variable in postBuild. If the text is not a variable, escape its $ as $$";
+        Message { summary: summary.into(), remedy: remedy.into() }
+    }
 }
 
 /// Whether Flux would substitute one of Covenant's placeholders in `template`. It does not if the `$` is doubled.

@@ -32,7 +32,8 @@ pub(crate) mod redraw;
 pub(crate) mod references;
 pub(crate) mod roots;
 mod similar;
-mod template;
+pub(crate) mod sops;
+pub(crate) mod template;
 pub(crate) mod unknown;
 
 use std::fmt;
@@ -123,6 +124,11 @@ impl ObjectRef {
 
     pub(crate) fn printable_name(&self) -> &str {
         redact::object_name(&self.kind, &self.name)
+    }
+
+    /// Whether SOPS has encrypted a part of the object's identity.
+    fn is_encrypted(&self) -> bool {
+        [&self.api_version, &self.kind, &self.namespace, &self.name].iter().any(|text| text.contains("ENC["))
     }
 
     fn is_tenant(&self) -> bool {

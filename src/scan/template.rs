@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::pointer::value_at;
-use super::{items_at, keys_at, word_at};
+use super::pointer::{find_strings, value_at};
+use super::{ObjectRef, items_at, keys_at, word_at};
+use crate::api::Message;
 use crate::rules::facts::produced_keys;
 
-const TEMPLATE: &str = "/spec/target/template/data";
+pub(crate) const TEMPLATE: &str = "/spec/target/template/data";
 
 pub(super) fn has_template(external_secret: &Value) -> bool {
     value_at(external_secret, "/spec/target/template").is_some()
@@ -25,6 +26,27 @@ pub(super) fn fetched(external_secret: &Value) -> BTreeSet<&str> {
 pub(super) fn replaced_keys(external_secret: &Value, secret: &str) -> BTreeSet<String> {
     let Some(made) = produced_keys(external_secret, secret) else { return BTreeSet::new() };
     fetched(external_secret).into_iter().filter(|key| !made.contains(*key)).map(str::to_owned).collect()
+}
+
+/// Describes an ExternalSecret whose template replaces the fetched values, and reads none of them. `None` for any other object.
+pub(crate) fn unread_values(object: &Value, reference: &ObjectRef) -> Option<Message> {
+    let template = value_at(object, "/spec/target/template").filter(|_| reference.is_external_secret())?;
+    let has_items = |list| items_at(object, list).next().is_some();
+    let is_replacing = keys_at(object, TEMPLATE).next().is_some()
+        && word_at(template, "/mergePolicy").is_none_or(|policy| policy == "Replace")
+        && !has_items("/spec/target/template/templateFrom");
+    let has_action = |text: &str| text.contains("{{");
+    let reads = keys_at(object, TEMPLATE).any(|key| has_action(key))
+        || !find_strings(template, &has_action).is_empty();
+    if !is_replacing || reads || !(has_items("/spec/data") || has_items("/spec/dataFrom")) {
+        return None;
+    }
+
+    let summary = format!(
+        "the template of {reference} reads none of the fetched values, so the Secret gets none of them"
+    );
+    let remedy = "set spec.target.template.mergePolicy to Merge, or list the fetched keys in the template";
+    Some(Message { summary: summary.into(), remedy: remedy.into() })
 }
 
 /// Finds the fields that the ExternalSecret's template reads but `spec.data` does not fetch. Returns (template key, field)

@@ -1,7 +1,7 @@
 //! Represents what the scan does not know, so that no rule takes it for a fact.
 //!
-//! A name, a namespace or a key is unknown where it holds a *placeholder*, such as `${ENV}` or `{{ .name }}`. Within one
-//! root, the same placeholder stands for the same text. A root's objects are unknown as far as its [`Unknowns`] say.
+//! A name, a namespace or a key is unknown where it holds a *placeholder*, such as `${ENV}`, `{{ .name }}` or `%NAME%`.
+//! Within one root, the same placeholder stands for the same text. A root's objects are unknown as far as its [`Unknowns`] say.
 //!
 //! A finding that rests on something unknown is not made, and the reference counts as not evaluated. A finding between two
 //! known ends stays, as a warning if a skipped step could change it.
@@ -49,10 +49,25 @@ fn known_ends(text: &str) -> Option<(&str, &str)> {
     let is_valid = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '.' | '_');
     let (start, rest) = text.split_at_checked(text.find(|letter| !is_valid(letter))?)?;
     // SOPS replaces a text with `ENC[…]`.
-    let start = if rest.starts_with(['$', '{', '<']) { start } else { start.strip_suffix("ENC")? };
-    let end = rest.rsplit_once(['}', ')', '>', ']']).map_or("", |(_, end)| end);
+    let is_marked = rest.starts_with(['$', '{', '<']) || starts_with_script_variable(rest);
+    let start = if is_marked { start } else { start.strip_suffix("ENC")? };
+    let end = rest.rsplit_once(['}', ')', '>', ']', '%', '@']).map_or("", |(_, end)| end);
     // `$NAME` has no closing mark, so it is not known where it ends.
     Some((start, if end.contains('$') { "" } else { end }))
+}
+
+/// Whether `text` begins with `%NAME%` or `@NAME@`, which a script replaces. A password may have those marks too, so the name
+/// must be in one case.
+pub(crate) fn starts_with_script_variable(text: &str) -> bool {
+    let is_name = |name: &str| {
+        let letters = || name.bytes().filter(|it| !it.is_ascii_digit() && !b"-_.".contains(it));
+        name.starts_with(|first: char| first.is_ascii_alphabetic())
+            && (letters().all(|it| it.is_ascii_uppercase()) || letters().all(|it| it.is_ascii_lowercase()))
+    };
+    ['%', '@'].into_iter().any(|mark| {
+        let inside = text.strip_prefix(mark).and_then(|rest| rest.trim_start_matches(mark).split_once(mark));
+        inside.is_some_and(|(name, _)| is_name(name))
+    })
 }
 
 impl SecretName {
@@ -79,6 +94,9 @@ pub(crate) enum Unknown {
     /// The objects in a file of the repository. They may make or use any Secret of the environment, but they do not change
     /// the objects that were read.
     File,
+    /// The objects of a release that failed to render, or lacks values. Like `File`, but for other roots only in the release's
+    /// namespace, whose hash it holds.
+    Release(u64),
     /// The fields of the objects that were read.
     Fields,
     /// The fields of the objects that were read, including their names and namespaces.
@@ -93,6 +111,10 @@ pub(crate) enum Unknown {
 }
 
 impl Unknown {
+    pub(crate) fn release_in(namespace: &str) -> Self {
+        Self::Release(hash_of(namespace))
+    }
+
     /// Whether this also holds for the roots that the root deploys. A step that can change a Flux Kustomization or an Argo
     /// CD Application changes what that object deploys. A step that only adds other objects does not.
     const fn is_inherited(self) -> bool {
@@ -140,6 +162,23 @@ impl Unknowns {
         kinds.iter().any(|kind| self.0.range((*kind, 0)..=(*kind, u64::MAX)).next().is_some())
     }
 
+    /// Whether a release of the root failed to render, or lacks values.
+    pub(super) fn has_release(&self) -> bool {
+        self.0.iter().any(|(unknown, _)| matches!(unknown, Unknown::Release(_)))
+    }
+
+    /// Whether a file or a release that was not read may make `secret` for another root.
+    pub(super) fn may_lend(&self, secret: Option<&SecretName>) -> bool {
+        let is_in_release = |secret: &SecretName| {
+            if secret.is_anywhere() {
+                self.has_release()
+            } else {
+                self.has(&[Unknown::release_in(&secret.namespace)])
+            }
+        };
+        self.has(&[Unknown::File]) || secret.is_some_and(is_in_release)
+    }
+
     /// Whether an object that was read may be applied with other fields.
     pub(crate) fn may_change_objects(&self) -> bool {
         self.has(&[Unknown::Fields, Unknown::Names, Unknown::Namespaces])
@@ -158,6 +197,7 @@ impl Unknowns {
     /// Whether the root may make a Secret although no maker of that name was seen in any namespace.
     pub(super) fn may_add_makers(&self) -> bool {
         self.has(&[Unknown::Objects, Unknown::Templates, Unknown::File, Unknown::Names, Unknown::Secrets])
+            || self.has_release()
     }
 }
 
@@ -167,7 +207,16 @@ mod tests {
 
     #[test]
     fn only_the_placeholder_of_a_text_is_unknown() {
-        for text in ["${ENV}-db", "{{ .env }}-db", "$(ENV)-db", "<env>-db", "prod-$APP", "p${A}-${B:=x}b"] {
+        for text in [
+            "${ENV}-db",
+            "{{ .env }}-db",
+            "$(ENV)-db",
+            "<env>-db",
+            "prod-$APP",
+            "p${A}-${B:=x}b",
+            "%ENV%-db",
+            "p@env@b",
+        ] {
             assert!(is_unknown(text), "{text}");
             assert!(may_be(text, "prod-db"), "{text}");
             assert!(may_be("prod-db", text), "{text}");
@@ -175,6 +224,7 @@ mod tests {
         }
         assert!(may_be("ENC[AES256_GCM,data:x]", "mail"));
         assert!(!is_unknown("prod-db"));
+        assert!(!is_unknown("p@ssWord@1"));
         assert!(!may_be("prod-db", "prod"));
         assert!(!may_be("db-${A}-db", "db-db"), "the two ends do not overlap");
     }

@@ -20,8 +20,8 @@ const ROOT: &str = "%SRCROOT%";
 /// which fields are hashed.
 const FINGERPRINT: &str = "covenantFinding/v1";
 
-/// The `partialFingerprints` key that GitHub reads to match findings across runs. It is omitted in GitHub Actions, where the
-/// upload action computes its own value and warns if ours differs.
+/// The `partialFingerprints` key that GitHub reads to match findings across runs. In GitHub Actions, the upload action
+/// computes its own value for each result whose file it can read, and warns if ours differs. There, only the others get ours.
 const GITHUB_FINGERPRINT: &str = "primaryLocationLineHash";
 
 /// The report as a SARIF log.
@@ -96,7 +96,7 @@ fn result_object(
     let location = json!({"logicalLocations": [logical(entry, finding)], "physicalLocation": locate(entry, finding, files)});
     let fingerprint = fingerprint(entry, finding, files, fingerprints);
     let mut prints = BTreeMap::from([(FINGERPRINT, &fingerprint)]);
-    if !files.in_workflow {
+    if !files.in_workflow || position(entry, finding).is_none_or(|(file, _)| !files.is_in_checkout(file)) {
         prints.insert(GITHUB_FINGERPRINT, &fingerprint);
     }
 
@@ -121,15 +121,19 @@ fn result_object(
     result
 }
 
-/// The physical location of a finding. GitHub rejects the whole upload if a result has no location, so objects from the
-/// cluster need one too. They get the position of the manifest that causes the finding, or else a made-up path.
-fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
+/// The file and line of a finding. An object from the cluster gets those of the manifest that causes the finding, if any.
+fn position<'a>(entry: &'a Entry, finding: &'a Finding) -> Option<(&'a str, u32)> {
     if entry.has_position() {
-        let (file, line) = entry.place_in_diff(finding);
-        return physical(file, line, files);
+        return Some(entry.place_in_diff(finding));
     }
-    if let Some(cause) = &entry.cause {
-        return physical(&cause.file, cause.line, files);
+    entry.cause.as_ref().map(|cause| (&*cause.file, cause.line))
+}
+
+/// The physical location of a finding. GitHub rejects the whole upload if a result has no location, so one without a position
+/// gets a made-up path.
+fn locate(entry: &Entry, finding: &Finding, files: &FileNames) -> Value {
+    if let Some((file, line)) = position(entry, finding) {
+        return physical(file, line, files);
     }
     let path = [&entry.namespace, &entry.kind, &entry.name].into_iter().flatten();
     let path: Vec<_> = path.map(|segment| uri::escape_path(segment)).collect();

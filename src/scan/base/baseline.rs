@@ -21,6 +21,8 @@ pub(crate) struct Baseline {
     pub(crate) vocabulary: Vocabulary,
     /// The names of the Secrets whose makers were in files that no kustomization listed.
     pub(crate) unlisted: HashSet<String>,
+    /// The paths of each ciphertext of SOPS, all as hashes.
+    pub(crate) ciphertexts: HashMap<u64, HashSet<u64>>,
 }
 
 /// The scan results for one root in the base revision.
@@ -110,6 +112,9 @@ impl Baseline {
 
     pub(crate) fn add(&mut self, roots: &Roots, root: &Root, rows: &[Row<'_>], findings: &[Finding]) {
         self.unlisted.extend(root.unlisted.iter().map(|it| it.maker.secret.clone()));
+        for ciphertext in root.facts().encrypted_documents().flat_map(|(_, it)| &it.ciphertexts) {
+            self.ciphertexts.entry(ciphertext.text_hash).or_default().insert(ciphertext.path_hash);
+        }
 
         let mut base = BaseRoot::new(root);
         for row in rows {

@@ -83,7 +83,7 @@ impl<'a> UnknownsDiff<'a> {
             }
             // A root is gone, too, if the root that deploys it can no longer be read or built.
             let may_deploy_holder = holder.is_none() && new.may_hide_makers();
-            may_deploy_holder || new.has(&[Unknown::File]) && root.borrows_from(other)
+            may_deploy_holder || new.may_lend(Some(row.secret)) && root.borrows_from(other)
         };
         let mut target =
             row.users.iter().flat_map(|(user, uses)| uses.iter().map(|it| root.target_of(user, it)));
@@ -141,7 +141,8 @@ impl<'a> UnknownsDiff<'a> {
         // The scan of the base revision missed a root altogether if it could not read the object that deploys it.
         let is_new_root = base.inventory.is_empty();
         let hiding_deployers = [Unknown::File, Unknown::Names, Unknown::Namespaces];
-        is_new_root && self.resolved.values().any(|other| other.unknowns.has(&hiding_deployers))
+        let may_hide = |unknowns: &Unknowns| unknowns.has(&hiding_deployers) || unknowns.has_release();
+        is_new_root && self.resolved.values().any(|other| may_hide(&other.unknowns))
     }
 
     /// Whether something was unknown in a root that can have the maker on which `finding` rests.

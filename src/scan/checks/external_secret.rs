@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::Manifest;
 use crate::format::is_secret_key;
 use crate::go::quote::quote_bounded;
-use crate::scan::{Finding, ScanReason, items_at, keys_at, redact, word};
+use crate::scan::{Finding, ScanReason, items_at, keys_at, redact, template, word};
 
 /// The levels of an ExternalSecret, each with the fields that shape the Secret and belong there.
 const LEVELS: [(&str, &[&str]); 3] = [
@@ -66,6 +66,11 @@ pub(super) fn repeated_keys(manifest: &Manifest<'_>) -> Vec<Finding> {
         }
     }
     findings
+}
+
+pub(super) fn unread_values(manifest: &Manifest<'_>) -> Vec<Finding> {
+    let message = template::unread_values(manifest.object, manifest.reference);
+    Vec::from_iter(message.map(|it| warning(manifest, it.summary.into(), &it.remedy).at(template::TEMPLATE)))
 }
 
 fn warning(manifest: &Manifest<'_>, summary: String, remedy: &str) -> Finding {

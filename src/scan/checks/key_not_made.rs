@@ -9,6 +9,7 @@ use crate::rules::finding::Severity;
 use crate::rules::suggestion::nearest;
 use crate::rules::text::first_of;
 use crate::scan::collect::Facts;
+use crate::scan::sops::USE_SOPS_EDIT;
 use crate::scan::{Finding, Presence, Row, ScanReason, Use, User, Way, redact};
 
 /// The maximum number of keys or objects listed in one message.
@@ -74,7 +75,14 @@ fn missing_keys(facts: &Facts, row: &Row<'_>, user: &User, references: &[&Use]) 
         consequence(user, worst, true),
     );
 
-    let remedy = remedy_for_keys(facts, row, keys, &missing, can_be_optional);
+    let mut remedy = remedy_for_keys(facts, row, keys, &missing, can_be_optional);
+    if row.makers.iter().any(|maker| maker.is_encrypted) {
+        remedy = if remedy.ends_with('?') {
+            format!("{remedy} If not, {USE_SOPS_EDIT}")
+        } else {
+            format!("{remedy}; {USE_SOPS_EDIT}")
+        };
+    }
     let severity = if worst.way == Way::SubPath || may_change { Severity::Warning } else { worst.severity() };
     let finding =
         Finding::error(ScanReason::KeyNotMade, &user.object, summary, &remedy).with_severity(severity);

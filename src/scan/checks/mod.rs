@@ -15,6 +15,7 @@ mod gitops;
 mod host_not_covered;
 mod implausible_value;
 mod invalid_reference;
+mod key_left_behind;
 mod key_not_made;
 mod maker_conflict;
 pub(super) mod missing;
@@ -24,6 +25,7 @@ mod pull_secret;
 mod refused_secret;
 mod sealed_secret;
 mod secret_as_config_map;
+mod sops_file;
 pub(super) mod stale_pods;
 mod template_field;
 mod uncertain_cluster;
@@ -55,9 +57,10 @@ const CHECKS: &[Check] = &[
     Check::Object(gitops::forced),
     Check::Object(gitops::substituted),
     Check::Object(gitops::not_decrypted),
-    Check::Object(flux_variable::check),
+    Check::Object(flux_variable::undefined),
     Check::Object(external_secret::misplaced_fields),
     Check::Object(external_secret::repeated_keys),
+    Check::Object(external_secret::unread_values),
     Check::Object(refused_secret::invalid_keys),
     Check::Object(file_not_readable::check),
     Check::Object(invalid_reference::names_and_keys),
@@ -69,6 +72,9 @@ const CHECKS: &[Check] = &[
     Check::Root(defined_twice::check, &[]),
     Check::Root(not_injected::opt_in, &[]),
     Check::Root(implausible_value::check, &[]),
+    Check::Root(sops_file::plain_values, &[]),
+    Check::Root(sops_file::moved_ciphertexts, &[]),
+    Check::Root(flux_variable::unescaped, &[]),
     Check::Root(file_not_mounted::missing_files, &[]),
     Check::Missing(missing::check),
     Check::Root(apply_order::check, &[Premise::RootIsKnown]),
@@ -78,6 +84,7 @@ const CHECKS: &[Check] = &[
     Check::Root(pull_secret::failed_pulls, &[]),
     Check::Root(value_changes::check, &[]),
     Check::Root(value_changes::in_charts, &[]),
+    Check::Root(key_left_behind::check, &[]),
     Check::Root(maker_conflict::across_roots, &[]),
     Check::Root(maker_conflict::of_tenants, &[]),
     Check::Root(secret_as_config_map::check, &[Premise::RootIsKnown, Premise::NamesAreKnown]),

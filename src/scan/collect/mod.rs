@@ -14,6 +14,7 @@ pub(super) mod order;
 pub(super) mod paths;
 pub(super) mod registry;
 pub(super) mod row;
+mod substitution;
 mod supply;
 pub(super) mod syntax;
 pub(super) mod tally;
@@ -23,6 +24,7 @@ pub(super) mod users;
 pub(super) mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use jiff::Timestamp;
 use serde_json::Value;
@@ -34,6 +36,7 @@ use self::definitions::Definitions;
 use self::injection::Injection;
 use self::links::Links;
 use self::order::Order;
+use self::substitution::Substitutions;
 use self::tenants::Tenants;
 use self::user::has_condition;
 use self::users::{Collected, Source, Users};
@@ -41,6 +44,7 @@ use self::values::Suspicion;
 use super::makers::{Maker, Makers, Presumptions};
 use super::redraw::Redrawn;
 use super::references::{Confidence, Mentions};
+use super::sops::Encrypted;
 use super::{Declaration, ObjectRef, SecretName};
 use crate::api::Kind;
 use crate::rules::facts::{Lookup, SecretFacts};
@@ -76,6 +80,9 @@ pub(crate) struct Facts {
     pub(crate) values: BTreeMap<SecretName, Content>,
     /// The Secrets of charts whose values the deployer would replace at each update.
     pub(crate) redrawn: BTreeMap<ObjectRef, Redrawn>,
+    /// The objects that come from files of SOPS, each with those files' documents.
+    pub(crate) encrypted: BTreeMap<ObjectRef, Vec<Rc<Encrypted>>>,
+    pub(crate) substitutions: Substitutions,
     pub(crate) context: Context,
     pub(crate) tenants: Tenants,
     pub(crate) injection: Injection,
@@ -200,6 +207,10 @@ impl Facts {
         if has_failed && is_same() {
             self.cluster.failed_makers.insert(first.object.id);
         }
+    }
+
+    pub(super) fn encrypted_documents(&self) -> impl Iterator<Item = (&ObjectRef, &Encrypted)> {
+        self.encrypted.iter().flat_map(|(object, documents)| documents.iter().map(move |it| (object, &**it)))
     }
 
     /// The cluster's Secrets that an ambiguous field refers to. Such a field could also mean a ConfigMap with the same name.

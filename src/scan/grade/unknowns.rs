@@ -15,8 +15,8 @@ pub(super) fn hold(
     premises.iter().all(|premise| match premise {
         Premise::RootIsKnown => !root.unknowns.affect_findings(),
         Premise::MakersAreKnown => !root.unknowns.may_add_makers(),
-        Premise::FilesAreRead => !roots.has_unread_input(root),
-        Premise::NamesAreKnown => !roots.may_hide_names(root),
+        Premise::FilesAreRead => !roots.has_unread_input(root, secret),
+        Premise::NamesAreKnown => !roots.may_hide_names(root, secret),
         Premise::BaseIsKnown => change.is_none_or(|change| !change.unknowns.may_have_hidden(secret, key)),
     })
 }

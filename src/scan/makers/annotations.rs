@@ -43,6 +43,10 @@ const FILLED_IN: [&str; 4] = [
     "sealedsecrets.bitnami.com/patch",
 ];
 
+/// The annotation that chooses what mittwald's generator adds. For these values, it needs no list of keys.
+const GENERATED_TYPE: (&str, [&str; 2]) =
+    ("secret-generator.v1.mittwald.de/type", ["basic-auth", "ssh-keypair"]);
+
 /// The annotation that lets a SealedSecret take over a Secret that exists. It still replaces all keys.
 const TAKES_OVER: &str = "sealedsecrets.bitnami.com/managed";
 
@@ -90,14 +94,19 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
         maps.flat_map(|map| names.iter().filter_map(|name| map.get(name))).any(|value| value != "false")
     };
 
+    let (name, types) = GENERATED_TYPE;
+    let is_generated =
+        |pointer: &&str| word(object.pointer(pointer), name).is_some_and(|it| types.contains(&it));
+    let is_filled_in = has_any(&FILLED_IN) || pointers.iter().any(is_generated);
+
     // On a plain Secret, the annotation announces a SealedSecret with other keys.
     let is_taken_over = has_any(&[TAKES_OVER]) && word(Some(object), "kind") == Some("Secret");
-    if has_any(&FILLED_IN) || is_taken_over {
+    if is_filled_in || is_taken_over {
         for maker in &mut makers {
             maker.listed_keys.extend(maker.keys.take().into_iter().flatten());
         }
     }
-    if has_any(&FILLED_IN) || has_any(&[TAKES_OVER]) {
+    if is_filled_in || has_any(&[TAKES_OVER]) {
         for maker in makers.iter_mut().filter(|maker| maker.role == Role::Owns) {
             maker.role = Role::Creates;
         }
@@ -106,6 +115,7 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
     if has_any(&COPIED) {
         let copy = |maker: &Maker| Maker {
             reach: Reach::OtherNamespaces,
+            namespace: maker.namespace.clone(),
             listed_keys: maker.keys.clone().unwrap_or_else(|| maker.listed_keys.clone()),
             ..named(&maker.secret)
         };

@@ -37,6 +37,8 @@ pub(crate) struct Maker {
     pub(crate) type_: Option<String>,
     /// Whether the Secret is only a side effect of the object, like a database cluster's CA. Such a Secret is often unused.
     pub(crate) is_byproduct: bool,
+    /// Whether the object is a Secret whose values SOPS has encrypted.
+    pub(crate) is_encrypted: bool,
     /// Keys that the Secret is known to have when `keys` is `None`. It may have others too.
     pub(crate) listed_keys: BTreeSet<String>,
     /// The Secret's namespace, if the manifest states it. If `None`, the Secret is in the namespace of `object`.

@@ -50,7 +50,20 @@ pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
     let type_ = if type_.starts_with("ENC[") { None } else { Some(type_) };
     let is_complete =
         !keys.is_empty() || keys_at(object, "/metadata/annotations").any(|it| it == STAYS_EMPTY);
-    vec![Maker { keys: is_complete.then_some(keys), type_, ..named(name) }]
+    vec![Maker {
+        keys: is_complete.then_some(keys),
+        type_,
+        is_encrypted: is_encrypted(object),
+        ..named(name)
+    }]
+}
+
+/// A generator encodes the values of an encrypted env file, and drops its metadata.
+fn is_encrypted(secret: &Value) -> bool {
+    /// The base64 of the first letters of a ciphertext.
+    const ENCODED_OPENING: &str = "RU5DW0FFUzI1Nl9HQ00s";
+    let values = secret.get("data").and_then(Value::as_object).into_iter().flat_map(serde_json::Map::values);
+    secret.get("sops").is_some() || values.filter_map(Value::as_str).any(|it| it.starts_with(ENCODED_OPENING))
 }
 
 pub(super) fn sealed_secret(object: &Value, name: &str) -> Vec<Maker> {
@@ -179,8 +192,9 @@ pub(in crate::scan) fn of_listener(listener: &Value) -> impl Iterator<Item = (Op
 }
 
 pub(super) fn cloud_native_pg(object: &Value, name: &str) -> Vec<Maker> {
+    #[rustfmt::skip]
     const LOGIN: &[&str] =
-        &["username", "user", "password", "host", "port", "dbname", "pgpass", "uri", "jdbc-uri"];
+        &["username", "user", "password", "host", "port", "dbname", "pgpass", "uri", "jdbc-uri", "fqdn-uri", "fqdn-jdbc-uri"];
     let has = |pointer: &str| word_at(object, pointer).is_some();
     let has_own_login = ["initdb", "recovery", "pg_basebackup"]
         .iter()
@@ -208,13 +222,24 @@ pub(super) fn database_role(object: &Value, name: &str) -> Vec<Maker> {
 }
 
 pub(super) fn crunchy(object: &Value, name: &str) -> Vec<Maker> {
-    let mut users: Vec<_> =
-        items_at(object, "/spec/users").filter_map(|user| word_at(user, "/name")).collect();
-    if object.pointer("/spec/users").is_none() {
-        users.push(name);
+    let has_pooler = object.pointer("/spec/proxy/pgBouncer").is_some_and(Value::is_object);
+    let secret = |user: &str, has_database: bool| {
+        let groups: [(&[&str], bool); 4] = [
+            (&["host", "port", "user", "password", "verifier"], true),
+            (&["dbname", "uri", "jdbc-uri"], has_database),
+            (&["pgbouncer-host", "pgbouncer-port"], has_pooler),
+            (&["pgbouncer-uri", "pgbouncer-jdbc-uri"], has_pooler && has_database),
+        ];
+        let keys: Vec<_> =
+            groups.iter().filter(|(_, is_made)| *is_made).flat_map(|(keys, _)| *keys).copied().collect();
+        listing(&keys, byproduct(&format!("{name}-pguser-{user}")))
+    };
+
+    if object.pointer("/spec/users").is_none_or(Value::is_null) {
+        return vec![secret(name, true)];
     }
-    let keys = ["host", "port", "user", "password", "verifier", "dbname", "uri", "jdbc-uri"];
-    users.into_iter().map(|user| listing(&keys, byproduct(&format!("{name}-pguser-{user}")))).collect()
+    let of_user = |user| Some(secret(word_at(user, "/name")?, items_at(user, "/databases").next().is_some()));
+    items_at(object, "/spec/users").filter_map(of_user).collect()
 }
 
 pub(super) fn zalando(object: &Value, name: &str) -> Vec<Maker> {
@@ -222,11 +247,36 @@ pub(super) fn zalando(object: &Value, name: &str) -> Vec<Maker> {
         let secret = format!("{}.{name}.credentials.postgresql.acid.zalan.do", user.replace('_', "-"));
         listing(&["username", "password"], byproduct(&secret))
     };
-    let users: BTreeSet<_> =
-        keys_at(object, "/spec/users").map(String::as_str).chain(["postgres", "standby"]).collect();
-    let prepared = keys_at(object, "/spec/preparedDatabases")
-        .map(|database| Maker { reach: Reach::Pattern, ..secret(&format!("{database}-*")) });
-    users.into_iter().map(secret).chain(prepared).collect()
+
+    let mut users = BTreeSet::from(["postgres", "standby"]);
+    let is_no_login = |flag: &Value| flag.as_str().is_some_and(|flag| flag.eq_ignore_ascii_case("nologin"));
+    let declared =
+        entries_at(object, "/spec/users").filter(|(_, flags)| !items_at(flags, "").any(is_no_login));
+    users.extend(declared.map(|(user, _)| user.as_str()));
+    let has_pooler = raw::flag(object.get("spec"), "enableConnectionPooler")
+        .unwrap_or_else(|| raw::object(object.get("spec"), "connectionPooler").is_some());
+    if has_pooler || is_true(object, "/spec/enableReplicaConnectionPooler") {
+        users.insert(word_at(object, "/spec/connectionPooler/user").unwrap_or("pooler"));
+    }
+    if items_at(object, "/spec/streams").next().is_some() {
+        users.insert("fes_user");
+    }
+
+    let mut makers: Vec<_> = users.into_iter().map(secret).collect();
+    for (database, settings) in entries_at(object, "/spec/preparedDatabases") {
+        let has_users = |it: &Value| is_true(it, "/defaultUsers");
+        let schemas = entries_at(settings, "/schemas")
+            .filter(|(_, it)| has_users(it) && raw::flag(Some(it), "defaultRoles") != Some(false));
+        let prefixes = schemas.map(|(schema, _)| format!("{database}_{schema}"));
+        for prefix in prefixes.chain(has_users(settings).then(|| database.clone())) {
+            let namespace = word_at(settings, "/secretNamespace").map(str::to_owned);
+            makers.extend(["owner", "reader", "writer"].map(|role| Maker {
+                namespace: namespace.clone(),
+                ..secret(&format!("{prefix}_{role}_user"))
+            }));
+        }
+    }
+    makers
 }
 
 pub(super) fn infisical_targets(object: &Value, _: &str) -> Vec<Maker> {
@@ -234,8 +284,13 @@ pub(super) fn infisical_targets(object: &Value, _: &str) -> Vec<Maker> {
         let namespace = word_at(target, "/namespace").map(str::to_owned);
         Some(Maker { namespace, ..named(word_at(target, "/name")?) })
     };
+    // A target without metadata gets the annotations of the object.
+    let annotated = |target: &Value| {
+        let holder = if raw::object(Some(target), "metadata").is_some() { target } else { object };
+        annotations::apply(holder, &["/metadata/annotations"], Vec::from_iter(secret(target)))
+    };
     let targets = items_at(object, "/spec/targets");
-    targets.filter(|target| word_at(target, "/kind") == Some("Secret")).filter_map(secret).collect()
+    targets.filter(|target| word_at(target, "/kind") == Some("Secret")).flat_map(annotated).collect()
 }
 
 pub(super) fn vault_destination(object: &Value, _: &str) -> Vec<Maker> {
@@ -285,4 +340,11 @@ pub(super) fn kafka(_: &Value, name: &str) -> Vec<Maker> {
 
 fn is_true(object: &Value, pointer: &str) -> bool {
     object.pointer(pointer) == Some(&Value::Bool(true))
+}
+
+fn entries_at<'a>(
+    object: &'a Value,
+    pointer: &str,
+) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
+    object.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
 }

@@ -99,7 +99,7 @@ pub(crate) const TABLE: &[MakerKind] = &[
         ..row("postgresql.cnpg.io", &["v1"], "Cluster", predict::cloud_native_pg, Service) },
     row("postgresql.cnpg.io", &["v1"], "DatabaseRole", predict::database_role, Service),
     MakerKind { annotations: &["/spec/metadata/annotations"],
-        ..row("postgres-operator.crunchydata.com", &["v1beta1"], "PostgresCluster", predict::crunchy, Service) },
+        ..row("postgres-operator.crunchydata.com", &["v1", "v1beta1"], "PostgresCluster", predict::crunchy, Service) },
     MakerKind { annotations: OWN, has_fixed_keys: true, ..row("acid.zalan.do", &["v1"], "postgresql", predict::zalando, Service) },
     MakerKind { annotations: OWN, ..row("onepassword.com", &["v1"], "OnePasswordItem", predict::own_name, Secret) },
     row("secrets.infisical.com", &["v1beta1"], "InfisicalStaticSecret", predict::infisical_targets, Secret),

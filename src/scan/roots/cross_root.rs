@@ -98,7 +98,7 @@ impl<'a> Lenders<'a> {
         (all, foreign)
     }
 
-    /// Returns the other roots that create `secret` for `root`, and the first one that creates it elsewhere.
+    /// Returns the other roots that create `secret` for `root`, and the nearest one that creates it elsewhere.
     fn creators(&self, root: &Root, secret: &SecretName) -> (Vec<Lender<'a>>, Option<Lender<'a>>) {
         let creator = |(index, holder): (usize, &'a Root)| {
             let makers = holder.facts().own_makers(secret);
@@ -106,7 +106,7 @@ impl<'a> Lenders<'a> {
         };
         let holders =
             self.holders(&self.creating, secret).filter(|(_, it)| root.shares_name_with(it, secret));
-        let (in_reach, others): (Vec<_>, Vec<_>) = holders.partition(|(_, it)| root.borrows_from(it));
+        let (in_reach, mut others): (Vec<_>, Vec<_>) = holders.partition(|(_, it)| root.borrows_from(it));
         let mut lenders: Vec<_> = in_reach.into_iter().filter_map(creator).collect();
 
         // A declared Secret is applied by a script. A plain Secret in its folder is an example, but a SealedSecret is real.
@@ -114,6 +114,10 @@ impl<'a> Lenders<'a> {
             let undeployed = others.iter().copied().filter(|(_, it)| root.may_share_cluster_with(it));
             lenders.extend(undeployed.filter_map(creator));
             lenders.retain(|lender| lender.makers.iter().all(|it| it.object.kind == "SealedSecret"));
+        }
+
+        if lenders.is_empty() {
+            others.sort_by_cached_key(|(_, holder)| std::cmp::Reverse(root.nearness(holder)));
         }
         (lenders, others.into_iter().find_map(creator))
     }

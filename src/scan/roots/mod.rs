@@ -39,6 +39,8 @@ pub(crate) struct Root {
     pub(crate) id: String,
     /// The root's name, as shown in messages.
     pub(crate) name: String,
+    /// The folder from which the root is built, as shown in messages.
+    pub(crate) folder: String,
     /// Whether these manifests are known to be applied. This decides which other sets of manifests may rely on their
     /// Secrets.
     pub(crate) role: Role,
@@ -142,6 +144,14 @@ impl Root {
         environments.is_empty() || environments.iter().any(|it| it.admits(other))
     }
 
+    /// How near the folder of `other` is: the number of folders that both paths begin with, and whether it lies in this root's.
+    pub(super) fn nearness(&self, other: &Self) -> (usize, bool) {
+        let steps = self.folder.split('/');
+        let shared =
+            steps.clone().zip(other.folder.split('/')).take_while(|(own, other)| own == other).count();
+        (shared, shared == steps.count())
+    }
+
     /// Whether one entry deploys both roots, but to different clusters.
     pub(super) fn differs_in_destination_from(&self, other: &Self) -> bool {
         self.entries.iter().any(|entry| other.entries.contains(entry)) && !self.shares_environment_with(other)
@@ -171,7 +181,7 @@ pub(crate) struct Roots {
     /// The Secrets that one set of manifests provides and another uses, or that a reference with an unknown part may mean.
     /// Each is stored as (id of the providing object, Secret name).
     lent: HashSet<(usize, String)>,
-    /// The indices of the roots that have a file which was not read.
+    /// The indices of the roots that have a file or a release which was not read.
     with_unread_files: Vec<usize>,
 }
 
@@ -195,7 +205,10 @@ impl Roots {
 
         lent.extend(possible::assign(&mut roots));
         unused::offer(&mut roots, &lent);
-        let unread = roots.iter().enumerate().filter(|(_, root)| root.unknowns.has(&[Unknown::File]));
+        let unread = roots
+            .iter()
+            .enumerate()
+            .filter(|(_, root)| root.unknowns.has(&[Unknown::File]) || root.unknowns.has_release());
         let with_unread_files = unread.map(|(index, _)| index).collect();
         Self { all: roots, lent, with_unread_files }
     }
@@ -213,17 +226,19 @@ impl Roots {
         self.all.iter()
     }
 
-    /// Whether the repository may make or use any Secret in the environment of `root` without the scan seeing it. If so, it
+    /// Whether the repository may make or use `secret` in the environment of `root` without the scan seeing it. If so, it
     /// cannot be said that a name is wrong.
-    pub(super) fn may_hide_names(&self, root: &Root) -> bool {
+    pub(super) fn may_hide_names(&self, root: &Root, secret: Option<&SecretName>) -> bool {
         root.unknowns.has(&[Unknown::Templates, Unknown::Secrets, Unknown::Namespaces])
-            || self.has_unread_input(root)
+            || self.has_unread_input(root, secret)
     }
 
-    /// Whether a file or a name in the environment of `root` is unknown.
-    pub(super) fn has_unread_input(&self, root: &Root) -> bool {
+    /// Whether a file or a name in the environment of `root` is unknown, and may concern `secret`.
+    pub(super) fn has_unread_input(&self, root: &Root, secret: Option<&SecretName>) -> bool {
         let mut unread = self.with_unread_files.iter().filter_map(|index| self.all.get(*index));
-        root.unknowns.has(&[Unknown::File, Unknown::Names]) || unread.any(|other| root.borrows_from(other))
+        root.unknowns.has(&[Unknown::File, Unknown::Names])
+            || root.unknowns.has_release()
+            || unread.any(|other| other.unknowns.may_lend(secret) && root.borrows_from(other))
     }
 
     /// A maker of `secret` outside `root`, with the root that defines it. Prefers one that `root` can borrow.

@@ -24,6 +24,45 @@ fn a_pull_secret_gets_its_type_only_by_being_created_again() {
     apply(Example::corrected(ScanReason::PullSecretIgnored)).success();
 }
 
+#[test]
+fn a_key_that_outlives_its_manifest_is_named_with_the_command_that_removes_it() {
+    let namespace = &namespace("left-behind");
+    let manifest = |entries: &str| {
+        format!(
+            "apiVersion: v1\nkind: Secret\nmetadata: {{name: mail}}\nstringData: {{user: CANARY{entries}}}\n"
+        )
+    };
+    let scan = || {
+        covenant(
+            cluster().kubeconfig(),
+            &["scan", "--server", "-n", namespace, "-o", "json", "-"],
+            &manifest(""),
+        )
+    };
+    for entries in [", debug: CANARY", ""] {
+        cluster().kubectl_with_input(&["apply", "-n", namespace, "-f", "-"], &manifest(entries)).success();
+    }
+    let by_operator = r#"{"stringData": {"generated": "CANARY"}}"#;
+    cluster()
+        .kubectl(&["patch", "-n", namespace, "secret", "mail", "--field-manager=operator", "-p", by_operator])
+        .success();
+
+    let run = scan();
+    run.assert_code(0)
+        .assert_prints("KeyLeftBehind")
+        .assert_stdout_lacks("CANARY")
+        .assert_stdout_lacks("generated");
+
+    let report = run.json();
+    let (_, command) = report["findings"][0]["message"].as_str().unwrap().split_once(": kubectl ").unwrap();
+    let arguments: Vec<_> = command.split(' ').map(|word| word.trim_matches('\'')).collect();
+    cluster().kubectl(&arguments).success();
+    let keys =
+        cluster().kubectl(&["get", "-n", namespace, "secret", "mail", "-o", "jsonpath={.data}"]).success();
+    assert_eq!(["user", "generated", "debug"].map(|key| keys.contains(key)), [true, true, false]);
+    scan().assert_stdout_lacks("KeyLeftBehind");
+}
+
 mod nightly {
     use std::collections::BTreeSet;
     use std::path::Path;

@@ -100,11 +100,22 @@ fn fingerprints_stay_when_lines_move_and_differ_between_findings() {
 }
 
 #[test]
-fn sarif_has_a_line_hash_only_outside_github_actions() {
-    for (workspace, has_one) in [("", true), ("/checkout", false)] {
+fn sarif_has_a_line_hash_unless_the_upload_action_computes_it() {
+    let folder = Folder::new("line-hash");
+    folder.file("checkout/seven.yaml", SEVEN);
+    folder.file("outside.yaml", SEVEN);
+    let checkout = folder.path.join("checkout").canonicalize().unwrap();
+
+    for (is_in_workflow, file, has_one) in [
+        (false, "seven.yaml", true),
+        (true, "seven.yaml", false),
+        (true, "-", true),
+        (true, "../outside.yaml", true),
+    ] {
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
-        command.args(["check", "-o", "sarif", "-"]).env("GITHUB_WORKSPACE", workspace);
-        let log = sarif(&program::run(&mut command, SEVEN).out);
+        command.args(["check", "-o", "sarif", file]).current_dir(&checkout);
+        command.env("GITHUB_WORKSPACE", if is_in_workflow { checkout.as_os_str() } else { "".as_ref() });
+        let log = sarif(&program::run(&mut command, if file == "-" { SEVEN } else { "" }).out);
         let prints = &log["runs"][0]["results"][0]["partialFingerprints"];
         assert_eq!(prints["primaryLocationLineHash"].is_string(), has_one, "{prints}");
     }

@@ -16,8 +16,9 @@ const LONGEST_MESSAGE: usize = 325;
 
 /// The findings that only occur in a live cluster, each with its remedy. They have no example file; `tests/apiserver` covers
 /// them.
-const CLUSTER_ONLY: [(ScanReason, &str); 5] = [
+const CLUSTER_ONLY: [(ScanReason, &str); 6] = [
     (ScanReason::StalePods, "Restart the workload, as the note says."),
+    (ScanReason::KeyLeftBehind, "If no program needs the key, remove it with the command in the note."),
     (ScanReason::NotReadable, "Ask for the permission, or scan one namespace with `-n`."),
     (
         ScanReason::MakerFailing,

@@ -106,3 +106,98 @@ fn an_infisical_static_secret_makes_those_of_its_targets_that_are_secrets() {
         assert_eq!(scan_file("infisical", &[&web, maker], &["--complete"]).code, code, "{secret}");
     }
 }
+
+/// The result of a Secret, from which a Deployment takes `key`.
+fn result(maker: &str, secret: &str, key: &str) -> String {
+    let repository = Repository::without_git("predicted");
+    repository.file("maker.yaml", maker).file("web.yaml", &deployment("web", secret, key));
+    let report = repository.run(&["scan", ".", "-o", "json"]).json();
+    report["secrets"][0]["result"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn the_keys_of_a_crunchy_user_depend_on_its_databases_and_the_pooler() {
+    const USERS: &str = "users: [{name: db}, {name: shop, databases: [shop]}]";
+    let pooled = &format!("{USERS}, proxy: {{pgBouncer: {{}}}}");
+
+    for (spec, user, key, expected) in [
+        ("", "db", "uri", "Ok"),
+        (USERS, "db", "password", "Ok"),
+        (USERS, "db", "uri", "KeysUnknown"),
+        (USERS, "shop", "jdbc-uri", "Ok"),
+        (USERS, "shop", "pgbouncer-host", "KeysUnknown"),
+        (pooled, "db", "pgbouncer-host", "Ok"),
+        (pooled, "db", "pgbouncer-uri", "KeysUnknown"),
+        (pooled, "shop", "pgbouncer-uri", "Ok"),
+    ] {
+        let cluster = format!(
+            "apiVersion: postgres-operator.crunchydata.com/v1\nkind: PostgresCluster\nmetadata: {{name: db}}\nspec: {{{spec}}}\n"
+        );
+        assert_eq!(result(&cluster, &format!("db-pguser-{user}"), key), expected, "{spec} {user} {key}");
+    }
+}
+
+#[test]
+fn zalandos_operator_makes_a_secret_for_each_user_that_logs_in() {
+    for (spec, user, is_made) in [
+        ("preparedDatabases: {shop: {}}", "shop-owner-user", false),
+        ("preparedDatabases: {shop: {defaultUsers: true}}", "shop-owner-user", true),
+        ("preparedDatabases: {shop: {defaultUsers: true}}", "shop-data-owner-user", false),
+        ("preparedDatabases: {shop: {schemas: {a: {defaultUsers: true}}}}", "shop-a-reader-user", true),
+        ("preparedDatabases: {shop: {schemas: {a: {defaultUsers: true}}}}", "shop-reader-user", false),
+        (
+            "preparedDatabases: {shop: {schemas: {a: {defaultUsers: true, defaultRoles: false}}}}",
+            "shop-a-reader-user",
+            false,
+        ),
+        ("", "pooler", false),
+        ("enableConnectionPooler: true", "pooler", true),
+        ("enableReplicaConnectionPooler: true", "pooler", true),
+        ("connectionPooler: {user: bouncer}", "bouncer", true),
+        ("connectionPooler: {}, enableConnectionPooler: false", "pooler", false),
+        ("users: {shop: [createdb]}", "shop", true),
+        ("users: {shop: [NOLOGIN]}", "shop", false),
+    ] {
+        let cluster = format!(
+            "apiVersion: acid.zalan.do/v1\nkind: postgresql\nmetadata: {{name: db}}\nspec: {{{spec}}}\n"
+        );
+        let secret = format!("{user}.db.credentials.postgresql.acid.zalan.do");
+        assert_eq!(result(&cluster, &secret, "password") == "Ok", is_made, "{spec} {user}");
+    }
+}
+
+#[test]
+fn a_login_of_cloud_native_pg_has_uris_with_the_full_host_name() {
+    let cluster = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: db}\n";
+    assert_eq!(["fqdn-uri", "fqdn-jdbc-uri"].map(|key| result(cluster, "db-app", key)), ["Ok"; 2]);
+}
+
+#[test]
+fn an_infisical_target_has_its_own_annotations_or_else_those_of_the_object() {
+    const COPIED: &str = "annotations: {reflector.v1.k8s.emberstack.com/reflection-auto-enabled: 'true'}";
+    let metadata = &format!("metadata: {{{COPIED}}}");
+
+    for (own, target, code) in [("", "", 1), (COPIED, "", 0), ("", metadata, 0), (COPIED, "metadata: {}", 1)]
+    {
+        let maker = format!(
+            "apiVersion: secrets.infisical.com/v1beta1\nkind: InfisicalStaticSecret\nmetadata: {{name: sync, {own}}}\n\
+             spec: {{targets: [{{kind: Secret, name: mail, namespace: platform, {target}}}]}}"
+        );
+        let found =
+            scan_file("infisical-copy", &[&deployment("web", "mail", "token"), &maker], &["--complete"]);
+        assert_eq!(found.code, code, "{maker}");
+    }
+}
+
+#[test]
+fn a_type_is_enough_for_mittwalds_generator_to_add_keys() {
+    for (type_, expected) in
+        [("basic-auth", "KeysUnknown"), ("ssh-keypair", "KeysUnknown"), ("string", "Error")]
+    {
+        let secret = format!(
+            "apiVersion: v1\nkind: Secret\nstringData: {{host: smtp}}\n\
+             metadata: {{name: mail, annotations: {{secret-generator.v1.mittwald.de/type: {type_}}}}}\n"
+        );
+        assert_eq!(result(&secret, "mail", "password"), expected, "{type_}");
+    }
+}

@@ -31,6 +31,7 @@ mod refused_secret;
 mod roots;
 mod sealed_secret;
 mod secret_as_config_map;
+mod sops_file;
 mod template_field;
 mod unknown_keys;
 mod username_not_taken;

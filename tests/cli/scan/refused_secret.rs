@@ -8,6 +8,7 @@ use crate::repository::Repository;
 fn a_secret_that_lacks_a_key_of_its_type_is_never_made() {
     let web = deployment("web", "other", "token");
     let scan = |type_: &str, keys: &str| {
+        let keys = keys.replace(": a", ": '{{ .token }}'");
         let maker = with_target(&format!("{{template: {{type: kubernetes.io/{type_}, data: {{{keys}}}}}}}"));
         scan_file("typed", &[&web, &maker], &["--made-elsewhere", "other"])
     };

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::objects::{external, found, scan, taking, web};
+use super::objects::{external, found, scan, taking, taking_whole, web};
 
 #[test]
 fn a_template_replaces_keys_and_reads_only_what_is_fetched() {
@@ -52,5 +52,20 @@ fn template_mistakes_are_reported_even_if_data_from_hides_the_fetched_keys() {
         let mut maker = external("mail", "", json!({}));
         maker["spec"] = spec.clone();
         assert_eq!(found(&[], &[maker, web(taking("mail", &["TOKEN"]))]), expected, "{spec}");
+    }
+}
+
+#[test]
+fn a_replacing_template_must_read_what_is_fetched() {
+    for (template, findings) in [
+        (json!({"data": {"PORT": "5432"}}), "warning MakerFieldIgnored"),
+        (json!({"data": {"PORT": "5432"}, "mergePolicy": "Replace"}), "warning MakerFieldIgnored"),
+        (json!({"data": {"PORT": "5432"}, "mergePolicy": "Merge"}), ""),
+        (json!({"data": {"PORT": "5432", "PASSWORD": "{{ .password }}"}}), ""),
+        (json!({"data": {"PORT": "5432"}, "templateFrom": [{"configMap": {"name": "more"}}]}), ""),
+        (json!({"type": "Opaque"}), ""),
+    ] {
+        let maker = external("db", "password", json!({"template": template}));
+        assert_eq!(found(&[], &[maker, taking_whole("db")]), findings, "{template}");
     }
 }

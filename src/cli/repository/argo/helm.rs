@@ -1,6 +1,7 @@
 //! Reads the `helm` settings of an Application's source.
 
 use super::source::referenced_file;
+use super::value_files;
 use crate::cli::input::yaml::Node;
 use crate::cli::repository::chart::{Release, Values};
 use crate::cli::repository::deployment::{Reader, stated};
@@ -28,7 +29,7 @@ pub(crate) const FIELDS: &[&str] = &[
 
 /// Returns the release of the local chart in `folder`.
 pub(crate) fn release(
-    reader: &Reader<'_, '_>,
+    reader: &mut Reader<'_, '_>,
     application: &Resource,
     source: &Node,
     folder: &str,
@@ -59,19 +60,20 @@ fn updater(application: &Node) -> Updater {
 
 /// Returns the values in Argo CD's order of precedence, the weakest first. `chart` is the folder of a local chart.
 pub(crate) fn values(
-    reader: &Reader<'_, '_>,
+    reader: &mut Reader<'_, '_>,
     application: &Resource,
     helm: &Node,
     chart: Option<&str>,
 ) -> Vec<Values> {
     let is_optional = helm.get("ignoreMissingValueFiles").is_some_and(Node::is_true);
-    let mut values = Vec::new();
+    let mut files = Vec::new();
     for entry in helm.items_at(&["valueFiles"]) {
-        values.push(match locate(reader, application, entry, chart) {
+        files.push(match locate(reader, application, entry, chart) {
             Some((folder, path)) => Values::File { folder, path, is_optional },
             None => Values::Unknown(entry.clone()),
         });
     }
+    let mut values = value_files::expand(&mut reader.loader.paths, files);
 
     // `valuesObject` replaces `values`. The two are not merged.
     // In an Application that a chart has rendered, `values` is already parsed.
@@ -99,7 +101,7 @@ pub(crate) fn values(
 }
 
 /// Returns the folder that the file in `entry` is relative to, and its path from there. `None` if the file is in a remote chart
-/// or in another repository, or if its path has a placeholder or a wildcard.
+/// or in another repository, or if its path has a placeholder.
 fn locate(
     reader: &Reader<'_, '_>,
     application: &Resource,
@@ -121,7 +123,7 @@ fn locate(
         }
     };
 
-    if path.contains(['$', '{', '*']) {
+    if path.contains(['$', '{']) {
         return None;
     }
     Some((folder.to_owned(), entry.with_text(path)))

@@ -98,6 +98,11 @@ pub(crate) fn add_all(
     build.resources.push(values_object(release, values.clone(), &absent_dependencies(chart, values)));
 }
 
+/// Adds an object without values for a release that has no other. It shows the namespace that the release ends up in.
+pub(crate) fn add_empty(build: &mut Build, release: &Release) {
+    build.resources.push(values_object(release, release.at.with_entries([]), &[]));
+}
+
 fn values_object(release: &Release, values: Node, absent: &[Absent<'_>]) -> Resource {
     let names = absent.iter().flat_map(|it| [it.dependency.name.as_str(), it.dependency.key()]);
     let object = json!({

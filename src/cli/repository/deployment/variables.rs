@@ -12,7 +12,7 @@ use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LAR
 use crate::cli::repository::resource::Resource;
 use crate::rules::plausibility::is_sops_ciphertext;
 use crate::scan::SecretName;
-use crate::scan::handling::{Substitution, has_exposed_placeholder};
+use crate::scan::handling::{Sources, Substitution, has_exposed_placeholder};
 
 const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
@@ -20,10 +20,7 @@ const SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
 pub(crate) struct Variables {
     /// The value is `None` for a variable that is set, but unknown.
     values: BTreeMap<String, Option<String>>,
-    /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
-    is_complete: bool,
-    /// The variables that Secrets define, each with its Secret.
-    secret_keys: Rc<BTreeMap<String, SecretName>>,
+    sources: Rc<Sources>,
 }
 
 impl Variables {
@@ -32,7 +29,8 @@ impl Variables {
     ///
     /// The values of Secrets are never read. One could become part of an object's name, and would then be printed in the report.
     pub(crate) fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
-        let mut variables = Self { values: BTreeMap::new(), is_complete: true, secret_keys: Rc::default() };
+        let mut variables = Self { values: BTreeMap::new(), sources: Rc::default() };
+        let mut sources = Sources::default();
         for reference in post_build.items_at(&["substituteFrom"]) {
             match sibling(reference, owner, siblings) {
                 Some(source) if source.kind() == "ConfigMap" && source.node.get("sops").is_none() => {
@@ -43,24 +41,28 @@ impl Variables {
                         ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
                     if source.kind() == "Secret" {
                         let secret = SecretName::new(source.namespace(), source.name());
-                        Rc::make_mut(&mut variables.secret_keys)
+                        sources
+                            .secret_keys
                             .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
                     }
 
                     // A controller fills in an empty Secret, for example with a copy of another.
-                    variables.is_complete &= entries.clone().next().is_some();
+                    if entries.clone().next().is_none() {
+                        sources.unread.insert(source.name().to_owned());
+                    }
                     variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
                 }
-                // This source may override any variable of the sources before it.
                 None => {
-                    variables =
-                        Self { values: BTreeMap::new(), is_complete: false, secret_keys: Rc::default() }
+                    // This source may override any variable of the sources before it.
+                    variables.values.values_mut().for_each(|value| *value = None);
+                    sources.unread.insert(reference.text_at(&["name"]).to_owned());
                 }
             }
         }
         variables.set(post_build.entries_at(&["substitute"]));
+        variables.sources = Rc::new(sources);
 
-        let has_none = variables.is_complete && variables.values.is_empty();
+        let has_none = variables.is_complete() && variables.values.is_empty();
         if has_none && post_build.text_at(&["substituteStrategy"]) != "Always" {
             return None;
         }
@@ -75,16 +77,21 @@ impl Variables {
         }
     }
 
+    /// Whether the names of all variables are known. If not, `${name:=default}` does not fall back to its default.
+    fn is_complete(&self) -> bool {
+        self.sources.unread.is_empty()
+    }
+
     fn get(&self, name: &str) -> Variable<'_> {
         match self.values.get(name) {
             Some(Some(value)) => Variable::Set(value),
-            None if self.is_complete => Variable::Unset,
+            None if self.is_complete() => Variable::Unset,
             _ => Variable::Unknown,
         }
     }
 
     pub(crate) fn key(&self) -> String {
-        format!("{:?} {}", self.values, self.is_complete)
+        format!("{:?} {}", self.values, self.is_complete())
     }
 
     pub(crate) fn substitute(&self, build: &mut Build, cause: &Node) -> Result<(), Stop> {
@@ -94,16 +101,21 @@ impl Variables {
                 .all(|map| object.node.text_at(&["metadata", map, SUBSTITUTE]) != "disabled")
         };
 
+        let complete =
+            Rc::new(Substitution { undefined: BTreeMap::new(), sources: Rc::clone(&self.sources) });
+        for object in &mut build.resources {
+            object.substitution = Some(Rc::clone(&complete));
+        }
+
         let mut growth = 0;
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
             let undefined = RefCell::new(BTreeSet::new());
             let lookup = |name: &str| {
-                let variable = self.get(name);
-                if matches!(variable, Variable::Unset) {
+                if !self.values.contains_key(name) {
                     undefined.borrow_mut().insert(name.to_owned());
                 }
-                variable
+                self.get(name)
             };
 
             let mut substitute = |text: &str| {
@@ -120,11 +132,11 @@ impl Variables {
             }
 
             let undefined = undefined.into_inner();
-            object.substitution = if undefined.is_empty() {
-                None
-            } else {
-                Some(Rc::new(Substitution { undefined, secret_keys: Rc::clone(&self.secret_keys) }))
-            };
+            if !undefined.is_empty() {
+                let substitution =
+                    Substitution::new(&object.node.to_value(), &undefined, Rc::clone(&self.sources));
+                object.substitution = Some(Rc::new(substitution));
+            }
             if let Some(node) = changed {
                 check_size(&node, cause)?;
                 object.node = node;

@@ -201,6 +201,7 @@ fn apply_merge(
                         object.remember_id();
                     }
                     object.node = merged;
+                    object.encrypted.extend(patch.encrypted.iter().cloned());
                 }
                 Err(Mismatch(part)) => {
                     failure.get_or_insert_with(|| {

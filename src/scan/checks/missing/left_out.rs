@@ -61,7 +61,8 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
         return None;
     }
 
-    let advice = if holder.role == roots::Role::Stray && root.shares_environment_with(holder) {
+    let is_forgotten = holder.role == roots::Role::Stray && root.shares_environment_with(holder);
+    let advice = if is_forgotten && !lies_with_other_environment(&scope, holder) {
         "a folder that no kustomization, Flux or Argo CD includes: move that object into this environment"
     } else {
         // Including or copying the maker would give this environment the credentials of the other.
@@ -98,6 +99,15 @@ pub(super) fn in_other_environment(&Case { scope, row, .. }: &Case<'_>) -> Optio
     );
     let explanation = Explanation::new(ScanReason::MakerLeftOut, remedy).related_to(object);
     Some(explanation.opening_with(format!("nothing that {environment} makes")))
+}
+
+/// Whether the folder of `holder` is nearer to the root of another environment than to any root of this one.
+fn lies_with_other_environment(&Scope { root, roots, .. }: &Scope<'_>, holder: &Root) -> bool {
+    let applied = roots.iter().filter(|it| it.role == roots::Role::Applied);
+    let nearer = applied.filter(|it| it.nearness(holder) > root.nearness(holder));
+    let is_own = |other: &Root| root.borrows_from(other);
+    // Of two roots that are equally near, the one of another environment counts.
+    nearer.max_by_key(|it| (it.nearness(holder), !is_own(it))).is_some_and(|it| !is_own(it))
 }
 
 /// An unencrypted Secret counts as an example, unless one change adds both it and its user, and its file does not say so.

@@ -5,6 +5,7 @@ mod failures;
 mod hosts;
 mod pulls;
 mod running;
+mod unlisted_keys;
 mod value_changes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,7 @@ pub(crate) use self::pulls::FailedPull;
 use self::pulls::FailedPulls;
 pub(crate) use self::running::Manager;
 use self::running::RunningPods;
+pub(crate) use self::unlisted_keys::{keys_of_others, unlisted_keys};
 pub(crate) use self::value_changes::ValueChange;
 use super::Facts;
 use super::content::Content;
@@ -51,6 +53,8 @@ pub(crate) struct Cluster {
     pub(crate) hosts: ServedHosts,
     pub(crate) pulls: FailedPulls,
     pub(crate) value_changes: Vec<ValueChange>,
+    /// For the manifests with `stringData`, the keys that only their Secret in the cluster has.
+    pub(crate) unlisted_keys: BTreeMap<SecretName, Vec<String>>,
 }
 
 impl Cluster {

@@ -69,3 +69,72 @@ fn a_parameter_can_be_an_integer() {
         .file("web/templates/pod.yaml", &pod("db-{{ .Values.day }}-{{ .Values.end }}", "token"));
     assert_eq!(repository.scan_with_helm(&[]).secrets(), ["shop/db-20261201-z NoMaker"]);
 }
+
+#[test]
+fn patterns_in_value_files_are_expanded_in_the_order_of_argo_cd() {
+    let repository = Repository::with_chart("value-patterns");
+    for (file, key) in [("a", "first"), ("z", "token"), ("nested/c", "nested")] {
+        repository.file(&format!("web/envs/{file}.yaml"), &format!("auth: {{key: {key}}}\n"));
+    }
+
+    for (files, wrong_file) in [
+        ("'envs/*.yaml'", None),
+        ("'/web/env?/[a-y].yaml'", Some("a")),
+        ("'envs/**/*.yaml'", Some("nested/c")),
+        ("'envs/**/*.yaml', 'envs/z*'", Some("nested/c")),
+        ("envs/z.yaml, 'envs/*.yaml'", Some("a")),
+    ] {
+        repository.deploy(&format!("{{valueFiles: [{files}]}}"));
+        let report = repository.scan_with_helm(&[]);
+
+        let finding = wrong_file.map(|file| format!("error KeyNotMade web/envs/{file}.yaml:1"));
+        assert_eq!(report.findings(), Vec::from_iter(finding), "{files}");
+        assert_eq!(report.note(), "", "{files}");
+    }
+}
+
+#[test]
+fn a_pattern_in_value_files_must_match_unless_missing_files_are_ignored() {
+    let repository = Repository::with_chart("value-pattern-missing");
+    repository.file("web/envs/a.yaml", "replicas: 2\n");
+
+    for (helm, code) in [
+        ("{valueFiles: ['envs/*.yaml']}", 0),
+        ("{valueFiles: ['other/*.yaml']}", 2),
+        ("{valueFiles: ['other/*.yaml'], ignoreMissingValueFiles: true}", 0),
+        ("{valueFiles: ['../../outside/*.yaml'], ignoreMissingValueFiles: true}", 2),
+    ] {
+        repository.deploy(helm).run_with_each_helm(&["check", ".", "--helm"]).assert_code(code);
+    }
+}
+
+#[test]
+fn a_chart_is_told_of_both_versions_of_crunchys_kind() {
+    let repository = Repository::with_chart("crunchy-versions");
+    let has =
+        |version| format!("(.Capabilities.APIVersions.Has \"postgres-operator.crunchydata.com/{version}\")");
+    let guard =
+        format!("{{{{ if not (and {} {}) }}}}{{{{ fail \"a\" }}}}{{{{ end }}}}\n", has("v1"), has("v1beta1"));
+    repository.deploy("{}").file("web/templates/guard.yaml", &guard);
+
+    assert_eq!(repository.scan_with_helm(&[]).assert(0, &[]).note(), "");
+}
+
+#[test]
+fn a_failed_render_hides_warnings_only_in_its_own_namespace() {
+    const WARNING: &str = "warning MakerLeftOut shop/web.yaml:10";
+    let repository = Repository::for_helm("failed-neighbour");
+    repository.kustomization("shop", "", &[("web.yaml", &crate::manifests::web_in_shop())]);
+    repository.file("shop/mail.yaml", &super::external("mail", "token"));
+    repository.file("apps/shop.yaml", &super::application("shop", "null"));
+    repository.chart("metrics", "").file("metrics/templates/a.yaml", "{{ fail \"x\" }}\n");
+
+    for helm in ["{}", "{valueFiles: ['secrets://values.yaml']}"] {
+        let release = super::application("metrics", helm);
+        repository.file("apps/metrics.yaml", &release.replace("namespace: shop", "namespace: metrics"));
+        repository.scan_without_helm(&[]).assert(0, &[WARNING]);
+        repository.scan_with_helm(&[]).assert(0, &[WARNING]);
+
+        repository.file("apps/metrics.yaml", &release).scan_with_helm(&[]).assert(0, &[]);
+    }
+}

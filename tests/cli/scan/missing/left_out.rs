@@ -1,5 +1,7 @@
 //! Tests `MakerLeftOut`, and the evidence that it needs.
 
+use harness::assert_contains;
+
 use crate::manifests::{SETTINGS, deployment, external, in_namespace, maker_in_shop, web_in_shop};
 use crate::repository::Repository;
 use crate::scan::{BASE, Outcome, expected};
@@ -124,4 +126,30 @@ fn an_unlisted_maker_is_found_in_a_subfolder() {
     repository.overlay("prod", "namespace: shop\n", &[]);
     repository.file("base/secrets/mail.yaml", &external("mail", "token"));
     assert_eq!(repository.scan(&[]), expected(0, "warning MakerLeftOut base/web.yaml:10 [prod]"));
+}
+
+#[test]
+fn the_advice_names_the_nearest_maker_and_never_moves_that_of_another_environment() {
+    let repository = Repository::new("forgotten-folders");
+    for site in ["east", "west"] {
+        let application = format!(
+            "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {{name: {site}}}\n\
+             spec: {{source: {{path: {site}/mail}}, destination: {{name: {site}}}}}\n"
+        );
+        repository.file(&format!("apps/{site}.yaml"), &application);
+        repository.file(&format!("{site}/mail/web.yaml"), &web_in_shop());
+        repository.file(&format!("{site}/mail/vault/mail.yaml"), &maker_in_shop("mail", "token"));
+    }
+    let advice_for = |site: &str| {
+        let report = repository.run(&["scan", ".", "-o", "json"]).json();
+        let mut findings = report["findings"].as_array().unwrap().iter();
+        let finding = findings.find(|it| it["file"] == format!("./{site}/mail/web.yaml")).unwrap();
+        finding["message"].as_str().unwrap().to_owned()
+    };
+    for site in ["east", "west"] {
+        assert_contains(&advice_for(site), &[&format!("in ./{site}/mail/vault,"), "move that object"]);
+    }
+
+    std::fs::remove_dir_all(repository.path("west/mail/vault")).unwrap();
+    assert_contains(&advice_for("west"), &["in ./east/mail/vault, another environment"]);
 }

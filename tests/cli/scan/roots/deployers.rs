@@ -177,3 +177,14 @@ fn a_folder_that_deploys_itself_with_its_own_variables_is_one_root() {
     let summary = repository.run(&["scan", ".", "-o", "json"]).json()["summary"].take();
     assert_eq!((summary["roots"].as_u64(), summary["podTemplates"].as_u64()), (Some(1), Some(1)));
 }
+
+#[test]
+fn a_pattern_in_value_files_is_expanded_after_a_reference_to_another_source() {
+    let repository = Repository::new("referenced-pattern");
+    let application = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: web}\nspec:\n  sources:\n  \
+        - {repoURL: charts, chart: web, helm: {valueFiles: [$own/values/*.yaml]}}\n  - {repoURL: own, ref: own, path: secrets}\n";
+    repository.file("apps/web.yaml", application).file("values/a.yaml", "existingSecret: mail\n");
+    repository.file("secrets/mail.yaml", &external("mail", "token"));
+
+    assert_eq!(repository.run(&["scan", ".", "-o", "json"]).json()["secrets"][0]["name"], "mail");
+}

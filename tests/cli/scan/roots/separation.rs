@@ -25,7 +25,10 @@ fn makers_in_other_roots_count_unless_the_root_has_its_own() {
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [base]"));
     repository.kustomization("secrets/prod", "", &[("mail.yaml", &external("mail", "token"))]);
     // The files do not say which of the two the workload gets.
-    assert_eq!(repository.scan(&["--complete"]), expected(0, "note MakerUnknown base/web.yaml:10 [base]"));
+    assert_eq!(
+        repository.scan(&["--complete"]),
+        expected(0, "note ClusterUncertain base/web.yaml:10 [base]")
+    );
     // If an overlay has its own ExternalSecret for `mail`, the scan ignores the ExternalSecrets in other folders.
     repository.overlay("prod", "", &[("mail.yaml", &external("mail", "other"))]);
     assert_eq!(repository.scan(&[]), expected(1, "error KeyNotMade base/web.yaml:10 [prod]"));

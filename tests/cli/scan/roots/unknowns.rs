@@ -274,3 +274,25 @@ fn a_label_transformer_lowers_no_error_and_patches_see_its_labels() {
                  patch: '[{op: replace, path: /spec/data/0/secretKey, value: token}]'\n";
     assert_eq!(repository.file("top/kustomization.yaml", patch).scan(&[]), expected(0, ""));
 }
+
+#[test]
+fn the_variables_of_a_script_are_placeholders() {
+    let repository = Repository::with_overlays("script-variables", &["prod"]);
+    let role = |namespace: &str| {
+        format!(
+            "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata:\n  name: a\n  namespace: {namespace}\n"
+        )
+    };
+    let template = repository.file("hack/role.yaml", &role("{{ ns }}")).scan(&[]);
+    assert_eq!(template.code, 0);
+
+    for namespace in ["%NS%", "@NS@", "@@NS@@", "@project.name@-test"] {
+        assert_eq!(repository.file("hack/role.yaml", &role(namespace)).scan(&[]), template, "{namespace}");
+    }
+    for namespace in ["%NS", "@shop"] {
+        assert_eq!(repository.file("hack/role.yaml", &role(namespace)).scan(&[]).code, 2, "{namespace}");
+    }
+
+    let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\ndata: {password: '%PASSWORD%'}\n";
+    assert_eq!(repository.file("hack/role.yaml", secret).scan(&[]).code, 0);
+}

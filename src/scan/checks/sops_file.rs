@@ -1,0 +1,70 @@
+//! Finds files that SOPS cannot decrypt, because they were changed in a plain editor.
+//!
+//! - `ValueNotEncrypted`: a value that the file's rule selects is no ciphertext.
+//! - `CiphertextMoved`: with `--base`, a ciphertext is unchanged, but has another path.
+
+use super::Scope;
+use crate::go::quote::quote_bounded;
+use crate::scan::collect::Facts;
+use crate::scan::makers::Maker;
+use crate::scan::{Finding, ObjectRef, ScanReason, redact, steps};
+
+pub(super) fn plain_values(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
+    const REMEDY: &str =
+        "remove the value, and add it again with sops edit; if a credential was committed, replace it";
+
+    let mut findings = Vec::new();
+    for (object, document) in facts.encrypted_documents() {
+        for field in &document.plain_fields {
+            let flaw = "is not encrypted, or is cut off, so SOPS refuses the whole file";
+            findings.push(warning(facts, ScanReason::ValueNotEncrypted, object, field, flaw, REMEDY));
+        }
+    }
+    findings
+}
+
+pub(super) fn moved_ciphertexts(&Scope { facts, change, .. }: &Scope<'_>) -> Vec<Finding> {
+    const REMEDY: &str =
+        "unless this undoes such an edit, restore the file, and rename the key with sops edit";
+    let Some(change) = change else { return Vec::new() };
+
+    let mut findings = Vec::new();
+    for (object, document) in facts.encrypted_documents() {
+        for ciphertext in &document.ciphertexts {
+            let former_paths = change.baseline.ciphertexts.get(&ciphertext.text_hash);
+            if former_paths.is_some_and(|paths| !paths.contains(&ciphertext.path_hash)) {
+                let flaw = "has the ciphertext that another field had. SOPS decrypts a value only where it was encrypted";
+                findings.push(warning(
+                    facts,
+                    ScanReason::CiphertextMoved,
+                    object,
+                    &ciphertext.field,
+                    flaw,
+                    REMEDY,
+                ));
+            }
+        }
+    }
+    findings
+}
+
+fn warning(
+    facts: &Facts,
+    reason: ScanReason,
+    object: &ObjectRef,
+    field: &str,
+    flaw: &str,
+    remedy: &str,
+) -> Finding {
+    let key = match steps(field).into_iter().flatten().collect::<Vec<_>>().as_slice() {
+        [map, key] if map == "data" || map == "stringData" => Some(key.clone()),
+        _ => None,
+    };
+    let subject = match &key {
+        Some(key) => format!("the key {}", quote_bounded(redact::key(key))),
+        None => "a field".to_owned(),
+    };
+
+    let finding = Finding::warning(reason, object, format!("{subject} of {object} {flaw}"), remedy).at(field);
+    Finding { secret: facts.makers.of_object(object).first().map(Maker::target), key, ..finding }
+}
