@@ -5,21 +5,24 @@ use std::collections::HashMap;
 use serde_json::Value;
 
 use super::advice::Remedy;
+use super::restarts::lacks_taken_key;
 use super::subject::Subject;
 use crate::api::Kind;
 use crate::api::conditions::{ContractReason, TenantReason};
 use crate::api::postgresql_tenant::requests::Request;
-use crate::api::secret_contract::EffectiveContract;
+use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::json::{conditions, name_of, namespace_of, text_at};
 use crate::cli::server::Server;
-use crate::cli::view::TenantView;
+use crate::cli::view::{TenantView, status_of};
+use crate::format::is_dns_subdomain;
 use crate::format::shell::quote;
+use crate::rules::facts::Lookup;
 use crate::scan::ObjectRef;
 use crate::scan::collect::cluster::Failures;
 use crate::scan::makers::{Maker, TABLE, plural, rows_of};
 
 /// Corrects the advice for contracts whose Secret is managed by another object. The default advice is to create or edit the
-/// Secret by hand, but such a change would be overwritten.
+/// Secret by hand, but such a change would be overwritten or refused.
 pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     // Caches of each namespace's Tenants and other makers. A list is empty if the user may not read it.
     let mut tenants = HashMap::new();
@@ -43,7 +46,10 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
             } else {
                 let all = makers.entry(namespace.clone()).or_insert_with(|| list_makers(server, namespace));
                 maker = all.iter().find(creates_secret);
-                maker.and_then(|maker| of_maker(&problem.reason, maker))
+                let is_edit = problem.reason == ContractReason::KeysInvalid.as_str()
+                    && EffectiveContract::of_object(contract).external_secret.is_none();
+                let in_place_of_edit = || is_edit.then(|| of_secret(server, namespace, secret)).flatten();
+                maker.and_then(|maker| of_maker(&problem.reason, maker)).or_else(in_place_of_edit)
             };
 
             if let Some(remedy) = remedy {
@@ -103,16 +109,65 @@ fn of_maker(reason: &str, maker: &Value) -> Option<Remedy> {
         _ => return None,
     };
 
-    let namespace = quote(namespace_of(maker));
-    let name = quote(name_of(maker));
-    let command = format!("kubectl --namespace {namespace} describe {} {name}", kind.to_ascii_lowercase());
+    let command = describe(namespace_of(maker), kind, name_of(maker));
     Some(Remedy { step, command: Some(command), is_in_messages: false })
+}
+
+/// The remedy for invalid keys, if the Secret shows that `kubectl edit` would fail or do harm.
+fn of_secret(server: &Server, namespace: &str, name: &str) -> Option<Remedy> {
+    let remedy = |step, command| Some(Remedy { step, command, is_in_messages: false });
+    let Lookup::Found(secret) = server.secret(namespace, name) else {
+        return remedy(ContractReason::KeysInvalid.next_step(), None);
+    };
+
+    if let Some(owner) = secret.owner_references.iter().find(|owner| owner.controller) {
+        let step = rows_of(&owner.kind).find_map(|row| row.advice).map_or(
+            "another object manages this Secret and may undo edits of it; correct that object, or the contract's rules",
+            |advice| advice.invalid,
+        );
+        return remedy(step, Some(describe(namespace, &owner.kind, &owner.name)));
+    }
+    if secret.immutable {
+        let step = "the Secret is immutable; create a corrected one with a new name, and use that name first in the \
+            workloads and then in spec.secretRef. Or change the contract's rules";
+        return remedy(step, None);
+    }
+
+    // An annotation can hold a secret, so only a name is shown.
+    let name_in = |key| {
+        std::str::from_utf8(secret.annotations.get(key)?.expose()).ok().filter(|it| is_dns_subdomain(it))
+    };
+    let release = name_in("meta.helm.sh/release-name")?;
+    let place = quote(name_in("meta.helm.sh/release-namespace").unwrap_or(namespace));
+    remedy(
+        "a Helm release manages this Secret, and an edit would break its next upgrade; correct the contract's rules, or \
+         upgrade this release with corrected values",
+        Some(format!("helm --namespace {place} history {release}")),
+    )
+}
+
+fn describe(namespace: &str, kind: &str, name: &str) -> String {
+    format!(
+        "kubectl --namespace {} describe {} {}",
+        quote(namespace),
+        quote(&kind.to_ascii_lowercase()),
+        quote(name)
+    )
 }
 
 fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy> {
     use ContractReason as R;
     let namespace = quote(namespace_of(contract));
+    let add_key = || {
+        (
+            "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the name of the missing \
+             key, or add the key to spec.delivery.keys in the manifest of this Tenant",
+            format!("kubectl --namespace {namespace} get pgt {} -o yaml", quote(name_of(tenant))),
+        )
+    };
     let (step, command) = match ContractReason::from_word(reason)? {
+        R::KeysInvalid if status_of::<SecretContractStatus>(contract).missing_key_count > 0 => add_key(),
+        R::ReferenceMissing if lacks_taken_key(contract) => add_key(),
         R::KeysInvalid | R::TypeMismatch | R::RotationTimeMissing => (
             "Covenant delivers this Secret to a PostgreSQLTenant and undoes edits of it; correct the contract",
             format!("kubectl --namespace {namespace} edit sctr {}", quote(name_of(contract))),

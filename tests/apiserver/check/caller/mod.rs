@@ -1,6 +1,7 @@
 //! `covenant status` and `covenant check --server` use the caller's cluster and permissions, and print the
 //! same messages as the controller.
 
+mod advice;
 mod nightly;
 
 use harness::audit::audit;

@@ -62,7 +62,9 @@ mod nightly {
             "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"});
         let path =
             format!("/apis/secrets.codepop.tech/v1alpha1/namespaces/{namespace}/secretcontracts/web/status");
-        cluster.patch_path(&path, &json!({"status": {"conditions": [ready]}})).success("a status");
+        cluster
+            .patch_path(&path, &json!({"status": {"conditions": [ready], "missingKeyCount": 1}}))
+            .success("a status");
         let file = cluster.folder().join("whose-secret.json");
         std::fs::write(&file, contract.to_string()).unwrap();
         let user = User::new(&world, "cluster-admin");
@@ -81,7 +83,7 @@ mod nightly {
 
         lab.follow(&taken, "delete secret");
         lab.until_reason(TENANT, "shop", "Ready");
-        user.run(&status, 1, "Covenant delivers this Secret");
+        user.run(&status, 1, "spec.delivery.keys");
         user.run(&check, 1, "spec.delivery.keys");
     }
 }

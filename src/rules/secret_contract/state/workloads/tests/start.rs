@@ -204,3 +204,21 @@ fn messages_name_the_container_and_the_place() {
          \"A\", which is not defined; correct the volumes and volumeMounts of the pod template."
     );
 }
+
+#[test]
+fn a_key_that_a_tenants_secret_lacks_is_added_to_the_tenant() {
+    let spec = spec(&json!([]), json!({}));
+    let pod = json!({"containers": [{"name": "app", "env": [from_key("URL", "DATABASE_URL")]}]});
+
+    let evaluated = evaluate(
+        &EffectiveContract::of_spec(Some(&spec)),
+        None,
+        Some(&present(&["uri"])),
+        Some(crate::api::names::TENANT_SECRET_TYPE),
+        &[workload(&pod)],
+        &InjectionFacts::NONE,
+    );
+
+    let message = evaluated.verdict.message();
+    assert!(message.contains("cannot start; add the key to spec.delivery.keys of"), "{message}");
+}
