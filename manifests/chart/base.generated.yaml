@@ -2153,13 +2153,15 @@ crds/secretcontracts.yaml: |
                       type: boolean
                     requirePlausibleValues:
                       description: >-
-                        Whether a value that is almost certainly a mistake makes KeysValid False, which
-                        also blocks restarts. Omitted: false, and such values only cause a note.
-                        Covenant detects these mistakes: SOPS ciphertext; a placeholder such as `${NAME}` or
-                        `CHANGE_ME`; the error of a Go template; a single line that ends in a line break; a
-                        URL whose password is not percent-encoded; a `tls.crt` and `tls.key` that are
-                        swapped, cut off or mismatched; an expired certificate in a TLS Secret. It checks
-                        the keys in `requiredKeys`, or all keys if that list is empty.
+                        What a value that is almost certainly a mistake leads to. True: KeysValid is
+                        False, which also blocks restarts. False: only a note. Omitted: KeysValid is False
+                        for SOPS ciphertext, the error of a Go template, and a `tls.crt` and `tls.key`
+                        that are swapped, cut off or mismatched. The other mistakes then get a note, and
+                        block the restart that would bring them to the Pods, except after a revocation: a
+                        placeholder such as `${NAME}` or `CHANGE_ME`; a single line that ends in a line
+                        break; a URL whose password is not percent-encoded; an expired certificate in a TLS
+                        Secret. Covenant checks the keys in `requiredKeys`, or all keys if that list is
+                        empty.
                       type: boolean
                     requireRotationPolicy:
                       description: >-
@@ -2175,8 +2177,9 @@ crds/secretcontracts.yaml: |
                 requiredKeys:
                   description: >-
                     Rules for the Secret's keys: at most 256, each with a different `name`. Omitted
-                    or empty: the Secret only has to exist. The KeysValid condition reports the
-                    result, and affects Ready. Keys that are not listed here are not checked.
+                    or empty: only `policy.requirePlausibleValues` applies, to all keys. The
+                    KeysValid condition reports the result, and affects Ready. If keys are listed, the
+                    others are not checked.
                   items:
                     description: The rules of one key of the Secret.
                     properties:
@@ -2589,8 +2592,8 @@ crds/secretcontracts.yaml: |
                       x-kubernetes-list-type: atomic
                     faultyKeys:
                       description: >-
-                        The keys that break a rule, or that were emptied or removed while Pods still
-                        have them.
+                        The keys that break a rule, look like a mistake, or were emptied or removed
+                        while Pods still have them.
                       items:
                         maxLength: 253
                         type: string
@@ -4276,6 +4279,55 @@ policies/database-reopen.yaml: |
       - expression: "!variables.removesTenantRef || oldObject.?status.?phase.orValue('') != 'Releasing'"
         message: spec.tenantRef cannot be removed while the database is being released, wait until its phase is Released
         reason: Forbidden
+policies/injection-binding.yaml: |
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    name: covenant-injection-must-be-installed
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    policyName: covenant-injection-must-be-installed
+    paramRef:
+      name: covenant
+      parameterNotFoundAction: Deny
+    validationActions: [Deny]
+policies/injection.yaml: |
+  # Refuses a Pod that asks for injected variables while injection is not installed. The binding does that, because it does not find
+  # the MutatingWebhookConfiguration. Such a refusal shows no message, only the name of this policy.
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    name: covenant-injection-must-be-installed
+    labels:
+      app.kubernetes.io/name: covenant
+  spec:
+    failurePolicy: Fail
+    paramKind:
+      apiVersion: admissionregistration.k8s.io/v1
+      kind: MutatingWebhookConfiguration
+    # The same Pods as in injection/mutating-webhook-configuration.yaml.
+    matchConstraints:
+      matchPolicy: Equivalent
+      resourceRules:
+        - apiGroups: [""]
+          apiVersions: [v1]
+          operations: [CREATE]
+          resources: [pods]
+          scope: Namespaced
+      objectSelector:
+        matchExpressions:
+          - {key: secrets.codepop.tech/inject, operator: Exists}
+          - {key: secrets.codepop.tech/inject, operator: NotIn, values: ["false"]}
+      namespaceSelector:
+        matchExpressions:
+          - key: kubernetes.io/metadata.name
+            operator: NotIn
+            values:
+              - kube-system
+              - covenant-system
+    validations:
+      - expression: "true"
 policies/kustomization.yaml: |
   apiVersion: kustomize.config.k8s.io/v1beta1
   kind: Kustomization
@@ -4288,6 +4340,8 @@ policies/kustomization.yaml: |
     - database-reopen-binding.yaml
     - database-policy.yaml
     - database-policy-binding.yaml
+    - injection.yaml
+    - injection-binding.yaml
     - secrets.yaml
     - secrets-binding.yaml
     - tenant-delivery.yaml
@@ -4508,7 +4562,7 @@ policies/uninstall.yaml: |
       - expression: "false"
         message: >-
           if this command does not end, Tenants, Databases or Instances are left and the controller is gone. To remove them and
-          leave the databases on their servers, run:
+          their Secrets, and leave the databases on their servers, run:
           kubectl get covenant-databases -A -o json | kubectl patch -f - --type merge -p '{"metadata":{"finalizers":null}}'
 rbac/contract-roles.yaml: |
   # Who may read and who may declare contracts. On purpose neither is aggregated into the built-in view and edit: a contract

@@ -1,6 +1,6 @@
 image:
-  # The image, without its tag. Set it: no registry has the default.
-  repository: covenant
+  # The image, without its tag. You must set it.
+  repository: ""
   # Empty for the chart's appVersion.
   tag: ""
   # sha256:…; pins the image whatever the tag points to.

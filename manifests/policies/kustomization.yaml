@@ -9,6 +9,8 @@ resources:
   - database-reopen-binding.yaml
   - database-policy.yaml
   - database-policy-binding.yaml
+  - injection.yaml
+  - injection-binding.yaml
   - secrets.yaml
   - secrets-binding.yaml
   - tenant-delivery.yaml

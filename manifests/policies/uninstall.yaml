@@ -24,5 +24,5 @@ spec:
     - expression: "false"
       message: >-
         if this command does not end, Tenants, Databases or Instances are left and the controller is gone. To remove them and
-        leave the databases on their servers, run:
+        their Secrets, and leave the databases on their servers, run:
         kubectl get covenant-databases -A -o json | kubectl patch -f - --type merge -p '{"metadata":{"finalizers":null}}'

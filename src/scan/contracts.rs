@@ -35,8 +35,7 @@ pub(crate) struct Contract {
     pub(crate) user: ObjectRef,
     /// The generated spec.
     pub(crate) spec: SecretContractSpec,
-    /// The keys whose values would fail `policy.requirePlausibleValues`. If there are any, the spec does not set that
-    /// policy.
+    /// The keys whose values would fail `policy.requirePlausibleValues`. If there are any, the spec sets it to false.
     pub(crate) implausible_keys: Vec<String>,
     /// The workloads that use these keys but are not in `workloadRefs`, each with the reason.
     pub(crate) omitted_workloads: Vec<(ObjectRef, String)>,
@@ -252,7 +251,7 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
     let required_keys: Vec<_> = keys.iter().take(limits::KEYS).map(rule).collect();
     let policy = Policy {
         require_external_secret_ready: external.is_some().then_some(true),
-        require_plausible_values: implausible_keys(row, &required_keys).is_empty().then_some(true),
+        require_plausible_values: Some(implausible_keys(row, &required_keys).is_empty()),
         ..Policy::default()
     };
 
@@ -260,7 +259,7 @@ fn spec(row: &Row<'_>, keys: &Keys<'_>) -> SecretContractSpec {
         secret_ref: SecretRef { name: row.secret.name.clone(), ..SecretRef::default() },
         required_keys,
         external_secret_ref: external,
-        policy: (policy != Policy::default()).then_some(policy),
+        policy: Some(policy),
         ..SecretContractSpec::default()
     }
 }

@@ -304,7 +304,39 @@ fn a_cluster_or_namespace_without_injection_is_a_finding() {
         .success();
     until_configured(covenant, namespace, "db", "injection webhook excludes");
     component(covenant, "delete");
-    until_configured(covenant, namespace, "db", "not installed in this cluster");
+    until_configured(covenant, namespace, "db", "not installed in this cluster, so its Pods are refused");
+}
+
+#[test]
+#[ignore = "slow"]
+fn without_injection_only_the_pods_that_ask_for_it_are_refused() {
+    const POLICY: &str = "covenant-injection-must-be-installed";
+    let covenant = &start();
+    let namespace = &namespace(covenant, "removed");
+    covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
+    let labelled = |value: Value| {
+        let mut pod = pod(namespace, "db");
+        pod["metadata"]["labels"].as_object_mut().unwrap().retain(|label, _| label != LABEL);
+        if !value.is_null() {
+            pod["metadata"]["labels"][LABEL] = value;
+        }
+        dry_run(covenant, &pod)
+    };
+
+    for _ in 0..2 {
+        eventually("the policy refuses", || labelled(json!("true")).err().filter(|it| it.contains(POLICY)));
+        assert!(labelled(json!("ture")).unwrap_err().contains(POLICY));
+        labelled(json!("false")).unwrap();
+        labelled(Value::Null).unwrap();
+        eventually("an exempt namespace has its account", || {
+            dry_run(covenant, &pod("kube-system", "db")).ok()
+        });
+
+        install_component(covenant);
+        let admitted = eventually("the Pod is admitted", || labelled(json!("true")).ok());
+        assert_eq!(admitted["spec"]["containers"][1]["env"][0], reference("URL"));
+        component(covenant, "delete");
+    }
 }
 
 #[test]

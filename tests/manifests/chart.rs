@@ -79,6 +79,10 @@ fn render(chart: &str, namespace: &str, values: &Value) -> Result<Objects, Strin
         "--skip-tests",
         "--values=-",
     ];
+    let mut values = values.clone();
+    if values["image"]["repository"].is_null() {
+        values["image"]["repository"] = json!("covenant");
+    }
     helm(&arguments, &values.to_string()).map(|yaml| objects(&yaml))
 }
 
@@ -309,6 +313,12 @@ fn wrong_values_are_refused_by_name() {
 }
 
 #[test]
+fn without_an_image_the_chart_is_refused() {
+    let error = helm(&["template", "covenant", "manifests/chart", "--kube-version=1.34.0"], "").unwrap_err();
+    assert!(error.contains("repository"), "{error}");
+}
+
+#[test]
 fn only_an_image_that_could_never_be_pulled_is_refused() {
     let hash = "a".repeat(64);
     let render =
@@ -345,6 +355,7 @@ fn the_package_stands_alone_and_has_the_version_of_the_crate() {
     let folder = work.folder().to_str().unwrap();
     helm(&["package", "manifests/chart", "--destination", folder], "").unwrap();
     let package = format!("{folder}/covenant-{}.tgz", env!("CARGO_PKG_VERSION"));
-    helm(&["lint", "--strict", "--kube-version=1.34.0", &package], "").unwrap();
+    helm(&["lint", "--strict", "--kube-version=1.34.0", "--set=image.repository=covenant", &package], "")
+        .unwrap();
     assert_eq!(render(&package, "covenant-system", &json!({})).unwrap(), chart(json!({})).unwrap());
 }

@@ -42,6 +42,7 @@ ValidatingAdmissionPolicy covenant-contract-author
 ValidatingAdmissionPolicy covenant-database-bind
 ValidatingAdmissionPolicy covenant-database-policy
 ValidatingAdmissionPolicy covenant-database-reopen
+ValidatingAdmissionPolicy covenant-injection-must-be-installed
 ValidatingAdmissionPolicy covenant-secrets
 ValidatingAdmissionPolicy covenant-tenant-delivery
 ValidatingAdmissionPolicy covenant-tenant-grants
@@ -50,6 +51,7 @@ ValidatingAdmissionPolicyBinding covenant-contract-author
 ValidatingAdmissionPolicyBinding covenant-database-bind
 ValidatingAdmissionPolicyBinding covenant-database-policy
 ValidatingAdmissionPolicyBinding covenant-database-reopen
+ValidatingAdmissionPolicyBinding covenant-injection-must-be-installed
 ValidatingAdmissionPolicyBinding covenant-secrets
 ValidatingAdmissionPolicyBinding covenant-tenant-delivery
 ValidatingAdmissionPolicyBinding covenant-tenant-grants

@@ -15,11 +15,14 @@ const NAMES: [&str; 7] = [
     "covenant-tenant-grants",
 ];
 
+/// This policy has a test of its own, because it is about Pods and has a parameter.
+const INJECTION: &str = "covenant-injection-must-be-installed";
+
 fn policies(kind: &str) -> Vec<Document> {
     let mut found: Vec<_> =
         documents("policies").into_iter().filter(|document| document.kind() == kind).collect();
     // Skip `covenant-uninstall`, which warns instead of denying. `tests/node` tests it.
-    found.retain(|document| document.name() != "covenant-uninstall");
+    found.retain(|document| !["covenant-uninstall", INJECTION].contains(&document.name()));
     found.sort_by(|one, other| one.name().cmp(other.name()));
     found
 }
@@ -97,6 +100,20 @@ fn every_policy_is_about_our_kinds_or_our_controller_alone_and_fails_closed() {
             );
         }
     }
+}
+
+#[test]
+fn without_injection_the_pods_are_refused_that_its_webhook_would_get() {
+    let find = |folder, kind: &str, name: &str| {
+        documents(folder).into_iter().find(|it| it.kind() == kind && it.name() == name).unwrap().value
+    };
+    let webhook = &find("injection", "MutatingWebhookConfiguration", "covenant")["webhooks"][0];
+
+    assert_eq!(
+        find("policies", "ValidatingAdmissionPolicy", INJECTION)["spec"]["matchConstraints"],
+        json!({"matchPolicy": webhook["matchPolicy"], "resourceRules": webhook["rules"],
+            "objectSelector": webhook["objectSelector"], "namespaceSelector": webhook["namespaceSelector"]})
+    );
 }
 
 #[test]

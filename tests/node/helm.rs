@@ -10,7 +10,9 @@ use crate::{team, uninstall};
 /// `covenant-system`.
 pub fn install(options: &str) {
     let begun = Instant::now();
-    sh(&format!("helm -n platform install covenant manifests/chart --create-namespace {options}"));
+    sh(&format!(
+        "helm -n platform install covenant manifests/chart --create-namespace --set image.repository=covenant {options}"
+    ));
     wait_until_enforced();
     eprintln!("from helm install to the first refusal: {:.1?}", begun.elapsed());
     wait_for_rollout("platform");
@@ -35,7 +37,7 @@ fn a_release_is_tested_upgraded_rolled_back_and_removed() {
         };
         let before = keys();
         none_fails_during("upgrade and rollback", || {
-            sh("helm -n platform upgrade covenant manifests/chart --set flags.log-format=text,restarts.enabled=true
+            sh("helm -n platform upgrade covenant manifests/chart --reuse-values --set flags.log-format=text,restarts.enabled=true
                 kubectl -n platform rollout status deployment
                 helm -n platform rollback covenant");
             wait_for_rollout("platform");
@@ -43,7 +45,7 @@ fn a_release_is_tested_upgraded_rolled_back_and_removed() {
         assert_eq!(keys(), before, "Helm has emptied a Secret that the controller fills");
         team::break_and_fix_secret();
 
-        eventually(uninstall::OBJECTS);
+        uninstall::keep_the_data("platform");
         sh(&format!(
             "helm -n platform uninstall covenant; kubectl delete {}; kubectl delete namespace platform",
             uninstall::KEPT
@@ -69,7 +71,9 @@ fn no_call_fails_while_the_webhook_pods_are_moved() {
             wait_for_rollout("platform");
         });
 
-        sh("helm -n platform upgrade covenant manifests/chart --set webhook.flags.drain-delay=40s");
+        sh(
+            "helm -n platform upgrade covenant manifests/chart --reuse-values --set webhook.flags.drain-delay=40s",
+        );
         wait_for_rollout("platform");
         none_fails_during("both Pods deleted on a cordoned node", || {
             // Cordon the node, so that no replacement Pod can start. Wait 15 seconds, so that the kubelet marks the

@@ -1,13 +1,19 @@
 //! Tests uninstalling Covenant while a contract and a database exist, both in the documented order and in other orders.
 
 use covenant::controlplane::postgresql::PostgreSql;
+use harness::manual::blocks;
 
 use crate::kustomize::OVERLAY;
 use crate::steps::{apply, eventually, install, on_node, sh, start_postgresql};
 use crate::{helm, team};
 
-/// Deletes all Tenants, Databases and Instances, which is the first uninstall step in docs/operate/uninstall.md.
-pub const OBJECTS: &str = "kubectl delete pgt --all -A; kubectl delete pgdb --all; kubectl delete pgi --all";
+/// Follows the first two steps of the manual for a controller in `namespace`. The Tenant's Secret stays, so this deletes it.
+pub fn keep_the_data(namespace: &str) {
+    for (_, commands) in blocks(include_str!("../../docs/operate/uninstall.md")).iter().take(2) {
+        sh(&commands.replace("covenant-system", namespace));
+    }
+    sh("kubectl delete secret main-orders-postgresql");
+}
 
 /// `kubectl` arguments that select the objects that `helm uninstall` does not delete.
 pub const KEPT: &str =
@@ -58,7 +64,7 @@ fn with_overlay(uninstall: fn()) {
 #[test]
 #[ignore = "slow"]
 fn objects_first() {
-    on_node(|| with_overlay(|| drop(eventually(OBJECTS))));
+    on_node(|| with_overlay(|| keep_the_data("covenant-system")));
 }
 
 #[test]

@@ -23,7 +23,9 @@ fn helm_command(page: &str) -> &str {
 #[ignore = "slow"]
 fn the_upgrade_replaces_all_pods_and_keeps_the_enabled_parts() {
     on_node(|| {
-        sh("helm -n covenant-system install covenant ./manifests/chart --create-namespace --wait");
+        sh(
+            "helm -n covenant-system install covenant ./manifests/chart --create-namespace --wait --set image.repository=covenant",
+        );
         sh(helm_command(include_str!("../../docs/secrets/restarts.md")));
         sh(helm_command(include_str!("../../docs/secrets/contracts.md")));
         sh(helm_command(include_str!("../../docs/secrets/injection.md")));

@@ -86,7 +86,7 @@ ready_reasons! {
                 Secret yourself",
         /// KeysValid True: the Secret satisfies every key rule.
         RulesSatisfied: Healthy,
-        /// KeysValid True: the contract declares no key rules; the Secret only has to exist.
+        /// KeysValid True: the contract declares no key rules, and the Secret meets its other requirements.
         NoRules: Healthy,
         /// KeysValid False: required keys are missing, or values break a rule. `status.missingKeys` and `status.violations`
         /// list the keys.
@@ -208,13 +208,13 @@ closed_words! {
         PatternMismatch,
         /// The value holds a zero byte or is too long, and cannot be an environment variable.
         NotRepresentable => "mount the key as a file instead",
-        /// The value matches `forbiddenPattern`.
+        /// The value matches `forbiddenPattern`, or YAML has changed that pattern so that it forbids nothing.
         PatternForbidden,
         /// A certificate in the value expires within `minValidity`, or the value has no readable certificate.
         ValidityTooShort => "renew the certificate",
         /// The value is almost certainly a mistake: SOPS ciphertext, a placeholder, the error of a Go template, a single line
         /// that ends in a line break, a URL whose password is not percent-encoded, an expired certificate, or a certificate and
-        /// key that are swapped, cut off or mismatched. This is a violation only if `policy.requirePlausibleValues` is true.
+        /// key that are swapped, cut off or mismatched. `policy.requirePlausibleValues` decides which of these are violations.
         Implausible => "correct the value at the Secret's source",
     }
 }

@@ -58,7 +58,7 @@ pub(super) fn opt_in(&Scope { facts, .. }: &Scope<'_>) -> Vec<Finding> {
     for (_, user) in own.filter(|(_, user)| user.injection.is_labelled()) {
         let namespace = &user.object.namespace;
         let coverage = facts.injection.coverage.get(namespace).copied();
-        let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error();
+        let error = coverage.unwrap_or_else(|| Coverage::as_shipped(namespace)).error(true);
         findings
             .extend(error.map(|error| not_injected(facts, &user.object, &user.injection.contracts, &error)));
     }

@@ -21,3 +21,4 @@ mod requests;
 mod restores;
 mod revocation;
 mod rotation;
+mod uninstall;

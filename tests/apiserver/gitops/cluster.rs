@@ -26,10 +26,13 @@ impl GitOpsCluster {
         Self { cluster, server, webhook_port: free_port() }
     }
 
-    /// Renders Covenant's Helm chart with its default values.
+    /// Renders Covenant's Helm chart with the one value that it requires.
     pub fn chart(&self) -> Vec<Value> {
         let chart = shipped("chart");
-        self.localized(&self.helm(&["template", "covenant", &chart, "-n", SYSTEM, "--skip-tests"]).success())
+        let image = "--set=image.repository=covenant";
+        self.localized(
+            &self.helm(&["template", "covenant", &chart, "-n", SYSTEM, "--skip-tests", image]).success(),
+        )
     }
 
     /// Builds a kustomization from these folders of `manifests/`, and returns its objects.

@@ -217,8 +217,13 @@ fn an_old_fault_of_a_forgotten_contract_blocks_only_once_its_key_changes() {
 
 #[test]
 #[ignore = "slow"]
-fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
+fn pods_that_injection_would_refuse_block_even_a_revocation() {
     let app = Application::with_mail();
+    let mut manifests = app.cluster.manifests("injection").into_iter();
+    let mut configuration = manifests.find(|it| it["kind"] == "MutatingWebhookConfiguration").unwrap();
+    // No webhook runs in this test.
+    configuration["webhooks"][0]["rules"] = json!([]);
+    app.cluster.create(&configuration);
     let metadata =
         json!({"labels": {INJECT_LABEL: "true"}, "annotations": {CONTRACTS_ANNOTATION: "web,mail"}});
     app.change_deployment(&json!({"template": {"metadata": metadata}}));
@@ -227,11 +232,6 @@ fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
     let injects = json!({"spec": {"injection": {"mode": "EnvVars"},
         "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "containers": ["web"]}]}});
     let [_, mut mail] = ["web", "mail"].map(|name| app.cluster.patch("sctr", &app.namespace, name, &injects));
-    let mut manifests = app.cluster.manifests("injection").into_iter();
-    let mut configuration = manifests.find(|it| it["kind"] == "MutatingWebhookConfiguration").unwrap();
-    // No webhook runs in this test.
-    configuration["webhooks"][0]["rules"] = json!([]);
-    app.cluster.create(&configuration);
     let _controller = app.start_controller(&app.flags());
 
     app.kubectl("delete sctr mail").success();
@@ -240,8 +240,14 @@ fn pods_that_the_injection_webhook_would_refuse_block_even_a_revocation() {
     app.until_message("new Pods would be refused: the workload names SecretContract \"mail\"");
     assert_eq!(app.generation(), 3);
 
+    app.kubectl("delete mutatingwebhookconfiguration covenant").success();
+    app.until_message("new Pods would be refused: the workload needs injection, which is not installed");
     mail["metadata"] = json!({"name": "mail", "namespace": app.namespace});
     app.cluster.create(&mail);
+    app.touch_secret("1");
+    assert_eq!(app.generation(), 3);
+
+    app.cluster.create(&configuration);
     app.until_generation(4);
 }
 

@@ -10,6 +10,7 @@ mod immutable;
 mod keys;
 mod late_secret;
 mod managed;
+mod mistakes;
 mod model;
 mod nightly;
 mod order;

@@ -159,7 +159,7 @@ fn missing_programs_and_bad_files_stop_it_before_a_push() {
     );
     refuses(
         "sed -i 's/newTag: .*/newTag: 0.0.1/' checkout/manifests/overlays/self-managed/kustomization.yaml
-         sed -i 's/^  repository: covenant/& # moved/' checkout/manifests/chart/values.yaml",
+         sed -i 's/^  repository: .*/  repository: covenant/' checkout/manifests/chart/values.yaml",
         &[".yaml would name the images", "the chart would name the images [covenant:"],
     );
 }

@@ -63,10 +63,13 @@ fn controller_reads_only_the_chosen_namespaces() {
     let manual = Manual::read();
 
     let chart = shipped("chart");
-    gitops.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace"]).success();
+    let image = "--set=image.repository=covenant";
+    gitops.helm(&["install", "covenant", &chart, "-n", SYSTEM, "--create-namespace", image]).success();
     gitops.cluster.wait_for_definitions();
     wait_for_answer(&gitops, &manual, "yes");
-    gitops.helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, "--set=rbac.clusterWide=false"]).success();
+    gitops
+        .helm(&["upgrade", "covenant", &chart, "-n", SYSTEM, image, "--set=rbac.clusterWide=false"])
+        .success();
     assert_limited_to(&gitops, &manual, "shop");
 
     gitops.kubectl("delete rolebinding covenant-controller-delivery -n covenant-credentials").success();

@@ -74,8 +74,6 @@ fn the_policy_agrees_with_the_controller() {
         for (index, (mut rule, before, after)) in cases.into_iter().enumerate() {
             let key = format!("k{index}");
             rule["name"] = json!(key);
-            // The policy always rejects this placeholder. The controller only notes it, unless a rule forbids it.
-            rule["forbiddenPattern"] = json!("^<no value>$");
             rules.push(rule);
             old[&key] = before;
             new[&key] = after;

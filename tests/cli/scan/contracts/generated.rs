@@ -27,7 +27,8 @@ fn contracts_follow_the_keys_that_containers_take_and_pass_check() {
     assert_eq!(names, ["draft", "jwt-login", "jwt-w10", "jwt-w26"]);
     assert_eq!(
         contracts[0]["spec"],
-        json!({"secretRef": {"name": "draft"}, "requiredKeys": [{"name": "a"}]})
+        json!({"secretRef": {"name": "draft"}, "requiredKeys": [{"name": "a"}],
+            "policy": {"requirePlausibleValues": false}})
     );
 
     let login = &contracts[1]["spec"];
@@ -88,14 +89,14 @@ fn a_generated_contract_requires_its_sync_and_offers_a_validity() {
 }
 
 #[test]
-fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_left_out() {
+fn contracts_list_the_keys_of_a_whole_secret_and_say_why_a_policy_is_turned_off() {
     let objects = [secret("cache", json!({"password": "CANARY\n", "user": "app"})), taking_whole("cache")];
     let run = scan(&["--contracts"], &objects);
     let spec = &yaml::documents(&run.out).next().unwrap().root.ok().unwrap().value["spec"];
     assert_eq!(spec["requiredKeys"], json!([{"name": "password"}, {"name": "user"}]));
-    assert_eq!(spec["policy"], json!({"requireWorkloadReference": true}));
+    assert_eq!(spec["policy"], json!({"requireWorkloadReference": true, "requirePlausibleValues": false}));
     assert!(
-        run.err.contains("no policy.requirePlausibleValues, because the current value of \"password\""),
+        run.err.contains("policy.requirePlausibleValues: false, because the current value of \"password\""),
         "{}",
         run.err
     );
@@ -134,7 +135,7 @@ fn a_generated_contract_keeps_the_form_of_urls_and_json_objects() {
         let has_form = rule != json!({});
         rule["name"] = json!("a");
         assert_eq!(spec["requiredKeys"], json!([rule]), "{value}");
-        assert_eq!(spec["policy"]["requirePlausibleValues"] == true, has_policy, "{value}");
+        assert_eq!(spec["policy"]["requirePlausibleValues"], has_policy, "{value}");
 
         let checked = |value: &str| check_input(&["-q", "-"], &(text(&objects(value)) + &written));
         assert!(checked(value).out.contains("1 Ready"), "{value}");

@@ -1,4 +1,4 @@
-# Ciphertext of SOPS in a cluster gets a note.
+# With the policy turned off, ciphertext of SOPS in a cluster gets a note.
 except:
   commandLine: In files, a Secret with ciphertext of SOPS is one that is decrypted later.
 object:
@@ -8,6 +8,7 @@ object:
   spec:
     secretRef: {name: web}
     requiredKeys: [{name: A}, {name: B}]
+    policy: {requirePlausibleValues: false}
 facts:
   secret:
     apiVersion: v1

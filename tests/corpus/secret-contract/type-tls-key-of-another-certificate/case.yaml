@@ -1,4 +1,4 @@
-# A key that does not match the certificate gets a note.
+# A key that does not match the certificate is a violation, even without the policy.
 object:
   apiVersion: secrets.codepop.tech/v1alpha1
   kind: SecretContract
@@ -32,5 +32,6 @@ facts:
         -----END PRIVATE KEY-----
 expect:
   conditions:
-    KeysValid: {is: True RulesSatisfied, says: [does not belong]}
-    Ready: True ContractSatisfied
+    KeysValid: {is: False KeysInvalid, says: [does not belong]}
+    Ready: False KeysInvalid
+  violations: [{key: tls.key, rule: plausibility}]

@@ -94,7 +94,9 @@ fn a_stored_block_stays_with_its_end_time_after_any_failed_read_but_a_403_or_404
 }
 
 #[test]
-fn injection_blocks_only_if_the_webhook_is_known_to_refuse_the_pods() {
+fn injection_blocks_only_if_the_pods_are_known_to_be_refused() {
+    let mut unlabelled = facts("false", "db");
+    unlabelled.injection.coverage = Lookup::Found(Coverage::NotInstalled);
     for (facts, is_blocked, case) in [
         (facts("true", "db,deleted"), true, "a deleted contract"),
         (facts("true", "busy,deleted"), true, "beside errors that refuse nothing"),
@@ -102,7 +104,8 @@ fn injection_blocks_only_if_the_webhook_is_known_to_refuse_the_pods() {
         (facts("true", ""), true, "no annotation"),
         (facts("false", "db,deleted"), false, "no label"),
         (facts("true", "forbidden"), false, "not named, and an unreadable contract"),
-        (with_coverage(Lookup::Found(Coverage::NotInstalled)), false, "not installed"),
+        (with_coverage(Lookup::Found(Coverage::NotInstalled)), true, "not installed"),
+        (unlabelled, false, "not installed, and no label"),
         (with_coverage(Lookup::Found(Coverage::Excluded)), false, "excluded"),
         (with_coverage(Lookup::Forbidden), false, "perhaps not installed"),
     ] {

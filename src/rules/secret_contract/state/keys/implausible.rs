@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
-use super::{Keys, NAMES_IN_MESSAGE};
+use super::{Keys, NAMES_IN_MESSAGE, Violation};
 use crate::api::conditions::ViolationRule;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::{EffectiveKey, Format};
@@ -12,8 +12,8 @@ use crate::rules::facts::SecretFacts;
 use crate::rules::plausibility::{self, Implausible, frame, tls, without_line_break, wrapping};
 
 impl Keys<'_> {
-    /// Looks for values that are probably mistakes, such as placeholders. If `policy.requirePlausibleValues` is set, those
-    /// that no program could use are violations. The others are notes.
+    /// Looks for values that are probably mistakes, such as placeholders. `policy.requirePlausibleValues` decides which of
+    /// them are violations. The others are notes.
     pub(super) fn plausibility(&mut self, contract: &EffectiveContract<'_>, secret: &SecretFacts) {
         let certificate = tls::evaluate(secret, self.now);
         self.changes_at(certificate.next_change);
@@ -45,13 +45,19 @@ impl Keys<'_> {
             }
         }
 
-        if contract.policy.require_plausible_values {
-            noted.retain(|name, _| !found.contains_key(name));
-            for (name, implausible) in found {
-                self.advise(name, ViolationRule::Plausibility, implausible.error(), implausible.remedy());
+        let policy = contract.policy.require_plausible_values;
+        for (name, mistake) in found {
+            let violation =
+                Violation::new(name, ViolationRule::Plausibility, mistake.error(), mistake.remedy());
+            if policy.unwrap_or_else(|| mistake.is_unusable(secret.value(name).unwrap_or_default())) {
+                noted.remove(name);
+                self.violations.push(violation);
+                continue;
             }
-        } else {
-            noted.extend(found);
+            noted.insert(name, mistake);
+            if policy.is_none() {
+                self.suspect_values.push(violation);
+            }
         }
         self.notes = plausibility::notes(&noted, NAMES_IN_MESSAGE);
     }

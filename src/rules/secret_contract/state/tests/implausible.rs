@@ -273,6 +273,48 @@ fn the_error_of_a_template_in_a_pull_secret_counts_only_where_a_login_uses_it() 
 }
 
 #[test]
+fn without_the_policy_only_what_no_program_can_use_is_a_violation() {
+    // The numbers of violations, of notes, and of values that block a restart.
+    let counts = |policy: Option<bool>, key: &str, value: &str| {
+        let spec = json!({"requiredKeys": [{"name": key}], "policy": {"requirePlausibleValues": policy}});
+        let report = evaluated(spec, Lookup::Found(secret(&[(key, value.as_bytes())])));
+        assert_eq!(reported(&report, Is::Ready).0 == True, report.violations.is_empty(), "{value}");
+        [report.violations.len(), report.notes.len(), report.suspect_values.len()]
+    };
+
+    for (value, by_default) in [
+        ("ENC[AES256_GCM,data:bWFkZQ==,iv:dXA=,tag:dGFn,type:str]", [1, 0, 0]),
+        ("<no value>", [1, 0, 0]),
+        ("db:%!s(float64=5432)", [1, 0, 0]),
+        ("${DB_PASSWORD}", [0, 1, 1]),
+        ("CHANGE_ME", [0, 1, 1]),
+        ("token\n", [0, 1, 1]),
+        ("token\r\r", [0, 1, 1]),
+        ("postgres://app:12#ab@db/app", [0, 1, 1]),
+    ] {
+        let found = [None, Some(true), Some(false)].map(|policy| counts(policy, "a", value));
+        assert_eq!(found, [by_default, [1, 0, 0], [0, 1, 0]], "{value}");
+    }
+
+    for (key, value, notes) in
+        [("a.yaml", "a: b\n", 0), ("a", "a\nb\n", 0), ("a", "'token'", 1), ("a", " token", 1)]
+    {
+        assert_eq!(counts(None, key, value), [0, notes, 0], "{value}");
+    }
+}
+
+#[test]
+fn a_line_break_can_be_forbidden() {
+    for pattern in [r"\n$", "\n$", "\n"] {
+        let violations = |value| {
+            let spec = json!({"requiredKeys": [{"name": "a", "forbiddenPattern": pattern}]});
+            evaluated(spec, Lookup::Found(secret(&[("a", value)]))).violations.len()
+        };
+        assert_eq!([violations(&b"token"[..]), violations(b"token\n")], [0, 1], "{pattern:?}");
+    }
+}
+
+#[test]
 fn quotes_and_spaces_around_a_token_or_a_url_get_only_a_note() {
     for (value, problem) in [
         ("\"token\"", Quoted),
