@@ -10,7 +10,7 @@ use super::details::Details;
 use super::revocation;
 use crate::api::conditions::{
     Condition, ConditionStatus, ContractCondition, ContractReason, DatabaseCondition, DatabaseReason,
-    InstanceReason, PodsCondition, PodsReason, READY, TenantReason, WorkloadFindingReason,
+    InstanceReason, PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
 use crate::api::stored_phrases::DROP_PENDING;
@@ -132,20 +132,6 @@ impl Report {
             && self.problems.is_empty()
             && self.notes.is_empty()
             && self.alarms.is_empty()
-    }
-
-    /// Whether the object makes the command exit with code 1. Outdated Pods and a restart in progress do not, because
-    /// `covenant status && deploy` would then hold up their cure.
-    pub(super) fn fails(&self) -> bool {
-        let is_revoking =
-            |alarm: &Alarm| matches!(alarm, Alarm::NotRevoked | Alarm::LoginsClosed | Alarm::Undelivered);
-        let has_stopped = |problem: &Problem| {
-            matches!(
-                PodsReason::from_word(&problem.reason),
-                Some(PodsReason::RolloutStuck | PodsReason::RestartBlocked | PodsReason::RestartReverted)
-            )
-        };
-        !self.is_ready() || self.alarms.iter().any(is_revoking) || self.problems.iter().any(has_stopped)
     }
 
     pub(super) fn is_ready(&self) -> bool {
