@@ -28,7 +28,7 @@ closed_words! {
         TemplateFieldMissing,
         /// An object that creates a Secret is defined twice with different content. At most one definition reaches the cluster.
         MakerDefinedTwice,
-        /// Two ExternalSecrets or SealedSecrets write the same Secret, and their keys are not merged. An ExternalSecret cannot
+        /// Two objects, such as ExternalSecrets, write the same Secret, and their keys are not merged. An ExternalSecret cannot
         /// merge keys into the Secret of another that has the creationPolicy Owner or Orphan. This is also reported if
         /// something else makes a Tenant's Secret.
         MakerConflict,

@@ -12,7 +12,7 @@ use crate::scan::unknown::may_be;
 use crate::scan::{Finding, Presence, Row, ScanReason};
 
 pub(super) fn check(scope: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
-    if let Some(finding) = second_owner(scope.facts, row) {
+    if let Some(finding) = second_owner(scope.facts, row).or_else(|| refused_manifest(row)) {
         return vec![finding];
     }
     if !row.makers.iter().any(|maker| is_merging(maker)) {
@@ -61,6 +61,20 @@ fn second_owner(facts: &Facts, row: &Row<'_>) -> Option<Finding> {
     Some(conflict_of(row, first, second, summary).with_severity(severity))
 }
 
+/// Reports an object of the Vault Secrets Operator that is to create a Secret which a manifest fills too.
+fn refused_manifest(row: &Row<'_>) -> Option<Finding> {
+    let owner = row.makers.iter().find(|maker| maker.replaces_data && maker.role == Role::Owns)?;
+    let manifest = row.ineffective.iter().find(|maker| maker.is_plain() && !maker.known_keys().is_empty())?;
+    let summary = format!(
+        "{} is to create {}, but a manifest defines it too, and the operator refuses a Secret that it does not own",
+        owner.object, row.secret
+    );
+    let remedy =
+        "give each its own Secret, or move the manifest's keys into Vault and then remove the manifest";
+    let finding = Finding::warning(ScanReason::MakerConflict, &owner.object, summary, remedy);
+    Some(finding.about(row.secret, None).related_to(Some(&manifest.object)))
+}
+
 /// Reports an ExternalSecret that merges its keys into a Secret of which another ExternalSecret writes all keys.
 fn lost_merge(scope: &Scope<'_>, row: &Row<'_>, makers: Vec<&Maker>) -> Option<Finding> {
     if row.presence != Presence::Made || row.secret.is_anywhere() {
@@ -93,9 +107,11 @@ fn lost_merge(scope: &Scope<'_>, row: &Row<'_>, makers: Vec<&Maker>) -> Option<F
 }
 
 fn conflict_of(row: &Row<'_>, first: &Maker, second: &Maker, summary: String) -> Finding {
-    let remedy = "give each its own Secret, or keep all keys in one object. An ExternalSecret's entries can name \
-                  another store in sourceRef.storeRef";
-    let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, remedy);
+    let mut remedy = "give each its own Secret, or keep all keys in one object".to_owned();
+    if first.object.is_external_secret() || second.object.is_external_secret() {
+        remedy += ". An ExternalSecret's entries can name another store in sourceRef.storeRef";
+    }
+    let finding = Finding::error(ScanReason::MakerConflict, &second.object, summary, &remedy);
     finding.about(row.secret, None).related_to(Some(&first.object))
 }
 

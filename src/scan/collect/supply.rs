@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Facts;
-use crate::scan::makers::{Maker, Role, any_creates, overrule};
+use crate::scan::makers::{Maker, Role, any_creates, lasting, overrule};
 use crate::scan::unknown::is_unknown;
 use crate::scan::{Declaration, ObjectRef, SecretName};
 
@@ -110,7 +110,7 @@ impl Facts {
 
     /// The keys that `makers` and `--made-elsewhere` list for `secret`. It may have others too.
     pub(crate) fn listed_keys<'a>(&'a self, secret: &SecretName, makers: &[&'a Maker]) -> BTreeSet<&'a str> {
-        let made = makers.iter().flat_map(|&maker| maker.known_keys());
+        let made = lasting(makers).into_iter().flat_map(Maker::known_keys);
         let declared = self.settings.made_elsewhere.iter().filter(|it| it.covers(secret));
         made.chain(declared.flat_map(|it| it.keys.iter().flatten())).map(String::as_str).collect()
     }

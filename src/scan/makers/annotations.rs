@@ -104,6 +104,7 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
     if is_filled_in || is_taken_over {
         for maker in &mut makers {
             maker.listed_keys.extend(maker.keys.take().into_iter().flatten());
+            maker.is_filled_in = true;
         }
     }
     if is_filled_in || has_any(&[TAKES_OVER]) {

@@ -24,6 +24,7 @@ use super::{Identity, ObjectRef, SecretName, word_at};
 
 /// Describes one Secret that an object, such as an ExternalSecret, creates or writes keys into.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct Maker {
     /// The object that creates or writes the Secret.
     pub(crate) object: ObjectRef,
@@ -45,6 +46,10 @@ pub(crate) struct Maker {
     pub(crate) namespace: Option<String>,
     /// Whether the object creates the Secret, owns it, or only merges keys into it.
     pub(crate) role: Role,
+    /// Whether each write removes the keys that others have written. For an ExternalSecret, `role` and `type_` tell that.
+    pub(crate) replaces_data: bool,
+    /// Whether Kubernetes, or an operator that an annotation asks, adds to what the manifest has.
+    pub(crate) is_filled_in: bool,
     /// For a Certificate, the namespace and name of its issuer. A ClusterIssuer has an empty namespace.
     pub(crate) issuer: Option<SecretName>,
 }
@@ -57,7 +62,7 @@ pub(crate) enum Role {
     Creates,
     /// The object creates the Secret and needs sole ownership. It conflicts with a second owner or a plain Secret manifest.
     Owns,
-    /// The object adds keys to an existing Secret, but never creates it.
+    /// The object writes into an existing Secret, but never creates it.
     Merges,
     /// The Secret exists only while a Pod mounts the object, as with a SecretProviderClass.
     WhileMounted,
@@ -129,7 +134,13 @@ impl Maker {
     pub(super) fn is_exclusive(&self) -> bool {
         // With `creationPolicy: Orphan`, an ExternalSecret creates the Secret without owning it, and determines its type.
         let is_orphaning = self.object.is_external_secret() && self.type_.is_some();
-        self.reach == Reach::Namespace && (self.role == Role::Owns || is_orphaning || self.object.is_tenant())
+        let writes_all = self.role == Role::Owns || is_orphaning || self.replaces_data;
+        self.reach == Reach::Namespace && (writes_all || self.object.is_tenant())
+    }
+
+    /// Whether this is the manifest of the Secret itself.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.object.kind == "Secret" && self.reach == Reach::Namespace
     }
 
     /// The keys that the Secret is known to get. It may get others too.
@@ -250,22 +261,30 @@ impl Makers {
 /// Resolves conflicts between objects that write the same Secret. Returns the objects whose keys end up in the Secret, and
 /// the objects that have no effect.
 ///
-/// An ExternalSecret that creates its Secret overwrites the data of a plain Secret manifest. A SealedSecret refuses to
-/// overwrite a plain Secret.
-pub(super) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
-    let is_plain = |maker: &Maker| maker.object.kind == "Secret" && maker.reach == Reach::Namespace;
+/// An ExternalSecret that creates its Secret overwrites the data of a plain Secret manifest, and some operators overwrite
+/// that of any maker. A SealedSecret refuses to overwrite a plain Secret.
+pub(crate) fn overrule(makers: Vec<&Maker>) -> (Vec<&Maker>, Vec<&Maker>) {
     let is_owner = |maker: &Maker, kind| maker.role == Role::Owns && maker.object.kind == kind;
     // With `creationPolicy: Orphan`, an ExternalSecret creates the Secret without owning it, and determines its type.
     let is_orphaning = |maker: &Maker| {
         maker.object.kind == "ExternalSecret" && maker.type_.is_some() && maker.keys.is_some()
     };
-    if makers.iter().any(|maker| is_owner(maker, "ExternalSecret") || is_orphaning(maker)) {
-        makers.into_iter().partition(|maker| !is_plain(maker))
-    } else if makers.iter().any(|maker| is_plain(maker) && maker.keys.is_some()) {
+    if makers.iter().any(|maker| maker.replaces_data && maker.role != Role::Merges) {
+        makers.into_iter().partition(|maker| maker.is_exclusive())
+    } else if makers.iter().any(|maker| is_owner(maker, "ExternalSecret") || is_orphaning(maker)) {
+        makers.into_iter().partition(|maker| !maker.is_plain())
+    } else if makers.iter().any(|maker| maker.is_plain() && maker.keys.is_some()) {
         makers.into_iter().partition(|maker| !is_owner(maker, "SealedSecret"))
     } else {
         (makers, Vec::new())
     }
+}
+
+/// Those of `makers` whose keys last. One that replaces all data may need another to create the Secret, so [`overrule`] keeps
+/// both.
+pub(super) fn lasting<'a>(makers: &[&'a Maker]) -> Vec<&'a Maker> {
+    let is_replaced = makers.iter().any(|maker| maker.replaces_data);
+    makers.iter().copied().filter(|maker| maker.replaces_data || !is_replaced).collect()
 }
 
 /// Whether any of these objects creates the Secret, as opposed to only merging keys into it.

@@ -23,6 +23,15 @@ fn listing(keys: &[&str], maker: Maker) -> Maker {
     Maker { listed_keys: keys.iter().map(|key| (*key).to_owned()).collect(), ..maker }
 }
 
+pub(super) fn one_password_item(_: &Value, name: &str) -> Vec<Maker> {
+    vec![replacing(name)]
+}
+
+/// A maker whose operator removes the keys that others have written.
+fn replacing(secret: &str) -> Maker {
+    Maker { replaces_data: true, ..named(secret) }
+}
+
 pub(super) fn own_byproduct(_: &Value, name: &str) -> Vec<Maker> {
     vec![byproduct(name)]
 }
@@ -44,6 +53,7 @@ pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
         let mut maker =
             listing(&["token", "ca.crt", "namespace"], Maker { type_: Some(type_), ..named(name) });
         maker.listed_keys.extend(keys);
+        maker.is_filled_in = true;
         return vec![maker];
     }
     // SOPS may have encrypted the type too.
@@ -282,7 +292,7 @@ pub(super) fn zalando(object: &Value, name: &str) -> Vec<Maker> {
 pub(super) fn infisical_targets(object: &Value, _: &str) -> Vec<Maker> {
     let secret = |target: &Value| {
         let namespace = word_at(target, "/namespace").map(str::to_owned);
-        Some(Maker { namespace, ..named(word_at(target, "/name")?) })
+        Some(Maker { namespace, ..replacing(word_at(target, "/name")?) })
     };
     // A target without metadata gets the annotations of the object.
     let annotated = |target: &Value| {
@@ -294,8 +304,12 @@ pub(super) fn infisical_targets(object: &Value, _: &str) -> Vec<Maker> {
 }
 
 pub(super) fn vault_destination(object: &Value, _: &str) -> Vec<Maker> {
-    let role = if is_true(object, "/spec/destination/create") { Role::Creates } else { Role::Merges };
-    word_at(object, "/spec/destination/name").map(|name| Maker { role, ..named(name) }).into_iter().collect()
+    let role = match ["create", "overwrite"].map(|it| is_true(object, &format!("/spec/destination/{it}"))) {
+        [false, _] => Role::Merges,
+        [true, false] => Role::Owns,
+        [true, true] => Role::Creates,
+    };
+    Vec::from_iter(word_at(object, "/spec/destination/name").map(|name| Maker { role, ..replacing(name) }))
 }
 
 pub(super) fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
@@ -304,11 +318,17 @@ pub(super) fn vault_secret(object: &Value, name: &str) -> Vec<Maker> {
         keys.extend(items_at(object, "/spec/keys").filter_map(Value::as_str).map(str::to_owned));
     }
     // The Secret may get further keys in two cases: `Merge` keeps keys that others wrote, and the PKI engine adds its own.
-    let is_complete = !keys.is_empty()
-        && word_at(object, "/spec/reconcileStrategy") != Some("Merge")
-        && word_at(object, "/spec/secretEngine") != Some("pki");
+    let replaces_data = word_at(object, "/spec/reconcileStrategy") != Some("Merge");
+    let is_complete =
+        !keys.is_empty() && replaces_data && word_at(object, "/spec/secretEngine") != Some("pki");
     let type_ = word_at(object, "/spec/type").map(str::to_owned);
-    vec![Maker { keys: is_complete.then(|| keys.clone()), listed_keys: keys, type_, ..named(name) }]
+    vec![Maker {
+        keys: is_complete.then(|| keys.clone()),
+        listed_keys: keys,
+        type_,
+        replaces_data,
+        ..named(name)
+    }]
 }
 
 pub(super) fn secret_provider_class(object: &Value, _: &str) -> Vec<Maker> {

@@ -101,7 +101,7 @@ pub(crate) const TABLE: &[MakerKind] = &[
     MakerKind { annotations: &["/spec/metadata/annotations"],
         ..row("postgres-operator.crunchydata.com", &["v1", "v1beta1"], "PostgresCluster", predict::crunchy, Service) },
     MakerKind { annotations: OWN, has_fixed_keys: true, ..row("acid.zalan.do", &["v1"], "postgresql", predict::zalando, Service) },
-    MakerKind { annotations: OWN, ..row("onepassword.com", &["v1"], "OnePasswordItem", predict::own_name, Secret) },
+    MakerKind { annotations: OWN, ..row("onepassword.com", &["v1"], "OnePasswordItem", predict::one_password_item, Secret) },
     row("secrets.infisical.com", &["v1beta1"], "InfisicalStaticSecret", predict::infisical_targets, Secret),
     VAULT,
     MakerKind { kind: "VaultDynamicSecret", ..VAULT },

@@ -36,10 +36,11 @@ impl Inventory {
         hashed_names: &BTreeMap<String, String>,
     ) {
         let mut reference = ObjectRef::new(object, namespace, 0);
-        // Skip Namespace objects. Two sets of manifests that share an object are assumed to be for different clusters. But
-        // sharing a Namespace is common within one cluster.
+        // Two sets of manifests that share an object are assumed to be for different clusters. But sharing a Namespace or one
+        // of Flux's sources is common within one cluster.
+        let is_shared = reference.kind == "Namespace" || reference.group() == "source.toolkit.fluxcd.io";
         let is_named = object.pointer("/metadata/name").is_some() && !is_unknown(&reference.name);
-        if is_named && !matches!(reference.kind.as_str(), "" | "Namespace") {
+        if is_named && !is_shared && !reference.kind.is_empty() {
             if let Some(name) = hashed_names.get(&reference.name) {
                 reference.name.clone_from(name);
             }

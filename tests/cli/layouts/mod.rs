@@ -2,6 +2,7 @@
 
 mod check;
 mod common;
+mod content;
 mod deployers;
 mod estate;
 mod matrix;

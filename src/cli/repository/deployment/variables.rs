@@ -111,7 +111,11 @@ impl Variables {
         for object in build.resources.iter_mut().filter(is_enabled) {
             object.handling.loses_placeholders = has_placeholders_of_tenant(object);
             let undefined = RefCell::new(BTreeSet::new());
+            let unknown = RefCell::new(BTreeSet::new());
             let lookup = |name: &str| {
+                if matches!(self.get(name), Variable::Unknown) {
+                    unknown.borrow_mut().insert(name.to_owned());
+                }
                 if !self.values.contains_key(name) {
                     undefined.borrow_mut().insert(name.to_owned());
                 }
@@ -131,6 +135,7 @@ impl Variables {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
 
+            object.unknown_variables = unknown.into_inner();
             let undefined = undefined.into_inner();
             if !undefined.is_empty() {
                 let substitution =

@@ -1,0 +1,51 @@
+//! Recognizes a Secret whose values a tool fills in before it is applied.
+
+use serde_json::Value;
+
+use crate::cli::input::object::Object;
+
+/// The annotation with which `check` marks its own copy of a Secret that Flux's `postBuild` fills in.
+pub(super) const FILLED_BY_FLUX: &str = "covenant.internal/filled-by-flux";
+
+/// A tool that replaces placeholders in a Secret's values.
+#[derive(Clone, Copy)]
+pub(crate) enum Filler {
+    Flux,
+    VaultPlugin,
+}
+
+impl Filler {
+    pub(super) fn of(secret: &Object) -> Option<Self> {
+        let annotation = |name| secret.at(["metadata", "annotations", name]);
+        if secret.kind() != "Secret" {
+            return None;
+        }
+        if annotation(FILLED_BY_FLUX).is_some() {
+            return Some(Self::Flux);
+        }
+
+        // The plugin finds `<key>` only at the path that the annotation names. `<path:…#key>` names its own.
+        let has_path = annotation("avp.kubernetes.io/path").is_some();
+        let is_ignored = annotation("avp.kubernetes.io/ignore").is_some_and(|value| value == "true");
+        let is_filled =
+            |text: &str| Self::VaultPlugin.fills(text.as_bytes()) && (has_path || text.contains("<path:"));
+        let maps = ["data", "stringData"].into_iter().filter_map(|map| secret.value.get(map)?.as_object());
+        let mut values = maps.flat_map(|map| map.values()).filter_map(Value::as_str);
+        (!is_ignored && values.any(is_filled)).then_some(Self::VaultPlugin)
+    }
+
+    /// Whether `value` has one of the tool's placeholders.
+    pub(super) fn fills(self, value: &[u8]) -> bool {
+        match self {
+            Self::Flux => value.windows(2).any(|pair| pair == b"${"),
+            Self::VaultPlugin => value.iter().skip_while(|byte| **byte != b'<').any(|byte| *byte == b'>'),
+        }
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Flux => "Flux's postBuild",
+            Self::VaultPlugin => "the Argo CD Vault Plugin",
+        }
+    }
+}
