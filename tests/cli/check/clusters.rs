@@ -176,7 +176,7 @@ fn a_duplicate_in_another_file_may_be_for_another_environment() {
     let repository = Repository::new("clusters-duplicate");
     repository.file("dev/contract.yaml", GOOD).file("prod/contract.yaml", GOOD);
 
-    let run = repository.run(&["check", "prod", "dev"]);
+    let run = repository.run(&["check", "prod/contract.yaml", "dev/contract.yaml"]);
 
     assert!(run.out.contains("for different environments, check them separately"), "{}", run.out);
 }

@@ -140,17 +140,12 @@ fn a_missing_path_is_only_a_note() {
 }
 
 #[test]
-fn folders_that_nothing_deploys_are_one_set_of_files() {
+fn folders_that_nothing_deploys_are_environments_if_they_define_the_same_contract() {
     let repository = with_dev_and_prod("folders-loose");
     repository.file("apps/all.yaml", "");
 
-    assert_eq!(
-        check(&repository, &[]),
-        results(
-            0,
-            &["prod/contract.yaml default True DuplicateObject", "prod/secret.yaml default DuplicateObject"]
-        )
-    );
+    let expected = ["dev/contract.yaml default False KeysInvalid", "prod/contract.yaml default True"];
+    assert_eq!(check(&repository, &[]), results(1, &expected));
 }
 
 #[test]

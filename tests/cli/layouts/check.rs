@@ -32,7 +32,7 @@ fn a_contract_for_all_clusters_is_checked_against_the_maker_of_each() {
 }
 
 #[test]
-fn a_secret_that_nothing_deploys_still_breaks_the_contract_of_one_cluster() {
+fn a_kustomization_that_nothing_deploys_still_breaks_the_contract_of_one_cluster() {
     let repository = Repository::with_folders(
         "undeployed-secret",
         &[
@@ -41,9 +41,6 @@ fn a_secret_that_nothing_deploys_still_breaks_the_contract_of_one_cluster() {
             ("argocd", &[deploy("web", named("prod")), deploy("other", named("dev"))]),
         ],
     );
-
-    repository.folder("by-hand", &[without_token()]);
-    assert_eq!(repository.checked(&["."]), ["SecretContract False KeysInvalid"]);
 
     repository.files(&kustomized("by-hand", &[without_token()], json!({})));
     assert_eq!(repository.checked(&["."]), ["SecretContract False KeysInvalid"]);

@@ -46,8 +46,7 @@ type Row = (&'static str, fn(Fault) -> Files, [Grade; 10]);
 #[rustfmt::skip]
 const MATRIX: [Row; 16] = [
     ("overlays", common::overlays, USUAL),
-    // For `check`, the folders that nothing deploys are one set of files, in which each object is a duplicate.
-    ("plain", common::plain, [Right, FalseAlarm, Right, Right, FalseAlarm, Right, Right, FalseAlarm, FalseAlarm, FalseAlarm]),
+    ("plain", common::plain, USUAL),
     // The values of a chart that nothing deploys may be samples, so they are not checked.
     ("chart", common::chart, [Right, Open, Right, Right, Right, Right, Right, Open, Open, Right]),
     ("flux_clusters", common::flux_clusters, USUAL),

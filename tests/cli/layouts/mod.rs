@@ -5,6 +5,7 @@ mod common;
 mod content;
 mod deployers;
 mod estate;
+mod loose;
 mod matrix;
 mod scan;
 mod traps;
