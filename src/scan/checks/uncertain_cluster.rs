@@ -2,7 +2,7 @@
 
 use super::Scope;
 use super::wording::needed;
-use crate::scan::collect::links::{Cause, Doubt};
+use crate::scan::collect::links::Doubt;
 use crate::scan::{Evaluation, Finding, Row, ScanReason};
 
 pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> Vec<Finding> {
@@ -16,15 +16,7 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
         return Vec::new();
     }
 
-    let doubt = match cause {
-        Cause::LacksKey(rival) => format!("the cluster may get that of {rival} instead, which lacks a key"),
-        Cause::Replaced(rival) => format!("the cluster may get {rival} instead, which does not make it"),
-        Cause::OtherCluster => "only for some of the clusters that may need it".to_owned(),
-        Cause::OtherName => {
-            "the destinations of the two differ, or one is missing or has a placeholder".to_owned()
-        }
-    };
-    let summary = format!("{lender} makes {}, but {doubt}", needed(row, user));
+    let summary = format!("{lender} makes {}, but {cause}", needed(row, user));
     let remedy =
         "make sure that each cluster gets the Secret with the keys in use, or look it up with --server";
     vec![Finding::note(ScanReason::ClusterUncertain, &user.object, summary, remedy).about(row.secret, None)]

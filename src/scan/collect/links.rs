@@ -1,6 +1,7 @@
 //! What one root gets from the other roots of its repository. The `roots` module fills this in.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use crate::scan::makers::{Maker, Role};
 use crate::scan::unknown::may_be;
@@ -40,6 +41,8 @@ pub(crate) struct Borrowed {
     /// Whether the user is also deployed to an environment that gets none of `makers`.
     pub(crate) is_partial: bool,
     pub(crate) doubt: Option<Doubt>,
+    /// Whether what `makers` lack matters only if a name and a server are the same cluster.
+    pub(crate) rests_on_guess: bool,
 }
 
 /// Why it is not known whether a cluster of the user gets a maker with the required keys.
@@ -60,6 +63,26 @@ pub(crate) enum Cause {
     OtherCluster,
     /// The destinations are written differently, and one of them may be missing or have a placeholder.
     OtherName,
+    /// The maker is taken from another branch or tag than the user.
+    OtherRevision,
+}
+
+/// Formats the cause as a clause that follows "A makes the Secret, but".
+impl fmt::Display for Cause {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::LacksKey(rival) => {
+                write!(formatter, "the cluster may get that of {rival} instead, which lacks a key")
+            }
+            Self::Replaced(rival) => {
+                write!(formatter, "the cluster may get {rival} instead, which does not make it")
+            }
+            Self::OtherCluster => formatter.write_str("maybe not for every cluster that needs it"),
+            Self::OtherName => formatter
+                .write_str("the destinations of the two differ, or one is missing or has a placeholder"),
+            Self::OtherRevision => formatter.write_str("it is deployed from another branch or tag"),
+        }
+    }
 }
 
 /// The objects that write a Secret if a name or a namespace that is unknown turns out to be the right one.

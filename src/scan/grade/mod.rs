@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 
 pub(crate) use self::ignore::Ignore;
 use super::checks::{Draft, Scope, stale_pods};
-use super::{Finding, SecretName};
+use super::{Finding, ScanReason, SecretName};
+use crate::rules::finding::Severity;
 
 /// The findings of one root.
 #[derive(Debug, Default)]
@@ -31,11 +32,24 @@ pub(super) fn grade(scope: &Scope<'_>, drafts: Vec<Draft<'_>>, ignore: &[&Ignore
         None => Graded { findings, ..Graded::default() },
     };
     for finding in &mut graded.findings {
+        lower_if_guessed(scope, finding);
         unknowns::lower_if_uncertain(scope, finding);
     }
     let is_ignored = |finding: &mut Finding| ignore.iter().any(|entry| entry.matches(finding));
     graded.ignored = graded.findings.extract_if(.., is_ignored).collect();
     graded
+}
+
+/// Turns an error about a Secret's content into a warning if it is only a guess that the Secret is in that cluster.
+fn lower_if_guessed(scope: &Scope<'_>, finding: &mut Finding) {
+    let borrowed = finding.secret.as_ref().and_then(|secret| scope.facts.links.borrowed.get(secret));
+    if finding.severity == Severity::Error
+        && matches!(finding.reason, ScanReason::KeyNotMade | ScanReason::PullSecretIgnored)
+        && borrowed.is_some_and(|borrowed| borrowed.rests_on_guess)
+    {
+        finding.severity = Severity::Warning;
+        finding.text.summary += " (if the destinations of the two are the same cluster)";
+    }
 }
 
 /// Keeps the findings whose premises hold, and one explanation for each missing Secret. Sorts them by object.

@@ -1,64 +1,83 @@
 //! Finds the makers in different roots that write the same Secret in the same cluster.
 //!
-//! Two roots are known to share a cluster only if one entry deploys both, and nothing below it deploys to another cluster.
+//! Two roots are known to share a cluster only if one entry deploys both to the same destination.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use super::possible::RootMaker;
-use super::{Role, Root};
-use crate::scan::ObjectRef;
+use super::{Destination, Environment, Role, Root};
 use crate::scan::collect::links::Rival;
+use crate::scan::makers::{Maker, overrule};
 
-/// Gives each root the rivals that its makers have in earlier roots.
+/// A maker, with the index of its root.
+type Placed<'a> = (usize, &'a Root, &'a Maker);
+
+/// Gives each root the rivals that its makers have in other roots.
 pub(super) fn assign(roots: &mut [Root]) {
-    let remote = roots.iter().filter(|root| root.facts().context.deploys_remotely);
-    let remote: HashSet<_> = remote.flat_map(|root| &root.entries).collect();
     let stray: HashSet<_> =
-        roots.iter().filter(|root| root.role == Role::Stray).map(|root| &root.id).collect();
+        (0..).zip(roots.iter()).filter(|(_, it)| it.role == Role::Stray).map(|it| it.0).collect();
 
-    let mut first_makers = HashMap::new();
-    let mut assigned = Vec::new();
-    for root in roots.iter() {
-        let mut rivals = BTreeMap::new();
-        let is_known = root.unbuilt.is_none() && !root.unknowns.may_change_objects();
-        for entry in root.entries.iter().filter(|entry| is_known && !remote.contains(entry)) {
-            for RootMaker { maker, target, .. } in root.makers_with_targets() {
-                if !maker.is_exclusive() || maker.namespace.is_none() || target.is_unknown() {
-                    continue;
-                }
-
-                let first = *first_makers.entry((entry, target.clone())).or_insert((root, &maker.object));
-                if compete(first, (root, &maker.object), stray.contains(entry)) {
-                    let rival = Rival {
-                        secret: target,
-                        own: maker.object.clone(),
-                        other: first.1.clone(),
-                        other_root: first.0.name.clone(),
-                    };
-                    rivals.entry(maker.object.id).or_insert(rival);
+    let mut by_secret = HashMap::<_, Vec<Placed<'_>>>::new();
+    let is_known = |root: &Root| root.unbuilt.is_none() && !root.unknowns.may_change_objects();
+    for (index, root) in roots.iter().enumerate().filter(|(_, root)| is_known(root)) {
+        let mut clusters: HashSet<_> = root.environments.iter().map(Environment::key).collect();
+        clusters.retain(|(_, destination)| !matches!(destination, Destination::Unreadable(_)));
+        for RootMaker { maker, target, .. } in root.makers_with_targets() {
+            let has_content = maker.is_plain() && maker.keys.is_some();
+            if (maker.is_exclusive() || has_content) && maker.namespace.is_some() && !target.is_unknown() {
+                for cluster in &clusters {
+                    by_secret
+                        .entry((target.clone(), cluster.clone()))
+                        .or_default()
+                        .push((index, root, maker));
                 }
             }
         }
-        assigned.push(rivals.into_values().collect());
     }
 
-    for (root, rivals) in roots.iter_mut().zip(assigned) {
-        root.estate.facts.links.rivals = rivals;
+    let mut rivals = BTreeMap::new();
+    for ((secret, (entry, destination)), makers) in by_secret.into_iter().collect::<BTreeMap<_, _>>() {
+        let Some(&(_, first_root, first)) = makers.iter().find(|(.., it)| it.is_exclusive()) else {
+            continue;
+        };
+        // A plain folder may hold the deployers of several clusters, of which someone applies one to each. A generator may
+        // give each of its clusters another folder.
+        let may_be_several =
+            !destination.is_known() || destination == Destination::Local && stray.contains(&entry);
+
+        for (index, root, maker) in makers {
+            let is_version = may_be_several && root.inventory.resembles(&first_root.inventory);
+            if !is_version && compete((first_root, first), (root, maker)) {
+                rivals.entry((index, maker.object.id)).or_insert_with(|| Rival {
+                    secret: secret.clone(),
+                    own: maker.object.clone(),
+                    other: first.object.clone(),
+                    other_root: first_root.name.clone(),
+                });
+            }
+        }
+    }
+
+    for ((index, _), rival) in rivals {
+        if let Some(root) = roots.get_mut(index) {
+            root.estate.facts.links.rivals.push(rival);
+        }
     }
 }
 
-/// Whether two makers of one Secret are both applied, and differ.
-fn compete(
-    (root, maker): (&Root, &ObjectRef),
-    (other_root, other): (&Root, &ObjectRef),
-    is_entry_stray: bool,
-) -> bool {
-    // A plain folder may hold the deployers of several clusters, of which someone applies one to each.
-    if std::ptr::eq(root, other_root) || is_entry_stray && root.inventory.resembles(&other_root.inventory) {
+/// Whether `other` loses something to `owner`, or the other way round.
+fn compete((root, owner): (&Root, &Maker), (other_root, other): (&Root, &Maker)) -> bool {
+    if std::ptr::eq(root, other_root) {
         return false;
     }
-    let identity = maker.identity();
+    if other.is_plain() {
+        // A manifest may bootstrap a Secret whose keys an operator then takes over.
+        let (_, overruled) = overrule(vec![owner, other]);
+        return !overruled.is_empty() && !other.known_keys().is_subset(owner.known_keys());
+    }
+
+    let identity = owner.object.identity();
     let [digest, other_digest] =
         [root, other_root].map(|root| root.facts().definitions.digests.get(&identity));
-    identity != other.identity() || digest != other_digest
+    identity != other.object.identity() || digest != other_digest
 }

@@ -32,8 +32,8 @@ type Index = HashMap<SecretName, BTreeSet<usize>>;
 pub(super) struct Lenders<'a> {
     pub(super) roots: &'a [Root],
     pub(super) rivals: Rivals,
-    /// The destinations of all roots.
-    pub(super) destinations: BTreeSet<&'a Destination>,
+    /// For each Secret, the roots that refer to it and do not create it.
+    pub(super) borrowers: HashMap<&'a SecretName, Vec<&'a Root>>,
     /// The destinations that get a source which was not read.
     unread: BTreeSet<&'a Destination>,
     creating: Index,
@@ -55,10 +55,15 @@ impl<'a> Lenders<'a> {
         }
 
         let rivals = Rivals::new(roots.iter().map(|root| &root.inventory));
-        let destinations =
-            roots.iter().flat_map(|root| &root.environments).map(|it| &it.destination).collect();
+        let mut borrowers = HashMap::<_, Vec<_>>::new();
+        for root in roots {
+            let referenced = root.facts().users.referenced().into_iter();
+            for secret in referenced.filter(|secret| root.facts().own_makers(secret).is_empty()) {
+                borrowers.entry(secret).or_default().push(root);
+            }
+        }
         let unread = roots.iter().flat_map(|root| &root.unread_destinations).collect();
-        Self { roots, rivals, destinations, unread, creating, merging }
+        Self { roots, rivals, borrowers, unread, creating, merging }
     }
 
     /// Finds out which Secrets `root` can get from other roots. Returns two maps, both keyed by the Secrets that `root`

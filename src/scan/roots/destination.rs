@@ -1,10 +1,10 @@
 //! The cluster to which an object of Flux or Argo CD deploys.
 
-use std::collections::BTreeMap;
 use std::mem::discriminant;
 
 use serde_json::Value;
 
+use super::Selection;
 use crate::scan::word;
 
 /// A cluster, as a deployer names it.
@@ -22,17 +22,6 @@ pub(crate) enum Destination {
     Selected(Selection),
     /// A destination that is missing or has a placeholder, as it is written.
     Unreadable(String),
-}
-
-/// What an ApplicationSet says about clusters that it does not name.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Selection {
-    /// The parameters that were taken from the names of folders, such as `prod` for the path `apps/{{name}}`.
-    pub(crate) folders: Vec<String>,
-    /// The labels for which its `clusters` generator selects one value.
-    pub(crate) labels: BTreeMap<String, String>,
-    /// The other `matchExpressions` of that generator, as JSON.
-    pub(crate) expressions: Vec<String>,
 }
 
 /// Any cluster.
@@ -75,9 +64,7 @@ impl Destination {
     /// Whether both can mean one cluster. The manifests do not say which name belongs to which server.
     pub(super) fn may_be(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Selected(own), Self::Selected(other)) => {
-                own.labels.iter().all(|(name, value)| other.labels.get(name).is_none_or(|it| it == value))
-            }
+            (Self::Selected(own), Self::Selected(other)) => own.may_overlap(other),
             (Self::Unreadable(_), _) | (_, Self::Unreadable(_)) => self == other,
             (Self::Selected(_), _) | (_, Self::Selected(_)) => true,
             (Self::KubeConfig { config, .. }, Self::KubeConfig { config: other, .. }) => config == other,
@@ -86,13 +73,10 @@ impl Destination {
         }
     }
 
-    /// Whether this is a generator's selection that may include the named cluster `other`, or that includes all clusters.
-    pub(super) fn may_select(&self, other: &Self) -> bool {
-        match (self, other) {
-            (Self::Selected(_), Self::Name(_) | Self::Server(_)) => true,
-            (Self::Selected(own), Self::Selected(_)) => *own == Selection::default(),
-            _ => false,
-        }
+    /// Whether each is one remote cluster, but they are written in different ways, as a name and a server are.
+    pub(super) fn differs_in_form_from(&self, other: &Self) -> bool {
+        let is_remote = |it: &Self| it.is_known() && *it != Self::Local;
+        is_remote(self) && is_remote(other) && discriminant(self) != discriminant(other)
     }
 
     /// Whether both may be one cluster after all. A deployer's own cluster has other names too, a cluster can have two

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
-use super::{Destination, Inventory, Rivals, Role, Root};
+use super::{Destination, Inventory, Rivals, Role, Root, Selection};
 use crate::go::quote::quote_bounded;
 use crate::scan::unknown::{Unknown, Unknowns};
 
@@ -24,6 +24,29 @@ pub(crate) struct Route {
     pub(crate) destination: Destination,
     /// The branch or tag from which the root is taken. Empty for the main branch.
     pub(crate) revision: String,
+    /// Whether the root is the release of a chart.
+    pub(crate) is_release: bool,
+    /// If the names of folders complete the destination, the path that they fit, such as `apps/{{name}}`.
+    pub(crate) pattern: String,
+}
+
+impl Route {
+    /// The revision, as far as it tells environments apart. One chart may serve many applications, each at its own tag.
+    pub(crate) fn branch(&self) -> &str {
+        if self.is_release { "" } else { &self.revision }
+    }
+}
+
+/// How certain it is that a root gets to a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Arrival {
+    No,
+    /// Only if the cluster has a second name, as a hub may, or if a placeholder stands for it.
+    UnderOtherName,
+    /// Only if a name and a server are the same cluster.
+    ByGuess,
+    Possibly,
+    Surely,
 }
 
 /// A destination. The local cluster comes with the index of its entry, because each entry may have its own.
@@ -35,8 +58,12 @@ pub(crate) struct Environment {
     /// The name of the entry.
     name: String,
     /// The index of the entry among the roots.
-    entry: usize,
+    pub(super) entry: usize,
     pub(crate) destination: Destination,
+    /// The revisions from which the root is taken. Empty if they are not known.
+    pub(super) revisions: BTreeSet<String>,
+    /// The destinations of all folders that fit the [pattern](Route::pattern) of the route.
+    pub(super) siblings: Rc<BTreeSet<Destination>>,
     /// For the local cluster, the file of the route. A plain folder may have one for each cluster, which someone applies there.
     file: String,
     /// The entries that are alternatives to this one.
@@ -62,7 +89,7 @@ impl Environment {
     }
 
     /// Whether the deployers say that whatever goes to `other` is in this cluster.
-    pub(crate) fn surely_gets(&self, other: &Self) -> bool {
+    fn surely_gets(&self, other: &Self) -> bool {
         if self.destination.name().is_some() {
             return self.destination == other.destination && self.may_be(other);
         }
@@ -86,22 +113,43 @@ impl Environment {
             || !self.peers.is_empty() && self.peers.contains(&other.place())
     }
 
-    /// Whether `root` is surely in this cluster.
-    pub(super) fn holds(&self, root: &Root) -> bool {
-        root.environments.iter().any(|other| self.surely_gets(other))
+    /// How certain it is that what goes to `other` is in this cluster.
+    pub(crate) fn arrival_from(&self, other: &Self) -> Arrival {
+        if self.surely_gets(other) {
+            Arrival::Surely
+        } else if self.may_be(other) {
+            let is_guess = self.destination.differs_in_form_from(&other.destination);
+            if is_guess { Arrival::ByGuess } else { Arrival::Possibly }
+        } else if self.destination.may_be_alias_of(&other.destination) && !self.is_shown_apart_from(other) {
+            Arrival::UnderOtherName
+        } else {
+            Arrival::No
+        }
     }
 
-    /// Whether `root` can be in this cluster, as the destinations are written. A root that belongs to no environment can.
-    pub(super) fn may_hold(&self, root: &Root) -> bool {
-        root.environments.is_empty() || root.environments.iter().any(|other| self.may_be(other))
+    /// How certain it is that a root with these `environments` is in this cluster. One that has none may be anywhere.
+    pub(crate) fn arrival(&self, environments: &[Self]) -> Arrival {
+        environments.iter().map(|other| self.arrival_from(other)).max().unwrap_or(Arrival::Possibly)
     }
 
-    /// Like [`Self::may_hold`], but also true if that takes a cluster with two names.
+    /// Whether nothing rules out that `root` is in this cluster.
     pub(super) fn admits(&self, root: &Root) -> bool {
-        let may_be_alias = |other: &Self| {
-            self.destination.may_be_alias_of(&other.destination) && !self.is_shown_apart_from(other)
-        };
-        self.may_hold(root) || root.environments.iter().any(may_be_alias)
+        self.arrival(&root.environments) > Arrival::No
+    }
+
+    /// Whether the files give no sign that the two are different clusters.
+    pub(crate) fn is_indistinct_from(&self, other: &Self) -> bool {
+        match (&self.destination, &other.destination) {
+            (Destination::Unreadable(_), _) | (_, Destination::Unreadable(_)) => {
+                !self.is_shown_apart_from(other)
+            }
+            (Destination::Selected(own), Destination::Selected(their))
+                if !own.folders.is_empty() && !their.folders.is_empty() && own.folders != their.folders =>
+            {
+                false
+            }
+            _ => self.may_be(other),
+        }
     }
 
     /// A clause such as `argocd deploys to "prod"`.
@@ -127,8 +175,15 @@ pub(crate) fn assign(roots: &mut [Root]) {
         unread.extend(&root.unknowns.inherited());
     }
 
+    let mut siblings = Siblings::new();
+    for route in roots.iter().flat_map(|root| &root.routes) {
+        if let Some(family) = family(route) {
+            Rc::make_mut(siblings.entry(family).or_default()).insert(route.destination.clone());
+        }
+    }
+
     for root in roots.iter_mut() {
-        root.environments = environments_of(root, &entries);
+        root.environments = environments_of(root, &entries, &siblings);
         if root.facts().context.deploys_remotely {
             root.remote_environments =
                 root.entries.iter().filter_map(|id| entries.get(id)).cloned().collect();
@@ -167,17 +222,42 @@ fn entries(roots: &[Root]) -> BTreeMap<String, Environment> {
     environments
 }
 
-fn environments_of(root: &Root, entries: &BTreeMap<String, Environment>) -> Vec<Environment> {
-    let mut places = BTreeMap::<_, BTreeSet<_>>::new();
-    for Route { entry, file, destination, .. } in &root.routes {
-        let file = if *destination == Destination::Local { file.clone() } else { String::new() };
-        places.entry(entry).or_default().insert((destination.clone(), file));
+/// The entry, the pattern and the selector of the routes that differ only in their folders.
+type Family = (String, String, Selection);
+type Siblings = BTreeMap<Family, Rc<BTreeSet<Destination>>>;
+
+fn family(route: &Route) -> Option<Family> {
+    let Destination::Selected(selection) = &route.destination else { return None };
+    let mut selector = Selection::default();
+    selector.override_with(selection);
+    (!selection.folders.is_empty()).then(|| (route.entry.clone(), route.pattern.clone(), selector))
+}
+
+fn environments_of(
+    root: &Root,
+    entries: &BTreeMap<String, Environment>,
+    siblings: &Siblings,
+) -> Vec<Environment> {
+    let mut places = BTreeMap::<_, BTreeMap<_, Vec<_>>>::new();
+    for route in &root.routes {
+        let file = if route.destination == Destination::Local { route.file.clone() } else { String::new() };
+        places
+            .entry(&route.entry)
+            .or_default()
+            .entry((route.destination.clone(), file))
+            .or_default()
+            .push(route);
     }
 
     let mut environments = Vec::new();
     for (id, entry) in root.entries.iter().filter_map(|id| entries.get_key_value(id)) {
-        for (destination, file) in places.remove(id).unwrap_or_else(|| [Default::default()].into()) {
-            environments.push(Environment { destination, file, ..entry.clone() });
+        for ((destination, file), routes) in places.remove(id).unwrap_or_else(|| [Default::default()].into())
+        {
+            // Whoever applies an entry chooses its revision.
+            let revisions = routes.iter().filter(|_| *id != root.id).map(|it| it.revision.clone()).collect();
+            let siblings =
+                routes.iter().find_map(|it| siblings.get(&family(it)?)).cloned().unwrap_or_default();
+            environments.push(Environment { destination, revisions, siblings, file, ..entry.clone() });
         }
     }
     environments

@@ -72,7 +72,7 @@ impl Inventory {
         !self.all.is_disjoint(&other.all)
     }
 
-    pub(super) fn is_rival_of(&self, other: &Self) -> bool {
+    pub(crate) fn is_rival_of(&self, other: &Self) -> bool {
         !self.distinctive.is_disjoint(&other.distinctive)
     }
 

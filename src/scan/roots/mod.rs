@@ -5,9 +5,10 @@
 //! Each root is evaluated separately. If it uses a Secret that it does not create, it *borrows* the makers from the other
 //! roots that can be in the same cluster. That excludes roots that define the same objects (see `inventory`), roots of
 //! another `environment`, and *stray* roots, which do not seem to be applied anywhere. `per_cluster` then looks
-//! at each cluster of the root by itself.
+//! at each cluster of the root by itself, and `cover` decides whether the makers are known to be there.
 
 mod conflicts;
+mod cover;
 mod cross_root;
 mod destination;
 mod environment;
@@ -15,16 +16,20 @@ mod inventory;
 mod issuers;
 mod per_cluster;
 pub(super) mod possible;
+mod selection;
 mod unused;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+pub(crate) use self::cover::Demand;
 pub(crate) use self::cross_root::ForeignMaker;
 use self::cross_root::{Lenders, lend_contracts};
-pub(crate) use self::destination::{Destination, Selection};
-pub(crate) use self::environment::{Environment, Route, assign as assign_environments};
+pub(crate) use self::destination::Destination;
+pub(crate) use self::environment::{Arrival, Environment, Route, assign as assign_environments};
 pub(crate) use self::inventory::{Inventory, Rivals};
+pub(crate) use self::selection::Selection;
 use super::collect::Facts;
+pub(crate) use super::collect::links::Cause;
 use super::makers::Maker;
 use super::unknown::{Unknown, Unknowns};
 use super::{Estate, ObjectRef, SecretName};
@@ -61,6 +66,8 @@ pub(crate) struct Root {
     pub(crate) routes: BTreeSet<Route>,
     /// The clusters to which the root deploys a source that was not read, such as another repository.
     pub(crate) unread_destinations: Vec<Destination>,
+    /// The clusters that a generator selects for the root's Applications with remote charts, by the Application's name.
+    pub(crate) selected_destinations: BTreeMap<String, BTreeSet<Destination>>,
     /// The environments that `entries` start. [`Roots::new`] fills them in.
     pub(crate) environments: Vec<Environment>,
     /// The same with any destination, if the root deploys to other clusters. The values of a remote chart name the Secrets of
@@ -120,10 +127,19 @@ impl Root {
 
     /// Whether this root can rely on the Secrets of another root.
     pub(super) fn borrows_from(&self, lender: &Self) -> bool {
+        !self.takes_for_example(lender) && self.may_share_cluster_with(lender)
+    }
+
+    /// Whether this root is applied, and `other` may not be.
+    pub(crate) fn takes_for_example(&self, other: &Self) -> bool {
         // A folder that deploys this root is applied wherever this root is.
-        let may_be_example = lender.role == Role::Stray && !self.entries.contains(&lender.id);
-        let is_applied = self.role == Role::Applied && self.chart.is_none();
-        !(may_be_example && is_applied) && self.may_share_cluster_with(lender)
+        let may_be_example = other.role == Role::Stray && !self.entries.contains(&other.id);
+        may_be_example && self.role == Role::Applied && self.chart.is_none()
+    }
+
+    /// Whether something in the repository says where the root goes. A chart that nothing deploys may be installed anywhere.
+    pub(crate) const fn is_placed(&self) -> bool {
+        !self.environments.is_empty() && self.chart.is_none()
     }
 
     fn may_share_cluster_with(&self, other: &Self) -> bool {

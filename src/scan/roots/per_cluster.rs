@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use super::cover::{self, Demand};
 use super::cross_root::Lenders;
-use super::{Destination, Environment, Root};
+use super::{Arrival, Destination, Environment, Root};
 use crate::rules::text::first_of;
 use crate::scan::SecretName;
 use crate::scan::collect::links::{Borrowed, Cause, Doubt};
-use crate::scan::makers::{Maker, any_creates};
+use crate::scan::makers::{Maker, any_creates, overrule};
 use crate::scan::unknown::is_unknown;
 
 /// The maximum number of roots that a message names.
@@ -39,6 +40,12 @@ impl<'a> Lender<'a> {
         }
     }
 
+    /// Whether the keys of `other` are lost if both are in one cluster.
+    fn overrules(&self, other: &Self) -> bool {
+        let (_, overruled) = overrule([self.makers.as_slice(), &other.makers].concat());
+        overruled.iter().any(|maker| other.makers.contains(maker))
+    }
+
     fn may_write(&self, key: &str) -> bool {
         self.keys.as_ref().is_none_or(|keys| keys.contains(key) || keys.iter().any(|it| is_unknown(it)))
     }
@@ -50,16 +57,35 @@ pub(super) struct Need<'a> {
     keys: BTreeSet<&'a str>,
     /// The clusters of the Applications that name the Secret in the values of a remote chart.
     remote: BTreeSet<&'a Destination>,
+    /// Whether a user needs the Secret in the clusters of the root itself.
+    is_local: bool,
+}
+
+impl Need<'_> {
+    /// The clusters that are known to need the Secret.
+    fn clusters(&self, root: &Root) -> Vec<Environment> {
+        let mut clusters: Vec<_> = self.remote.iter().map(|it| Environment::at((*it).clone())).collect();
+        if self.is_local {
+            clusters.extend_from_slice(&root.environments);
+            clusters.extend(root.environments.is_empty().then(Environment::default));
+        }
+        clusters
+    }
 }
 
 pub(super) fn needs(root: &Root) -> HashMap<&SecretName, Need<'_>> {
     let mut needs = HashMap::<_, Need<'_>>::new();
     for user in root.facts().users.iter() {
         let destination = root.facts().context.destinations.get(&user.object.id);
+        let selected =
+            root.selected_destinations.get(&user.object.name).filter(|_| user.object.kind == "Application");
+        let may_be_remote = root.facts().context.deploys_remotely
+            && matches!(user.object.kind.as_str(), "Application" | "ApplicationSet" | "HelmRelease");
         for used in user.uses.iter().filter(|used| !used.optional) {
             let need = needs.entry(&used.secret).or_default();
             need.keys.extend(used.key.as_deref());
-            need.remote.extend(destination);
+            need.remote.extend(destination.into_iter().chain(selected.into_iter().flatten()));
+            need.is_local |= !may_be_remote;
         }
     }
     needs
@@ -80,9 +106,11 @@ pub(super) fn borrow(
     let keys: Vec<_> = need.keys.difference(&own_keys).copied().collect();
     let anywhere = [Environment::default()];
     let environments = if root.environments.is_empty() { &anywhere } else { root.environments_of_users() };
+    let demand =
+        Demand { user: root, others: all.borrowers.get(secret).map(Vec::as_slice).unwrap_or_default() };
     let mut lacking = Vec::new();
     for environment in environments {
-        let cluster = Cluster::new(all, root, environment, lenders);
+        let cluster = Cluster::new(all, &demand, environment, lenders);
         let makers = cluster.lenders.iter().flat_map(|lender| &lender.makers);
         borrowed.by_cluster.insert(makers.map(|maker| maker.object.id).collect());
         if cluster.lacks_any(&keys, &mut borrowed) {
@@ -90,16 +118,24 @@ pub(super) fn borrow(
         }
     }
 
-    if let Some(creator) = lenders.iter().find(|it| it.creates())
-        && may_miss_a_cluster(all, root, need, lenders)
-    {
-        borrowed.doubt.get_or_insert(Doubt { lender: creator.root.name.clone(), cause: Cause::OtherCluster });
+    // A Secret that gets to a cluster only under another name, as that of a hub may, does not decide the keys there.
+    let clusters = need.clusters(root);
+    let creators = roots_of(lenders, Lender::creates);
+    let is_by_alias = |cluster: &Environment| cover::arrival(cluster, &creators) == Arrival::UnderOtherName;
+    let is_only_by_alias = !clusters.is_empty() && clusters.iter().all(is_by_alias);
+    lacking.retain(|cluster| !is_only_by_alias && !is_by_alias(cluster.environment));
+    if lacking.is_empty() && environments.iter().chain(&clusters).any(is_by_alias) {
+        borrowed.keys = None;
     }
 
-    // A SealedSecret that a script applies is sealed for one cluster, so it says nothing about further ones.
-    let is_by_script = lenders.iter().any(|it| !root.borrows_from(it.root));
-    if is_by_script && lenders.len() < environments.len().max(all.rivals.of(&root.inventory).len()) {
-        borrowed.unconfirmed_keys.extend(keys.iter().map(|key| (*key).to_owned()));
+    let is_by_guess = |cluster: &Environment| cover::arrival(cluster, &creators) == Arrival::ByGuess;
+    borrowed.rests_on_guess = if lacking.is_empty() {
+        environments.iter().all(is_by_guess)
+    } else {
+        lacking.iter().all(|cluster| is_by_guess(cluster.environment))
+    };
+    if lacking.is_empty() || borrowed.rests_on_guess {
+        require_cover(&demand, &clusters, lenders, &keys, &mut borrowed);
     }
 
     let short: BTreeSet<_> = lacking.iter().flat_map(|it| &it.lenders).map(|lender| lender.index).collect();
@@ -118,15 +154,27 @@ pub(super) fn borrow(
     with_makers(borrowed, first.into_iter().chain(rest))
 }
 
-/// Whether the Secret may be needed in a cluster that is no environment of `root`, and that gets no maker. That can be the
-/// destination of a remote chart, or a cluster that a generator selects.
-fn may_miss_a_cluster(all: &Lenders<'_>, root: &Root, need: &Need<'_>, lenders: &[Lender<'_>]) -> bool {
-    let selects = |other: &&Destination| root.environments.iter().any(|it| it.destination.may_select(other));
-    let mut clusters = need.remote.iter().copied().chain(all.destinations.iter().copied().filter(selects));
-    clusters.any(|destination| {
-        let cluster = Environment::at(destination.clone());
-        !lenders.iter().any(|it| it.creates() && cluster.may_hold(it.root))
-    })
+/// Records in `borrowed` if one of `clusters` is not known to get the Secret, or one of its `keys`.
+fn require_cover(
+    demand: &Demand<'_>,
+    clusters: &[Environment],
+    lenders: &[Lender<'_>],
+    keys: &[&str],
+    borrowed: &mut Borrowed,
+) {
+    let gap = |makers: &[&Root]| clusters.iter().find_map(|cluster| demand.gap(cluster, makers));
+    let creators = roots_of(lenders, Lender::creates);
+    if let Some(creator) = creators.first()
+        && let Some(cause) = gap(&creators)
+    {
+        borrowed.doubt.get_or_insert(Doubt { lender: creator.name.clone(), cause });
+    }
+    let uncovered = keys.iter().filter(|key| gap(&roots_of(lenders, |it| it.lists(key))).is_some());
+    borrowed.unconfirmed_keys.extend(uncovered.map(|key| (*key).to_owned()));
+}
+
+fn roots_of<'a>(lenders: &[Lender<'a>], is_wanted: impl Fn(&Lender<'a>) -> bool) -> Vec<&'a Root> {
+    lenders.iter().filter(|it| is_wanted(it)).map(|it| it.root).collect()
 }
 
 fn with_makers<'a>(borrowed: Borrowed, lenders: impl Iterator<Item = &'a Lender<'a>>) -> Borrowed {
@@ -142,7 +190,7 @@ fn keys_of<'a>(lenders: impl IntoIterator<Item = &'a Lender<'a>>) -> Option<BTre
 /// One cluster of a Secret's user.
 struct Cluster<'a> {
     all: &'a Lenders<'a>,
-    user: &'a Root,
+    demand: &'a Demand<'a>,
     environment: &'a Environment,
     /// The lenders that may be here.
     lenders: Vec<&'a Lender<'a>>,
@@ -153,20 +201,26 @@ struct Cluster<'a> {
 impl<'a> Cluster<'a> {
     fn new(
         all: &'a Lenders<'a>,
-        user: &'a Root,
+        demand: &'a Demand<'a>,
         environment: &'a Environment,
         of_user: &'a [Lender<'a>],
     ) -> Self {
         // A lender that is surely here keeps out its rivals that only may be.
-        let sure: Vec<_> = of_user.iter().filter(|it| environment.holds(it.root)).collect();
-        let may_be_here = |lender: &&Lender<'_>| {
-            let is_displaced = || sure.iter().any(|it| it.root.inventory.is_rival_of(&lender.root.inventory));
-            environment.holds(lender.root) || environment.admits(lender.root) && !is_displaced()
+        let arrival = |lender: &Lender<'_>| environment.arrival(&lender.root.environments);
+        let sure: Vec<_> = of_user.iter().filter(|it| arrival(it) == Arrival::Surely).collect();
+        let may_be_here = |lender: &&Lender<'_>| match arrival(lender) {
+            Arrival::No => false,
+            Arrival::Surely => true,
+            _ => !sure.iter().any(|it| it.root.inventory.is_rival_of(&lender.root.inventory)),
         };
 
         let lenders: Vec<_> = of_user.iter().filter(may_be_here).collect();
         let lacks_creator = of_user.iter().any(Lender::creates) && !lenders.iter().any(|it| it.creates());
-        Self { all, user, environment, lenders, lacks_creator }
+        Self { all, demand, environment, lenders, lacks_creator }
+    }
+
+    fn arrival(&self, lender: &Lender<'_>) -> Arrival {
+        self.environment.arrival(&lender.root.environments)
     }
 
     /// Whether one of `keys` is certainly missing here. Records in `borrowed` what is uncertain.
@@ -198,7 +252,7 @@ impl<'a> Cluster<'a> {
         for lender in good {
             // The clusters of a root's remote charts are compared apart from this.
             let may_be_here =
-                self.environment.may_hold(lender.root) || !self.user.remote_environments.is_empty();
+                self.arrival(lender) >= Arrival::ByGuess || !self.demand.user.remote_environments.is_empty();
             let cause = match self.replacement_of(lender, &indices, &bad) {
                 Some(cause) => cause,
                 None if may_be_here => return None,
@@ -218,18 +272,15 @@ impl<'a> Cluster<'a> {
     ) -> Option<Cause> {
         let inventory = &lender.root.inventory;
         let lacks_key = |root: &Root| Cause::LacksKey(root.name.clone());
-        let mut creators = bad.iter().filter(|it| it.creates() && lender.creates()).map(|it| it.root);
-        if self.environment.holds(lender.root) {
-            return creators.find(|it| it.inventory.is_rival_of(inventory)).map(lacks_key);
+        let mut creators = bad.iter().filter(|it| it.creates() && lender.creates());
+        if self.arrival(lender) == Arrival::Surely {
+            let replacing =
+                creators.find(|it| it.root.inventory.is_rival_of(inventory) || it.overrules(lender));
+            return replacing.map(|it| lacks_key(it.root));
         }
 
-        let may_replace = |rival: &&Root| {
-            // What nothing deploys does not replace what something does.
-            let is_as_likely = !rival.environments.is_empty() || lender.root.environments.is_empty();
-            let is_in_reach = self.user.borrows_from(rival) || !self.user.borrows_from(lender.root);
-            is_as_likely && is_in_reach && self.environment.admits(rival)
-        };
-        if let Some(creator) = creators.find(may_replace) {
+        let may_replace = |rival: &&Root| self.demand.may_get_instead(self.environment, lender.root, rival);
+        if let Some(creator) = creators.map(|it| it.root).find(may_replace) {
             return Some(lacks_key(creator));
         }
         let rivals = self.all.rivals.of(inventory);

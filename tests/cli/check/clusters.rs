@@ -50,6 +50,7 @@ fn with_two_tenants(name: &str) -> Repository {
 }
 
 const ADMITTED: [&str; 2] = ["a/tenant.yaml a", "b/tenant.yaml b"];
+const MAY_CONFLICT: [&str; 2] = ["a/tenant.yaml a TenantsMayConflict", "b/tenant.yaml b TenantsMayConflict"];
 const REFUSED: [&str; 2] = ["a/tenant.yaml a FieldValueDuplicate", "b/tenant.yaml b FieldValueDuplicate"];
 
 #[test]
@@ -113,7 +114,7 @@ fn a_contract_sees_only_the_secret_of_its_cluster() {
 fn a_contract_of_one_cluster_still_sees_the_overlays_that_nothing_deploys() {
     let repository = Repository::new("clusters-overlays");
     repository.file("rules/web.yaml", GOOD).file("web/web.yaml", &deployment("web", "mail", "token"));
-    let deployers = application("rules", "shop", "name: prod") + &application("web", "shop", "name: dev");
+    let deployers = application("rules", "shop", LOCAL) + &application("web", "shop", "name: dev");
     repository.file("apps/all.yaml", &deployers);
     repository.kustomization("x", "namespace: shop\n", &[("secret.yaml", SECRET)]);
     repository.kustomization("y", "namespace: shop\n", &[("secret.yaml", &broken_secret())]);
@@ -160,10 +161,10 @@ fn each_folder_of_applications_may_have_its_own_cluster() {
     assert_eq!(check(&repository), REFUSED, "nothing tells the clusters apart");
 
     repository.file("a/role.yaml", ROLE).file("b/role.yaml", ROLE);
-    assert_eq!(check(&repository), ADMITTED, "a common object does");
+    assert_eq!(check(&repository), MAY_CONFLICT, "a common object is a sign, but no proof");
 
     repository.file("b/role.yaml", "").file("b/tenant.yaml", &tenant("one"));
-    assert_eq!(check(&repository), ADMITTED, "so does the same Tenant");
+    assert_eq!(check(&repository), MAY_CONFLICT, "so is the same Tenant");
 
     for name in ["a", "b"] {
         repository.file(&format!("{name}/tenant.yaml"), &in_namespace(name, &tenant("one")));

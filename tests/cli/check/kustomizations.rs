@@ -41,7 +41,7 @@ fn a_finding_points_into_the_patch() {
 }
 
 #[test]
-fn plain_folders_and_roots_without_alternatives_supply_secrets() {
+fn a_plain_folder_supplies_secrets_to_overlays_only_if_it_is_named() {
     let repository = with_contract("check-shared");
     repository.overlay("dev", "", &[]).overlay("prod", "", &[]);
     for overlay in ["dev", "prod"] {
@@ -49,7 +49,8 @@ fn plain_folders_and_roots_without_alternatives_supply_secrets() {
     }
     assert_eq!(repository.run(&["check", ".", "--strict"]).code, 1);
     repository.file("secrets/web.yaml", SECRET).file("contracts/other.yaml", &GOOD.replace("good", "other"));
-    let run = repository.run(&["check", ".", "--strict"]);
+    repository.run(&["check", ".", "--strict"]).assert_code(1).assert_prints("may be a sample");
+    let run = repository.run(&["check", "dev", "prod", "contracts", "secrets", "--strict"]);
     run.assert_code(0).assert_prints("2 Ready");
 }
 

@@ -23,12 +23,12 @@ fn a_contract_for_all_clusters_is_checked_against_the_maker_of_each() {
         ],
     );
 
-    assert_eq!(repository.checked(&["."]), ["SecretContract False KeysInvalid", "SecretContract True"]);
+    assert_eq!(repository.checked(&["."]), ["SecretContract False KeysInvalid", "SecretContract Unknown"]);
 
     // The files do not say which name belongs to this server, so the maker of `prod` must cause no error.
     let one = deploy("web", json!({"server": "https://dev.example.test"}));
     repository.folder("argocd", &[one, deploy("dev", named("dev")), deploy("prod", named("prod"))]);
-    assert_eq!(repository.checked(&["."]), ["SecretContract True"]);
+    assert_eq!(repository.checked(&["."]), ["SecretContract Unknown"]);
 }
 
 #[test]

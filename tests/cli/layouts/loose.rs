@@ -95,8 +95,13 @@ fn a_copied_tenant_keeps_its_warning() {
 #[test]
 fn an_instance_is_lent_even_from_a_folder_that_is_checked_by_itself() {
     let spec = json!({"adminCredentialRef": {"name": "admin"}, "endpoint": {"host": "db.example.com", "database": "admin"}});
-    let instance =
-        manifest("database.ayatori.ddupan.top/v1alpha1", "PostgreSQLInstance", "main", "", json!({"spec": spec}));
+    let instance = manifest(
+        "database.ayatori.ddupan.top/v1alpha1",
+        "PostgreSQLInstance",
+        "main",
+        "",
+        json!({"spec": spec}),
+    );
     let repository = Repository::with_folders(
         "lent-instance",
         &[

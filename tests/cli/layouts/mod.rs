@@ -3,6 +3,7 @@
 mod check;
 mod common;
 mod content;
+mod cover;
 mod deployers;
 mod estate;
 mod loose;
@@ -18,6 +19,8 @@ use self::deployers::{REPOSITORY, application};
 use self::estate::{Files, manifest, text};
 use crate::repository::{GIT_ENVIRONMENT, Repository};
 use crate::tools::{HELMS, path_with};
+
+const NOT_EVALUATED: &str = "MakerPresumed; note ClusterUncertain";
 
 impl Repository {
     fn with_layout(name: &str, files: &Files) -> Self {

@@ -4,10 +4,8 @@ use serde_json::{Value, json};
 
 use super::deployers::{REPOSITORY, clusters_with, local, named, to_clusters};
 use super::estate::{manifest, with, workload};
-use super::{deploy, external, secret, service, whole, without_token};
+use super::{NOT_EVALUATED, deploy, external, secret, service, whole, without_token};
 use crate::repository::Repository;
-
-const NOT_EVALUATED: &str = "MakerPresumed; note ClusterUncertain";
 
 /// One Argo CD deploys `web` to two clusters, and a folder of its own to each.
 fn two_clusters(name: &str, dev: &[Value], prod: &[Value]) -> Repository {
@@ -112,8 +110,8 @@ fn a_merge_conflicts_only_with_the_owner_in_its_cluster() {
 #[test]
 fn rival_makers_of_an_uncertain_cluster_leave_the_reference_unevaluated() {
     let repository = two_clusters("rivals", &[whole()], &[whole()]);
-    let everywhere = to_clusters("web", "web", "shop", json!({"clusters": {}}));
-    repository.folder("argocd", &[everywhere, deploy("dev", named("dev")), deploy("prod", named("prod"))]);
+    let everywhere = |folder| to_clusters(folder, folder, "shop", json!({"clusters": {}}));
+    repository.folder("argocd", &[everywhere("web"), everywhere("dev"), deploy("prod", named("prod"))]);
     assert_eq!(repository.commit().scanned(&[]), "Ok");
 
     repository.folder("prod", &[without_token()]);

@@ -7,7 +7,7 @@ use super::deployers::{
     local, local_flux, named, to_clusters,
 };
 use super::estate::{file, kustomized, manifest, tenant, workload};
-use super::{deploy, external, service, whole, without_token};
+use super::{NOT_EVALUATED, deploy, external, service, whole, without_token};
 use crate::repository::Repository;
 
 const LACKS_KEY: &str = "Error; error KeyNotMade";
@@ -27,6 +27,11 @@ fn assert_sees_secret(repository: &Repository, folder: &str, others: &[Value]) {
     assert_eq!(repository.scanned(&[]), "Ok");
     assert_eq!(repository.checked(&["."]), READY);
 
+    assert_sees_missing_key(repository, folder, others);
+}
+
+#[track_caller]
+fn assert_sees_missing_key(repository: &Repository, folder: &str, others: &[Value]) {
     repository.folder(folder, &[&[without_token()], others].concat());
     assert_eq!(repository.scanned(&[]), LACKS_KEY);
     assert_eq!(repository.checked(&["."]), NOT_READY);
@@ -59,9 +64,8 @@ fn an_agent_of_the_hub_does_not_separate_the_other_roots() {
 fn neighbours_that_share_a_service_account_and_a_config_map_are_no_rivals() {
     let shared =
         ["ServiceAccount", "ConfigMap"].map(|kind| manifest("v1", kind, "common", "shop", json!({})));
-    let server = || json!({"server": "https://prod.example.test"});
-    let deployers =
-        [deploy("web", named("prod")), deploy("secrets", server()), deploy("wiki", named("prod"))];
+    let everywhere = to_clusters("secrets", "secrets", "shop", json!({"clusters": {}}));
+    let deployers = [deploy("web", named("prod")), everywhere, deploy("wiki", named("prod"))];
     let repository = web_and_secrets("neighbours", &deployers);
     repository.folder("secrets", &[&[whole()], &shared[..]].concat()).folder("wiki", &shared);
 
@@ -98,7 +102,7 @@ fn a_folder_that_fills_a_parameter_is_no_cluster() {
         Repository::with_folders("base", &[("argocd", &[set, deploy("secrets", named("prod"))])]);
     repository.folder("apps/web/base", &workload("shop", "shop"));
 
-    assert_sees_secret(&repository, "secrets", &[]);
+    assert_sees_missing_key(&repository, "secrets", &[]);
 }
 
 #[test]
@@ -122,7 +126,7 @@ fn an_unrelated_deployer_does_not_make_check_give_up() {
         let repository = web_and_secrets("unrelated", &deployers);
         repository.folder("other", &[manifest("apps/v1", "Deployment", "other", "shop", json!({}))]);
 
-        assert_sees_secret(&repository, "secrets", &[]);
+        assert_sees_missing_key(&repository, "secrets", &[]);
     }
 }
 
@@ -143,7 +147,7 @@ fn a_hub_may_send_secrets_to_a_cluster_with_its_own_flux() {
     repository.folder("hub", &[flux("secrets", "secrets", "spoke", kubeconfig("spoke"))]);
     repository.folder("spoke", &[local_flux("web", "web")]);
 
-    assert_eq!(repository.scanned(&[]), "MakerPresumed; note ClusterUncertain");
+    assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
 }
 
 #[test]
@@ -153,7 +157,7 @@ fn one_cluster_may_have_two_kubeconfigs() {
         [("secrets", "admin"), ("web", "team")].map(|(it, login)| flux(it, it, "prod", kubeconfig(login)));
     repository.files(&bootstrap("hub")).folder("hub", &deployers);
 
-    assert_eq!(repository.scanned(&[]), "MakerPresumed; note ClusterUncertain");
+    assert_eq!(repository.scanned(&[]), NOT_EVALUATED);
 }
 
 #[test]

@@ -83,6 +83,6 @@ impl Environments {
     }
 }
 
-fn share_branch(root: &Root, other: &Root) -> bool {
-    root.routes.iter().any(|own| other.routes.iter().any(|it| it.revision == own.revision))
+pub(super) fn share_branch(root: &Root, other: &Root) -> bool {
+    root.routes.iter().any(|own| other.routes.iter().any(|it| it.branch() == own.branch()))
 }

@@ -34,16 +34,20 @@ impl Stakes {
             let reference = ObjectRef::new(&object.value, namespace, 0);
             if kind_of(&object) == Some(Kind::SecretContract) {
                 let name = EffectiveContract::of_object(&object.value).secret_name.unwrap_or_default();
-                stakes.contracts.push((identity(&object, namespace), SecretName::new(&reference.namespace, name)));
+                stakes
+                    .contracts
+                    .push((identity(&object, namespace), SecretName::new(&reference.namespace, name)));
                 continue;
             }
 
             let makers = Maker::of_object(&object.value, &reference);
-            stakes.writers.extend(makers.iter().filter(|it| it.reach == Reach::Namespace).map(|maker| Writer {
-                object: identity(&object, namespace),
-                secret: maker.target(),
-                creates: maker.role != Role::Merges,
-                shows_values: maker.is_plain() && secret::encrypted_keys(&object).is_none(),
+            stakes.writers.extend(makers.iter().filter(|it| it.reach == Reach::Namespace).map(|maker| {
+                Writer {
+                    object: identity(&object, namespace),
+                    secret: maker.target(),
+                    creates: maker.role != Role::Merges,
+                    shows_values: maker.is_plain() && secret::encrypted_keys(&object).is_none(),
+                }
             }));
         }
         stakes

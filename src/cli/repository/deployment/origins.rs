@@ -51,6 +51,8 @@ pub(crate) struct Origins {
     /// The URLs and `ignore` fields of the GitRepositories with each name. Clusters often use the same name.
     urls: HashMap<String, BTreeSet<Option<String>>>,
     ignores: HashMap<String, Option<Node>>,
+    /// The tag, range of tags or commit of the GitRepositories with each name. `None` unless all have the same.
+    pins: HashMap<String, Option<String>>,
     evidence: HashMap<Origin, Evidence>,
     /// The highest number of existing paths that any source has.
     most_found: usize,
@@ -69,6 +71,12 @@ impl Origins {
         let is_git = object.kind() == "GitRepository" || spec.text_at(&["kind"]) == "GitRepository";
         let url = if is_git { repository_name(spec.text_at(&["url"])) } else { None };
         self.urls.entry(name.to_owned()).or_default().insert(url);
+
+        let pin = ["commit", "semver", "tag"].into_iter().find_map(|it| spec.field(&["ref", it])?.scalar());
+        let known = self.pins.entry(name.to_owned()).or_insert_with(|| pin.clone());
+        if *known != pin {
+            *known = None;
+        }
 
         let ignore = spec.get("ignore").cloned();
         let known = self.ignores.entry(name.to_owned()).or_insert_with(|| ignore.clone());
@@ -102,6 +110,14 @@ impl Origins {
             return None;
         }
         self.ignores.get(reference.text_at(&["name"]))?.clone()
+    }
+
+    /// Returns the tag or commit of the GitRepository that a `sourceRef` refers to, if all with that name agree on it.
+    pub(crate) fn pin_of(&self, reference: &Node) -> Option<&str> {
+        if reference.text_at(&["kind"]) != "GitRepository" {
+            return None;
+        }
+        self.pins.get(reference.text_at(&["name"]))?.as_deref()
     }
 
     /// Records whether a path that an object names in `origin` exists here.

@@ -104,6 +104,10 @@ fn unknown(contract: &EffectiveContract<'_>, secret: &Lookup<SecretFacts>, facts
     if let Some(verdict) = awaiting_sync(facts) {
         return verdict;
     }
+    if let Some(doubt) = &facts.doubt {
+        return Verdict::unknown(ContractReason::NotInInput, doubt.summary.to_string())
+            .advising(doubt.remedy.clone());
+    }
 
     let name = contract.secret_name.unwrap_or_default();
     let made = format!(

@@ -158,7 +158,7 @@ fn an_expression_of_an_application_set_breaks_no_render() {
         let set = format!(
             "apiVersion: argoproj.io/v1alpha1\nkind: ApplicationSet\nmetadata: {{name: web}}\nspec:\n  goTemplate: true\n  \
              generators: [{{clusters: {{}}}}]\n  template:\n    metadata: {{name: web}}\n    \
-             spec: {{destination: {{namespace: shop}}, source: {{path: web, helm: {{{helm}}}}}}}\n"
+             spec: {{destination: {{name: in-cluster, namespace: shop}}, source: {{path: web, helm: {{{helm}}}}}}}\n"
         );
 
         assert_eq!(

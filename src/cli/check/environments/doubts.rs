@@ -1,0 +1,151 @@
+//! Finds the contracts whose Secret another root makes, but is not known to make in each of their clusters.
+
+use std::collections::HashMap;
+use std::rc::Rc;
+
+use super::stakes::Stakes;
+use crate::api::Message;
+use crate::cli::check::doubt::Doubt;
+use crate::cli::check::facts::{InputFacts, Key};
+use crate::cli::check::inventory::Inventory;
+use crate::cli::repository::Root;
+use crate::rules::Installation;
+use crate::scan::SecretName;
+use crate::scan::makers::is_maker_kind;
+use crate::scan::roots::{self, Arrival, Cause, Demand, Environment, Rivals};
+
+/// The doubts about the contracts of each root, by its index.
+#[derive(Default)]
+pub(super) struct Doubts(HashMap<usize, Vec<(Key, Rc<Doubt>)>>);
+
+impl Doubts {
+    /// `outlines` and `stakes` start with those of `placed`. `namespace` is the default namespace.
+    pub(super) fn find(
+        outlines: &[roots::Root],
+        stakes: &[Stakes],
+        placed: &[&Root],
+        namespace: &str,
+    ) -> Self {
+        let mut creators = HashMap::<_, Vec<_>>::new();
+        for (index, stakes) in stakes.iter().enumerate() {
+            for writer in stakes.writers.iter().filter(|it| it.creates) {
+                let roots = creators.entry(&writer.secret).or_default();
+                roots.extend((roots.last() != Some(&index)).then_some(index));
+            }
+        }
+
+        let mut borrowing = Vec::new();
+        let mut borrowers = HashMap::<_, Vec<&roots::Root>>::new();
+        for (index, (user, stakes)) in outlines.iter().zip(stakes).enumerate().take(placed.len()) {
+            for (contract, secret) in &stakes.contracts {
+                let Some(makers) = creators.get(secret).filter(|it| it.binary_search(&index).is_err()) else {
+                    continue;
+                };
+                let users = borrowers.entry(secret).or_default();
+                users.extend(users.last().is_none_or(|it| !std::ptr::eq(*it, user)).then_some(user));
+                borrowing.push((index, user, contract, secret, makers));
+            }
+        }
+
+        let rivals = Rivals::new(outlines.iter().map(|it| &it.inventory));
+        let mut finder = Finder { outlines, placed, rivals, namespace, facts: HashMap::new() };
+        let mut doubts = Self::default();
+        for (index, user, contract, secret, makers) in borrowing {
+            let demand =
+                Demand { user, others: borrowers.get(secret).map(Vec::as_slice).unwrap_or_default() };
+            if let Some(doubt) = finder.doubt(&demand, secret, makers) {
+                doubts.0.entry(index).or_default().push((contract.clone(), Rc::new(doubt)));
+            }
+        }
+        doubts
+    }
+
+    /// Tells `inventory` the doubts about the contracts of `root`.
+    pub(super) fn add_to(&self, inventory: &mut Inventory, root: usize) {
+        inventory.doubts.extend(self.0.get(&root).into_iter().flatten().cloned());
+    }
+}
+
+struct Finder<'a> {
+    outlines: &'a [roots::Root],
+    placed: &'a [&'a Root],
+    rivals: Rivals,
+    namespace: &'a str,
+    /// The makers of the roots that were read for a guess.
+    facts: HashMap<usize, Rc<InputFacts>>,
+}
+
+impl Finder<'_> {
+    /// `creators` are the indices of the roots that create `secret`.
+    fn doubt(&mut self, demand: &Demand<'_>, secret: &SecretName, creators: &[usize]) -> Option<Doubt> {
+        let user = demand.user;
+        let outlines = self.outlines;
+        let creators = creators.iter().filter_map(|index| Some((*index, outlines.get(*index)?)));
+        let (examples, creators): (Vec<_>, Vec<_>) = creators.partition(|(_, it)| user.takes_for_example(it));
+
+        let anywhere = [Environment::default()];
+        let mut has_maker = false;
+        for cluster in if user.is_placed() { user.environments.as_slice() } else { &anywhere } {
+            let may_be_here = |(_, maker): &(usize, &roots::Root)| match cluster.arrival(&maker.environments)
+            {
+                Arrival::No | Arrival::UnderOtherName => false,
+                Arrival::ByGuess | Arrival::Possibly => !maker.inventory.is_rival_of(&user.inventory),
+                Arrival::Surely => true,
+            };
+            let (indices, makers): (Vec<_>, Vec<_>) = creators.iter().copied().filter(may_be_here).unzip();
+            let Some(first) = makers.first() else { continue };
+            has_maker = true;
+            let replaced = || self.replacement(demand, cluster, &makers, &indices);
+            let Some(cause) = demand.gap(cluster, &makers).or_else(replaced) else { continue };
+
+            let guessed = match indices.as_slice() {
+                [only] if cluster.arrival(&first.environments) == Arrival::ByGuess => self.facts_of(*only),
+                _ => None,
+            };
+            let message = Message {
+                summary: format!("{secret} is made in {}, but {cause}", first.name).into(),
+                remedy: "make sure that each cluster gets the Secret, or look it up with --server".into(),
+            };
+            return Some(Doubt { message, guessed });
+        }
+
+        let (_, example) = examples.iter().find(|(index, _)| !has_maker && *index < self.placed.len())?;
+        let message = Message {
+            summary: format!("{secret} is in {}, which nothing deploys, so it may be a sample", example.name)
+                .into(),
+            remedy: "if it is the real Secret, deploy it with the contract, or look it up with --server"
+                .into(),
+        };
+        Some(Doubt { message, guessed: None })
+    }
+
+    /// Names a root that `cluster` may get in place of `makers`, and that lacks the Secret. `indices` are those of `makers`.
+    fn replacement(
+        &self,
+        demand: &Demand<'_>,
+        cluster: &Environment,
+        makers: &[&roots::Root],
+        indices: &[usize],
+    ) -> Option<Cause> {
+        let rival_of = |maker: &&roots::Root| {
+            let rivals = self.rivals.of(&maker.inventory).into_iter();
+            let rivals = rivals.filter(|index| indices.binary_search(index).is_err());
+            rivals
+                .filter_map(|it| self.outlines.get(it))
+                .find(|it| demand.may_get_instead(cluster, maker, it))
+        };
+        let rivals: Vec<_> = makers.iter().map(rival_of).collect::<Option<_>>()?;
+        Some(Cause::Replaced(rivals.first()?.name.clone()))
+    }
+
+    fn facts_of(&mut self, index: usize) -> Option<Rc<InputFacts>> {
+        let root = self.placed.get(index)?;
+        let namespace = self.namespace;
+        let facts = self.facts.entry(index).or_insert_with(|| {
+            let mut inventory = Inventory::new(Installation::default(), namespace);
+            root.objects_of(is_maker_kind).for_each(|object| inventory.add_object(object, false));
+            Rc::new(inventory.facts)
+        });
+        Some(Rc::clone(facts))
+    }
+}

@@ -1,0 +1,150 @@
+//! Decides whether a cluster is known to get a Secret from other roots, for both `scan` and `check`.
+//!
+//! That a maker may be in a cluster is enough to find a missing key. To call a reference fine, the makers must *cover* the
+//! cluster.
+
+use super::{Arrival, Destination, Environment, Role, Root, Selection};
+use crate::scan::collect::links::Cause;
+
+/// A root that needs a Secret which it does not create.
+pub(crate) struct Demand<'a> {
+    pub(crate) user: &'a Root,
+    /// The roots of which the same holds. They may include `user`.
+    pub(crate) others: &'a [&'a Root],
+}
+
+impl Demand<'_> {
+    /// Why `makers` do not cover `cluster`. `None` if they do.
+    pub(crate) fn gap(&self, cluster: &Environment, makers: &[&Root]) -> Option<Cause> {
+        // The work tree is taken for the main branch, or for what the user's revision will become.
+        let is_current = |it: &Environment| {
+            it.revisions.is_empty() || it.revisions.contains("") || cluster.revisions.is_subset(&it.revisions)
+        };
+        if self.is_covered(cluster, makers, &is_current) {
+            return None;
+        }
+
+        Some(if self.is_covered(cluster, makers, &|_| true) {
+            Cause::OtherRevision
+        } else if matches!(arrival(cluster, makers), Arrival::UnderOtherName | Arrival::ByGuess) {
+            Cause::OtherName
+        } else {
+            Cause::OtherCluster
+        })
+    }
+
+    /// Whether `cluster` may get `rival` in place of `maker`.
+    pub(crate) fn may_get_instead(&self, cluster: &Environment, maker: &Root, rival: &Root) -> bool {
+        // What nothing deploys does not replace what something does.
+        let is_as_likely = !rival.environments.is_empty() || maker.environments.is_empty();
+        let is_in_reach = self.user.borrows_from(rival) || !self.user.borrows_from(maker);
+        is_as_likely
+            && is_in_reach
+            && cluster.admits(rival)
+            && cluster.arrival(&maker.environments) != Arrival::Surely
+    }
+
+    /// Considers only those environments of `makers` that `count`.
+    fn is_covered(
+        &self,
+        cluster: &Environment,
+        makers: &[&Root],
+        counts: &dyn Fn(&Environment) -> bool,
+    ) -> bool {
+        let (placed, unplaced): (Vec<&Root>, Vec<&Root>) = makers.iter().partition(|it| it.is_placed());
+        let routes: Vec<_> = placed.iter().flat_map(|it| &it.environments).filter(|it| counts(it)).collect();
+
+        routes.iter().any(|it| cluster.arrival_from(it) == Arrival::Surely)
+            || is_selected(cluster, &routes)
+            || self.has_maker_for_each_version(cluster, &routes, &unplaced)
+    }
+
+    /// Where no deployer names the cluster, the makers must be as many as the versions of the user, such as `test` and `live`.
+    fn has_maker_for_each_version(
+        &self,
+        cluster: &Environment,
+        routes: &[&Environment],
+        unplaced: &[&Root],
+    ) -> bool {
+        let own = self.user.is_placed().then_some(cluster);
+        let routes: Vec<_> = routes.iter().copied().filter(|it| may_serve(it, own)).collect();
+        let versions = || self.versions().flat_map(places);
+
+        // What an entry deploys is not taken away by the users of another entry.
+        if let Some(own) = own {
+            let supply = routes.iter().filter(|it| it.entry == own.entry).count();
+            let mut rivals =
+                versions().flatten().filter(|it| it.entry == own.entry && may_serve(it, Some(own)));
+            if supply > 0 && rivals.nth(supply).is_none() {
+                return true;
+            }
+        }
+
+        let may_apply = |maker: &Root, place: Option<&Environment>| {
+            // An example lends only a declared Secret, which a script applies to one cluster of any kind.
+            let is_by_script = self.user.takes_for_example(maker);
+            place.is_none_or(|it| {
+                it.destination == Destination::Local || is_by_script && it.destination.is_known()
+            })
+        };
+        let supply = routes.len() + unplaced.iter().filter(|it| may_apply(it, own)).count();
+        let mut rivals = versions().filter(|place| {
+            routes.iter().any(|it| may_serve(it, *place)) || unplaced.iter().any(|it| may_apply(it, *place))
+        });
+        supply > 0 && rivals.nth(supply).is_none()
+    }
+
+    /// The user, and its rivals that need the Secret too and are as likely to be applied.
+    fn versions(&self) -> impl Iterator<Item = &Root> {
+        let likelihood = |root: &Root| (root.is_placed(), root.role != Role::Stray && root.chart.is_none());
+        let is_version = move |other: &&Root| {
+            !std::ptr::eq(*other, self.user)
+                && likelihood(other) >= likelihood(self.user)
+                && other.inventory.is_rival_of(&self.user.inventory)
+        };
+        std::iter::once(self.user).chain(self.others.iter().copied().filter(is_version))
+    }
+}
+
+/// How certain it is that one of `makers` is in `cluster`.
+pub(super) fn arrival(cluster: &Environment, makers: &[&Root]) -> Arrival {
+    makers.iter().map(|it| cluster.arrival(&it.environments)).max().unwrap_or(Arrival::No)
+}
+
+/// The clusters of `root`, or one `None` if they are not known.
+fn places(root: &Root) -> impl Iterator<Item = Option<&Environment>> {
+    let known = root.environments.iter().filter(|_| root.is_placed());
+    known.map(Some).chain((!root.is_placed()).then_some(None))
+}
+
+/// Whether `route` has the same destination as `place`, and may mean the same cluster by it.
+fn may_serve(route: &Environment, place: Option<&Environment>) -> bool {
+    match place {
+        Some(place) => route.destination == place.destination && place.may_be(route),
+        None => route.destination == Destination::Local,
+    }
+}
+
+/// Whether one of `routes` has a selector that takes in `cluster`, and the folder that the cluster gets is among them.
+fn is_selected(cluster: &Environment, routes: &[&Environment]) -> bool {
+    let any = Selection::default();
+    let (own, names) = match &cluster.destination {
+        Destination::Selected(own) => (own, own.folders.as_slice()),
+        Destination::Name(name) => (&any, std::slice::from_ref(name)),
+        _ => (&any, [].as_slice()),
+    };
+
+    routes.iter().any(|route| {
+        let Destination::Selected(selection) = &route.destination else { return false };
+        let has_folder = || {
+            if names.is_empty() {
+                return route
+                    .siblings
+                    .iter()
+                    .all(|sibling| routes.iter().any(|it| it.destination == *sibling));
+            }
+            selection.folders.iter().all(|folder| names.contains(folder))
+        };
+        cluster.may_be(route) && selection.includes(own) && has_folder()
+    })
+}
