@@ -10,6 +10,7 @@ const SILENT: &[(Kind, &str, &str)] = &[
     (PostgreSQLDatabase, "Released", "keeping the data is the purpose of Retain"),
     (PostgreSQLDatabase, "ServerUnreachable", "its Instance has the alert"),
     (PostgreSQLTenant, "InstanceNotReady", "its Instance has the alert"),
+    (PostgreSQLTenant, "ServerNotAnswering", "its Instance has the alert"),
     (PostgreSQLTenant, "InstanceIdentityChanged", "its Instance or its Database has the alert"),
 ];
 

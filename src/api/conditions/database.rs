@@ -11,8 +11,8 @@ closed_words! {
         /// True when the credential was verified and delivered in a Secret. False: the reason names the problem. Unknown:
         /// the state could not be determined.
         Ready,
-        /// On a Tenant: False while the PostgreSQL server is unreachable. The outage does not change the Ready condition, so
-        /// a Tenant that was Ready stays Ready.
+        /// On a Tenant: False while the PostgreSQL server is unreachable. A Tenant that was Ready stays Ready,
+        /// until the server has given no answer for five minutes.
         ServerReachable,
         /// On a Tenant with `spec.rotation`: True when no rotation is due, and only the credentials in the Tenant's Secret
         /// work. False: the reason says what the rotation is waiting for. Does not affect Ready.
@@ -247,6 +247,10 @@ ready_reasons! {
         /// False: the Tenant is bound, but its database cannot be created or verified until its Instance is Ready. The message
         /// has the Instance's reason.
         InstanceNotReady: Progressing => "give the message to the platform team, who must repair the Instance or its server",
+        /// Unknown: the Tenant was Ready, but its server has given no answer for five minutes. The Secret is kept, and
+        /// Covenant tests its credentials when the server is back.
+        ServerNotAnswering: Progressing
+            => "give the message of the condition ServerReachable to the platform team, who must repair the server",
         /// False: the Instance that the tenant asks for is being deleted.
         InstanceDeleting: Degraded => "choose another Instance, or ask the platform team",
         /// False: the Tenant cannot get the database that it requests. There are three possible causes. The requested

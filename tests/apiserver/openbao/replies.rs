@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use covenant::api::postgresql_database::ServerIdentity;
 use covenant::api::postgresql_tenant::rotation::Requests;
-use covenant::controller::database::credentials::{Credential, CredentialStore, Owner, Password, StoreError};
+use covenant::controller::database::credentials::{
+    Credential, CredentialStore, Owner, Password, RevokedLogin, StoreError,
+};
 use covenant::controller::database::rotation::Rotation;
 use harness::vault::{IN_MEMORY, Vault};
 use harness::world::fixtures::credential;
@@ -67,6 +69,7 @@ fn stale_writes_conflict_and_foreign_entries_are_protected() {
     assert_eq!(bench.create(&store), Err(StoreError::Conflict));
     let whole = Credential {
         next: Some(Password::new("second".into())),
+        revoked: Some(RevokedLogin { username: "_shop".into(), password: Password::new("leaked".into()) }),
         rotation: Rotation {
             database: Requests { rotate: Some("1".into()), revoke: None },
             is_reset: true,

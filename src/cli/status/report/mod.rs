@@ -320,7 +320,11 @@ fn failing<'a>(
 ) -> Vec<(&'a Condition, bool)> {
     if kind != Kind::SecretContract || matches!(ready.reason.as_str(), "InvalidSpec" | "NotSupported") {
         if ready.status != ConditionStatus::True {
-            return vec![(ready, true)];
+            // This reason leaves its cause to another condition.
+            let is_silent = ready.reason == TenantReason::ServerNotAnswering.as_str();
+            let cause = Condition::find(conditions, DatabaseCondition::ServerReachable.as_str())
+                .filter(|server| is_silent && server.status == ConditionStatus::False);
+            return [(ready, true)].into_iter().chain(cause.map(|server| (server, false))).collect();
         }
         // The object is Ready, but another condition, such as ServerReachable, can still be False.
         let others = conditions.iter().filter(|condition| {

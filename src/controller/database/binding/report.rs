@@ -43,6 +43,10 @@ impl<R: Copy> Ready<R> {
         Self { status: ConditionStatus::True, ..Self::no(reason, message) }
     }
 
+    pub(super) fn unknown(reason: R, message: impl Into<String>) -> Self {
+        Self { status: ConditionStatus::Unknown, ..Self::no(reason, message) }
+    }
+
     pub(super) fn with_notes(mut self, notes: impl IntoIterator<Item = impl Into<Note>>) -> Self {
         self.notes.extend(notes.into_iter().map(Into::into));
         self

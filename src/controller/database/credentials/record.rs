@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::secrets::Metadata;
 use super::store::Owner;
-use super::{Credential, Password};
+use super::{Credential, Password, RevokedLogin};
 use crate::api::names;
 use crate::api::postgresql_database::ServerIdentity;
 use crate::cluster::stored_secret::StoredSecret;
@@ -16,13 +16,18 @@ pub(super) const TYPE: &str = "kubernetes.io/basic-auth";
 const USERNAME: &str = "username";
 const PASSWORD: &str = "password";
 const NEXT_PASSWORD: &str = "next-password";
+const REVOKED_USERNAME: &str = "revoked-username";
+const REVOKED_PASSWORD: &str = "revoked-password";
 
 /// The Secret's keys and values. `None` removes a key.
-pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 3] {
+pub(super) fn data(credential: &Credential) -> [(&'static str, Option<&[u8]>); 5] {
+    let revoked = credential.revoked.as_ref();
     [
         (USERNAME, Some(credential.username.as_bytes())),
         (PASSWORD, Some(credential.password.expose().as_bytes())),
         (NEXT_PASSWORD, credential.next.as_ref().map(|next| next.expose().as_bytes())),
+        (REVOKED_USERNAME, revoked.map(|login| login.username.as_bytes())),
+        (REVOKED_PASSWORD, revoked.map(|login| login.password.expose().as_bytes())),
     ]
 }
 
@@ -92,6 +97,7 @@ pub(super) fn read(secret: &StoredSecret) -> Result<Credential, String> {
         username: needed(USERNAME)?,
         password: Password::new(needed(PASSWORD)?),
         next: text(NEXT_PASSWORD)?.map(Password::new),
+        revoked: RevokedLogin::of_record(text(REVOKED_USERNAME)?, text(REVOKED_PASSWORD)?),
         rotation: Rotation::of_record(request, state.as_deref())
             .ok_or_else(|| format!("has a malformed annotation {}", names::ROTATION_STATE_ANNOTATION))?,
         evidence,
@@ -117,6 +123,7 @@ mod tests {
             username: "shop".into(),
             password: Password::new("one".into()),
             next: Some(Password::new("two".into())),
+            revoked: RevokedLogin::of_record(Some("_shop".into()), Some("leaked".into())),
             rotation: Rotation::of_record(Some("2026-12".into()), Some(STATE)).unwrap(),
             evidence: Some(ServerIdentity {
                 system_identifier: "7".into(),
@@ -145,7 +152,8 @@ mod tests {
     fn a_credential_reads_back_as_it_was_written() {
         let whole = credential();
         assert_eq!(read(&stored(&whole, |_| ())), Ok(whole.clone()));
-        let plain = Credential { next: None, rotation: Rotation::default(), evidence: None, ..whole };
+        let plain =
+            Credential { next: None, revoked: None, rotation: Rotation::default(), evidence: None, ..whole };
         assert_eq!(read(&stored(&plain, |_| ())), Ok(plain));
     }
 
@@ -172,6 +180,7 @@ mod tests {
         assert_eq!(metadata["annotations"][names::DATABASE_NAME_ANNOTATION], "shop");
         assert_eq!(metadata["labels"][names::DATABASE_UID_LABEL], "d-uid");
         assert!(!metadata.to_string().contains("one"));
+        assert!(!metadata.to_string().contains("leaked"));
         assert!(metadata.get("ownerReferences").is_none());
     }
 }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use super::database::DatabaseState;
 use super::routine::Routine;
 use super::schedule::Schedule;
+use super::silence::Contact;
 use super::{Affected, RETRY, Store};
 use crate::api::conditions::InstanceReason;
 use crate::api::postgresql_tenant::grants::Access;
@@ -33,6 +34,7 @@ pub(super) struct ServerState {
     pub(super) can_end_access: bool,
     /// Whether the last inspection has found the server full, with one session left for ending access.
     pub(super) is_full: bool,
+    pub(super) contact: Contact,
     /// The server's start time at the last successful inspection, used to detect restarts.
     started_at: Option<String>,
     /// The comments on the roles that Covenant manages. Each holds a Database's UID.
@@ -216,7 +218,9 @@ impl Store {
     ) -> Affected {
         let mut affected = self.imports_awaiting(instance);
         let server = self.servers.entry(instance.metadata.name.clone()).or_default();
-        let changes = server.changes_in(instance, &inspection);
+        let mut changes = server.changes_in(instance, &inspection);
+        let contact = server.contact.after(instance, &inspection, now, clock::now());
+        changes.affects_all |= std::mem::replace(&mut server.contact, contact) != contact;
         server.record_connection(instance, &inspection);
 
         let pause = match &inspection.result {

@@ -1,7 +1,10 @@
 //! After the request, the Tenant is deleted or replaced, or a failover undoes the revocation.
 
 use harness::lab::{DATABASE, TENANT, uid};
+use harness::wait_until;
+use harness::world::fixtures::until_event;
 use harness::world::standby::Standby;
+use harness::world::team::rotating_database;
 use harness::world::{World, new_database};
 use serde_json::json;
 
@@ -33,17 +36,83 @@ fn next_tenant_can_reuse_a_revoke_value() {
 
 #[test]
 #[ignore = "slow"]
-fn the_advice_after_a_lost_revocation_ends_the_leaked_password_and_its_session() {
+fn only_a_revocation_keeps_a_deleted_database_during_an_outage() {
+    let world = World::new("deleted-in-outage");
+    let lab = &world.lab;
+    let [shop, blog, wiki] = ["shop", "blog", "wiki"].map(|tenant| world.provision_database(tenant));
+    let leaked = world.secret("shop");
+    world.server.stop().unwrap();
+    lab.until_idle();
+    for tenant in ["shop", "blog"] {
+        world.annotate(TENANT, tenant, "revoke", "leak");
+    }
+
+    for tenant in ["shop", "blog", "wiki"] {
+        lab.delete(DATABASE, &world.release(tenant));
+    }
+
+    lab.until_gone(DATABASE, &wiki);
+    world.lab.follow(&world.until_message(DATABASE, &blog, "waits until Covenant revokes"), "abandon");
+    lab.until_gone(DATABASE, &blog);
+    lab.until_reason(DATABASE, &shop, "DeletionBlocked");
+    world.server.restart().unwrap();
+    lab.until_gone(DATABASE, &shop);
+    assert!(!world.password_works(&leaked));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_revocation_that_a_failover_undoes_is_repeated() {
     let world = World::builder("lost-revocation").inspected_often().start();
-    let leaked = world.tenant("shop", &new_database());
-    let standby = Standby::of(&world.server);
-    world.annotate(TENANT, "shop", "revoke", "1");
-    world.until_revoked("shop", "1");
-    standby.promote(&world.server);
-    let _intruder = world.open_session(&leaked, "shop", "SELECT 1");
-    world.until_message(DATABASE, &world.database_of("shop"), "an earlier password may work");
-    world.lab.follow(&world.until_message(TENANT, "shop", "an earlier password may work"), "covenant revoke");
-    world.until_usable("shop");
-    assert!(!world.logs_in(&leaked));
-    assert_eq!(world.session_count(), "0");
+    world.tenant("shop", &rotating_database());
+    let leaked = world.switch_login("shop", "1");
+    let standbys = [Standby::of(&world.server), Standby::of(&world.server)];
+    world.revoke("shop", "1");
+
+    // The second copy lacks both the revocation and its repetition.
+    for standby in standbys {
+        let lost = world.secret("shop");
+        world.kill();
+        standby.promote(&world.server);
+        let _intruder = world.open_session(&leaked, "shop", "SELECT 1");
+        world.start();
+
+        wait_until("the Secret has a new password", || world.secret("shop") != lost);
+        world.until_usable("shop");
+        assert!(!world.password_works(&leaked));
+        world.lab.until_idle();
+        assert_eq!(world.session_count(), "0");
+    }
+    until_event(&world, &world.database_of("shop"), "Revoked the old password again");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_change_by_hand_after_a_revocation_stays_and_the_revoked_password_is_tried_once() {
+    let world = World::builder("changed-after-revocation").inspected_often().start();
+    world.tenant("shop", &rotating_database());
+    let leaked = world.switch_login("shop", "1");
+    world.revoke("shop", "1");
+    let current = world.until_usable("shop");
+    world.lab.until_idle();
+    let refusals =
+        |role: &str| world.server.log().matches(&format!("authentication failed for user {role:?}")).count();
+    let before = (refusals("shop"), refusals("_shop"));
+
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'by-hand'; ALTER ROLE _shop LOGIN PASSWORD 'by-hand'");
+    world.check_again("shop");
+
+    world.until_message(TENANT, "shop", "an earlier password may work");
+    wait_until("the check is repeated", || refusals("shop") >= before.0 + 3);
+    assert_eq!(refusals("_shop"), before.1 + 1);
+    assert!(world.server.psql_as("shop", "by-hand", "shop", "SELECT 1").is_success());
+
+    // The revoked password is back, but an administrator has locked everybody out.
+    world.kill();
+    let password = leaked["password"].as_str().unwrap();
+    world
+        .sql("postgres", &format!("ALTER ROLE shop NOLOGIN; ALTER ROLE _shop NOLOGIN PASSWORD '{password}'"));
+    world.start();
+    world.until_message(TENANT, "shop", "No role has LOGIN");
+    assert_eq!(world.secret("shop"), current);
 }

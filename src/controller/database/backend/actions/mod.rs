@@ -14,6 +14,7 @@ mod restore;
 mod revoke;
 mod rotate;
 mod settings;
+pub(super) mod undone_revocation;
 mod verify;
 
 use super::logins::disable::Record;
@@ -129,7 +130,19 @@ impl Worker<'_> {
     ) -> Result<(), Stop> {
         let Ok(Some(stored)) = &mut state.stored else { return Err(Stop::Outdated) };
         let former_uid = state.former_uid.as_deref();
-        let verification = self.verify(connection, stored, ownership, former_uid).await?;
+        let verification = match self.verify(connection, stored, ownership, former_uid).await {
+            Err(refusal @ Stop::Failed(DatabaseReason::CredentialRefused, _))
+                if !state.results.is_revocation_undone =>
+            {
+                let is_undone =
+                    Box::pin(self.is_revocation_undone(connection, &stored.credential, ownership)).await;
+                state.results.is_revocation_undone = is_undone;
+                return if is_undone { Ok(()) } else { Err(refusal) };
+            }
+            result => result?,
+        };
+        self.memory().refused_login = None;
+
         let credential = &stored.credential;
         let test = self.test_delivered_database(connection, &credential.username, &credential.password).await;
         state.results.handover_blocker = self.handover_blocker(connection, credential, &test).await?;

@@ -7,7 +7,7 @@ use crate::controller::database::backend::logins::disable::with_permission_advic
 use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
-use crate::controller::database::credentials::{Credential, Password, Stored};
+use crate::controller::database::credentials::{Credential, Password, RevokedLogin, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{LoginChange, PgError, PgErrorKind};
 use crate::controller::database::rotation::{Method, Rotation};
@@ -51,8 +51,10 @@ impl Worker<'_> {
 
         // A change that ends no session does not end an earlier survivor's either.
         let mut rotation = before.rotation.after_reset();
+        let mut revoked = before.revoked.clone();
         if matches!(before.rotation.method, Method::Reset { ends_sessions: true, .. }) {
             rotation.missed_logins = self.missed_logins_of(owner);
+            revoked = login_to_revoke(&before).or(revoked);
         }
 
         let mut changes = vec![LoginChange::SetPassword { role: owner, password: password.expose() }];
@@ -81,8 +83,13 @@ impl Worker<'_> {
         // New login attempts may begin now, so an earlier wait for the owner's attempts no longer counts.
         self.forget_closing_of(owner);
         self.record_test(owner, &password);
-        let what =
-            if is_revocation { "Revoked the old password, and set a new one" } else { "Set a new password" };
+        let what = if before.rotation.is_repeated {
+            "Revoked the old password again, because a failover or restore had brought it back, and set a new one"
+        } else if is_revocation {
+            "Revoked the old password, and set a new one"
+        } else {
+            "Set a new password"
+        };
         self.report_change(ChangeKind::PasswordRotated, format!("{what} for role {owner:?}"));
 
         // Store the new password as the current one without testing it first: the old password no longer works, so there is
@@ -91,7 +98,7 @@ impl Worker<'_> {
         let changed_at = clock::now();
         let write = self.update_credential(
             stored,
-            Credential { username, password, next: None, rotation, changed_at, ..before },
+            Credential { username, password, next: None, revoked, rotation, changed_at, ..before },
         );
         connection.release_if_slow(write).await
     }
@@ -108,4 +115,12 @@ impl Worker<'_> {
         }
         error
     }
+}
+
+/// The login that a revocation of `credential` ends. `None` if the server did not have it: a repeated revocation ends the same
+/// login as the first one, and a lost credential has only its new password.
+fn login_to_revoke(credential: &Credential) -> Option<RevokedLogin> {
+    let Credential { username, password, next, rotation, .. } = credential;
+    let was_in_use = !rotation.is_repeated && next.as_ref() != Some(password);
+    was_in_use.then(|| RevokedLogin { username: username.clone(), password: password.clone() })
 }

@@ -100,6 +100,7 @@ impl<'a> Worker<'a> {
             username: self.database.login_role.clone(),
             password: Password::random()?,
             next: None,
+            revoked: None,
             rotation: cluster.requests(&cluster.rotation(None), None).answered(),
             evidence,
             changed_at: clock::now(),

@@ -9,7 +9,7 @@ use crate::controller::database::binding::observation::{Crds, Observation};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{EventReason, Step, StepName, remove_finalizer};
 use crate::controller::database::binding::texts;
-use crate::controller::database::duties::{ClusterView, Duty, Scope, Server, Spared};
+use crate::controller::database::duties::{ClusterView, Duty, Scope, Spared};
 
 /// Removes the finalizer of a deleted Database, or reports why that must wait. `kept` describes what stays on the server,
 /// for the final Event.
@@ -42,14 +42,14 @@ pub(super) fn plan_spared(planner: &Planner<'_>, spared: &Spared) -> Step {
     }
 }
 
-/// Says why the finalizer must stay: a revocation is unfinished on a reachable server, or a grant has not ended.
+/// Says why the finalizer must stay: a revocation is unfinished, or a grant has not ended.
 /// Returns `None` if nothing blocks the deletion, if the `abandon` annotation is set, or if the CRDs are being deleted.
 fn explain_blocked_deletion(planner: &Planner<'_>) -> Option<String> {
     let database = planner.database;
     if database.is_abandoned || planner.context.crds == Crds::Deleted {
         return None;
     }
-    if has_unfinished_revocation(planner) && is_server_reachable(planner) {
+    if has_unfinished_revocation(planner) {
         return Some(texts::deletion_waits_for_revocation(database));
     }
     has_grants_left(planner).then(|| texts::deletion_waits_for_grants(database))
@@ -120,16 +120,4 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
     let is_rotating = ClusterView::new(database, None, Scope::Access, now).asks_for(Duty::SetPassword)
         && !duties.is_done(Duty::SetPassword);
     is_reopening || is_rotating
-}
-
-/// Whether the Database's Instance is valid and still points to the recorded server, and that server is not known to be
-/// down.
-fn is_server_reachable(planner: &Planner<'_>) -> bool {
-    let is_down = matches!(
-        (planner.server, &planner.context.observation),
-        (Server::Unusable(_), Observation::Unreachable { .. })
-    );
-    let instance = planner.graph.instance(&planner.database.instance);
-    !is_down
-        && instance.is_some_and(|instance| instance.spec_errors.is_none() && !instance.is_another_server())
 }

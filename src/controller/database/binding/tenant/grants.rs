@@ -129,7 +129,8 @@ fn may_clear_granted_access(planner: &Planner<'_>, own: &Database) -> bool {
     // If no test login is possible, only the leftover `grantedAccess` shows that access was lost. Keep it until the Tenant
     // has reported that, or the Tenant could stay Ready without access.
     let is_loss_unreported =
-        tenant.reason() == Some(TenantReason::Ready) && has_ended_unchecked(planner, own);
+        matches!(tenant.reason(), Some(TenantReason::Ready | TenantReason::ServerNotAnswering))
+            && has_ended_unchecked(planner, own);
     has_lost_access && !is_loss_unreported
 }
 

@@ -128,7 +128,10 @@ fn pending_change(
     let has_had_secret = status.binding.is_some();
     if pending.revoke.is_none() {
         // At most a rotation is pending. Report it only if a problem of the Tenant holds it up.
-        let is_held_up = !matches!(ready.reason, TenantReason::Ready | TenantReason::DeliveryPending);
+        let is_held_up = !matches!(
+            ready.reason,
+            TenantReason::Ready | TenantReason::ServerNotAnswering | TenantReason::DeliveryPending
+        );
         if has_had_secret && pending.rotate.is_some() && is_held_up {
             return Some(PendingChange::new(NewPasswordPending, NOT_ROTATED.to_owned()));
         }

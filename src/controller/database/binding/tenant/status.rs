@@ -9,7 +9,7 @@ use crate::api::postgresql_tenant::requests::Request;
 use crate::api::postgresql_tenant::{DeliveredSecret, PostgreSQLTenantStatus};
 use crate::controller::database::binding::access::AccessConditions;
 use crate::controller::database::binding::notes::Note;
-use crate::controller::database::binding::observation::{Delivery, Observation};
+use crate::controller::database::binding::observation::{Delivery, Observation, Silence};
 use crate::controller::database::binding::report::Ready;
 use crate::controller::database::binding::step::{Act, Step, StepName};
 use crate::controller::database::binding::{pending, texts};
@@ -83,6 +83,7 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
     }
 
     let ready = match verdict {
+        ReadyVerdict::Holds if is_server_silent(planner) => silent_server().with_notes(notes),
         ReadyVerdict::Holds => {
             let message = texts::delivered(fields.secret_name.as_deref().unwrap_or_default());
             let warning = planner.evidence.verification().and_then(|verification| verification.note.clone());
@@ -95,6 +96,24 @@ fn report_verdict(planner: &Planner<'_>, database: &Database, verdict: &ReadyVer
         }
     };
     planner.report(StepName::ReportStatus, phase, fields, ready)
+}
+
+/// Whether the server has given no answer for too long to call the Tenant Ready. Only an answer ends that, so a restart of the
+/// controller does not.
+fn is_server_silent(planner: &Planner<'_>) -> bool {
+    match planner.context.silence {
+        Silence::Lasting => true,
+        Silence::Undecided => planner.tenant.reason() == Some(TenantReason::ServerNotAnswering),
+        Silence::Over => false,
+    }
+}
+
+fn silent_server() -> Ready<TenantReason> {
+    Ready::unknown(
+        TenantReason::ServerNotAnswering,
+        "The PostgreSQL server has given no answer for five minutes, so the credentials in the Secret may not work. Give the \
+         message of the condition ServerReachable to the platform team. Covenant tests them when the server is back.",
+    )
 }
 
 /// Updates the conditions about access that Covenant has not given, and returns their notes. The conditions stay as they are
@@ -131,8 +150,8 @@ const fn phase_for_verdict(verdict: &ReadyVerdict) -> TenantPhase {
 }
 
 /// Plans the status write when it is unknown whether the Tenant is Ready. If the last check of the server failed, and the
-/// phase shows no working Secret, Ready reports that error. Otherwise the stored Ready condition is kept, and only the
-/// reclaim policy and RotationComplete are updated.
+/// phase shows no working Secret, Ready reports that error. Otherwise, unless the server is silent, the stored Ready condition
+/// is kept, and only the reclaim policy and RotationComplete are updated.
 fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     let tenant = planner.tenant;
     let fields = bound_fields(planner, database);
@@ -150,6 +169,17 @@ fn report_unknown(planner: &Planner<'_>, database: &Database) -> Step {
     if !has_working_secret && let Some((reason, cause)) = failure {
         let ready = Ready::no(reason, texts::not_verified(cause));
         return planner.report(StepName::ReportStatus, TenantPhase::Bound, fields, ready);
+    }
+
+    // A Ready condition of an earlier generation promises nothing, and must not pass for one of this generation.
+    let is_current = tenant.status.observed_generation == Some(tenant.metadata.generation);
+    if is_current && tenant.reason() == Some(TenantReason::Ready) && is_server_silent(planner) {
+        return planner.report(
+            StepName::ReportStatus,
+            TenantPhase::Ready,
+            tenant.status.clone(),
+            silent_server(),
+        );
     }
 
     let status = PostgreSQLTenantStatus {

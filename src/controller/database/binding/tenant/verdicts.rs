@@ -81,7 +81,9 @@ impl ReadyVerdicts {
             TenantReason::DatabaseNotAccessible => {
                 Self { shared_database: for_this_spec(ReadyVerdict::StillFails(reason)), ..delivered }
             }
-            TenantReason::Ready if condition.status == ConditionStatus::True => {
+            TenantReason::Ready if condition.status != ConditionStatus::True => Self::default(),
+            // A silent server has disproved nothing.
+            TenantReason::Ready | TenantReason::ServerNotAnswering => {
                 Self { shared_database: for_this_spec(ReadyVerdict::Holds), ..delivered }
             }
             _ => Self::default(),

@@ -9,7 +9,7 @@ use std::str::FromStr;
 use serde_json::Value;
 
 use crate::api::postgresql_database::ServerIdentity;
-use crate::controller::database::credentials::{Credential, Owner, Password};
+use crate::controller::database::credentials::{Credential, Owner, Password, RevokedLogin};
 use crate::controller::database::rotation::Rotation;
 
 /// Serializes a credential as the keys and values of a KV entry.
@@ -23,6 +23,12 @@ pub(super) fn data(owner: &Owner<'_>, credential: &Credential) -> BTreeMap<&'sta
     ]);
 
     data.extend(credential.next.as_ref().map(|next| ("next-password", next.expose().to_owned())));
+    if let Some(RevokedLogin { username, password }) = &credential.revoked {
+        data.extend([
+            ("revoked-username", username.clone()),
+            ("revoked-password", password.expose().to_owned()),
+        ]);
+    }
     let (request, state) = credential.rotation.to_record();
     data.extend(request.map(|request| ("rotation-request", request)));
     data.extend(state.map(|state| ("rotation-state", state)));
@@ -52,6 +58,7 @@ pub(super) fn login(secret: &Value) -> Result<Credential, String> {
         username: text("username")?,
         password: Password::new(text("password")?),
         next: None,
+        revoked: None,
         rotation: Rotation::default(),
         evidence: None,
         changed_at: optional(secret, "rotated-at")
@@ -80,6 +87,10 @@ pub(super) fn read(secret: &Value) -> Result<Credential, String> {
     let state: Option<String> = optional(secret, "rotation-state")?;
     Ok(Credential {
         next: optional(secret, "next-password")?.map(Password::new),
+        revoked: RevokedLogin::of_record(
+            optional(secret, "revoked-username")?,
+            optional(secret, "revoked-password")?,
+        ),
         rotation: Rotation::of_record(optional(secret, "rotation-request")?, state.as_deref())
             .ok_or("has a malformed key rotation-state")?,
         evidence,

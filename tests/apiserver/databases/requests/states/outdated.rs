@@ -89,12 +89,18 @@ fn a_retired_login_that_a_restore_opens_is_closed_again() {
 
 #[test]
 #[ignore = "slow"]
-fn a_released_database_reports_that_a_restore_has_undone_its_revocation() {
+fn a_released_database_repeats_its_last_revocation_after_a_restore_and_reports_an_older_password() {
     let world = World::builder("old-released").inspected_often().start();
     let leaked = world.tenant("shop", &new_database());
+    let last = world.revoke("shop", "1");
     let database = world.release("shop");
     world.annotate(DATABASE, &database, "revoke", "1");
     world.until_answered(DATABASE, &database, "revocation", "1");
+
+    world.kill();
+    restore_login(&world, &last);
+    world.start();
+    world.until_password_is_refused(&last, "the last revoked password");
     world.lab.until_quiet();
     let revoked = message(&world.lab.get(DATABASE, &database));
 

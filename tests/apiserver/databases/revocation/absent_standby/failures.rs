@@ -1,6 +1,6 @@
 //! Tests with a real standby that stops or is promoted, and with cancel requests that get lost.
 
-use harness::lab::{DATABASE, INSTANCE, TENANT, message};
+use harness::lab::{DATABASE, INSTANCE, TENANT};
 use harness::wait_until;
 use harness::world::on_each;
 use harness::world::synchronous::{require_standby, until_unconfirmed};
@@ -54,9 +54,7 @@ fn a_failover_that_undoes_a_revocation_leads_to_a_new_one() {
     // Any edit brings the next inspection forward.
     world.patch_spec(INSTANCE, "main", &json!({"defaults": {"connectionLimit": 50}}));
 
-    let tenant = world.lab.until_reason(TENANT, "shop", "CredentialRefused");
-    world.lab.follow(&message(&tenant), "covenant revoke");
-    assert!(logs_in(&standby, &world.secret("shop")), "the new password");
+    harness::wait_until("the Secret works on the new primary", || logs_in(&standby, &world.secret("shop")));
     assert!(!logs_in(&standby, &leaked), "the revoked password");
     world.lab.until_reason(TENANT, "shop", "Ready");
 }
