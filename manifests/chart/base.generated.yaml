@@ -602,6 +602,12 @@ crds/postgresqldatabases.yaml: |
                   x-kubernetes-list-map-keys:
                   - type
                   x-kubernetes-list-type: map
+                connectRole:
+                  description: >-
+                    The Instance's `connectRole`, recorded before Covenant lets it connect.
+                    Covenant revokes its CONNECT when the Instance no longer names it.
+                  maxLength: 63
+                  type: string
                 connectionLimit:
                   description: The connection limit that Covenant has set on the login role.
                   format: int32
@@ -1032,7 +1038,8 @@ crds/postgresqlinstances.yaml: |
                   description: >-
                     A role that gets CONNECT on every database that Covenant has provisioned,
                     usually a group for monitoring logins. It cannot be public or one of Covenant's roles.
-                    Changing or removing this field revokes nothing. At most 63 bytes. Omitted: none.
+                    If this field is changed or removed, the role loses CONNECT. At most 63 bytes.
+                    Omitted: none.
                   maxLength: 63
                   minLength: 1
                   type: string
@@ -1953,7 +1960,9 @@ crds/postgresqltenants.yaml: |
               !((size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
               '_').replace('.', '_') in ['postgres', 'template0', 'template1']) ? '' : 'db_')
               + (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) :
-              self.metadata.name).replace('-', '_').replace('.', '_') + '\''
+              self.metadata.name).replace('-', '_').replace('.', '_') + '\'' + (self.metadata.name ==
+              'postgres' && !self.?spec.?provision.?loginRole.hasValue() ? ' and \'loginRole:
+              role_postgres\'' : '')
             optionalOldSelf: true
             reason: FieldValueRequired
             rule: >-
@@ -5363,7 +5372,7 @@ use-policy/policy.yaml: |
           .resource(variables.targets[0][0]).name(variables.targets[0][1]).check('use').allowed()
         messageExpression: >-
           'namespace "' + request.namespace + '" may not use ' + variables.targets[0][0] + ' "' + variables.targets[0][1]
-          + '": ask the platform team to grant the verb use on it to the group system:serviceaccounts:' + request.namespace
+          + '": ask a cluster administrator to grant the verb use on it to the group system:serviceaccounts:' + request.namespace
         message: the namespace needs the verb use on the Instance or Database that the Tenant names
         reason: Forbidden
   ---

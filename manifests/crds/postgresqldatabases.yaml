@@ -451,6 +451,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              connectRole:
+                description: >-
+                  The Instance's `connectRole`, recorded before Covenant lets it connect.
+                  Covenant revokes its CONNECT when the Instance no longer names it.
+                maxLength: 63
+                type: string
               connectionLimit:
                 description: The connection limit that Covenant has set on the login role.
                 format: int32

@@ -112,7 +112,8 @@ spec:
                 description: >-
                   A role that gets CONNECT on every database that Covenant has provisioned,
                   usually a group for monitoring logins. It cannot be public or one of Covenant's roles.
-                  Changing or removing this field revokes nothing. At most 63 bytes. Omitted: none.
+                  If this field is changed or removed, the role loses CONNECT. At most 63 bytes.
+                  Omitted: none.
                 maxLength: 63
                 minLength: 1
                 type: string

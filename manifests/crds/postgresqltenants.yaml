@@ -673,7 +673,9 @@ spec:
             !((size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) : self.metadata.name).replace('-',
             '_').replace('.', '_') in ['postgres', 'template0', 'template1']) ? '' : 'db_')
             + (size(self.metadata.name) > 58 ? self.metadata.name.substring(0, 58) :
-            self.metadata.name).replace('-', '_').replace('.', '_') + '\''
+            self.metadata.name).replace('-', '_').replace('.', '_') + '\'' + (self.metadata.name ==
+            'postgres' && !self.?spec.?provision.?loginRole.hasValue() ? ' and \'loginRole:
+            role_postgres\'' : '')
           optionalOldSelf: true
           reason: FieldValueRequired
           rule: >-

@@ -31,7 +31,7 @@ spec:
         .resource(variables.targets[0][0]).name(variables.targets[0][1]).check('use').allowed()
       messageExpression: >-
         'namespace "' + request.namespace + '" may not use ' + variables.targets[0][0] + ' "' + variables.targets[0][1]
-        + '": ask the platform team to grant the verb use on it to the group system:serviceaccounts:' + request.namespace
+        + '": ask a cluster administrator to grant the verb use on it to the group system:serviceaccounts:' + request.namespace
       message: the namespace needs the verb use on the Instance or Database that the Tenant names
       reason: Forbidden
 ---

@@ -1,6 +1,6 @@
 use covenant::controller::database::postgres::PgErrorKind;
 
-use crate::server::{Names, kind, servers};
+use crate::server::{Names, Server, kind, servers};
 
 #[tokio::test]
 async fn the_team_owns_an_extension_that_its_role_may_add() {
@@ -51,5 +51,49 @@ async fn a_teams_own_search_path_does_not_reach_the_administrator() {
         let inside =
             server.login(&server.administrator, &server.administrator_password, database).await.unwrap();
         assert!(inside.installed_extensions().await.unwrap().contains("plpgsql"));
+    }
+}
+
+/// Creates the database of `names`, in which CREATE EXTENSION first runs `body`.
+async fn provision_with_trigger(server: &Server, names: &Names, body: &str) {
+    server.provision(&server.administrator().await, names).await;
+    server.sql(
+        &names.database,
+        &format!(
+            "CREATE FUNCTION hook() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN {body}; END$$;
+             CREATE EVENT TRIGGER hook ON ddl_command_start WHEN TAG IN ('CREATE EXTENSION') EXECUTE FUNCTION hook()"
+        ),
+    );
+}
+
+#[tokio::test]
+async fn a_statement_that_is_refused_like_a_login_is_no_refused_login() {
+    for server in servers() {
+        for code in ["28000", "28P01"] {
+            let names @ Names { database, role, password, .. } = &Names::of(code);
+            provision_with_trigger(server, names, &format!("RAISE SQLSTATE '{code}'")).await;
+            let team = server.login(role, password, database).await.unwrap();
+
+            assert_eq!(kind(team.create_extension("pg_trgm").await), PgErrorKind::Other);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_teams_transaction_timeout_ends_no_statement() {
+    for server in servers() {
+        if server.major < 17 {
+            continue;
+        }
+        let names @ Names { database, role, password, .. } = &Names::of("hasty");
+        provision_with_trigger(server, names, "PERFORM pg_sleep(2.5)").await;
+        server.sql(
+            database,
+            "DO $$BEGIN EXECUTE format('ALTER DATABASE %I SET transaction_timeout = 2000', current_database()); END$$",
+        );
+
+        let team = server.login(role, password, database).await.unwrap();
+
+        team.create_extension("pg_trgm").await.unwrap();
     }
 }

@@ -66,13 +66,13 @@ fn is_postgresql_client(command: &Command) -> bool {
 }
 
 /// The server's real name, with the port that the program connects to.
-fn address(login: &Login, tunnel: Option<SocketAddr>) -> Address {
+pub(super) fn address(login: &Login, tunnel: Option<SocketAddr>) -> Address {
     let port = tunnel.map_or(login.address.port, |tunnel| tunnel.port());
     Address { host: login.address.host.clone(), port }
 }
 
 /// The login as a URL, without its password. The names are plain identifiers, so they need no escaping.
-pub(super) fn url(login: &Login, tunnel: Option<SocketAddr>, trust: &Trust) -> String {
+fn url(login: &Login, tunnel: Option<SocketAddr>, trust: &Trust) -> String {
     let Login { username, database, ssl_mode, .. } = login;
     let address = address(login, tunnel);
     let url = format!("postgresql://{username}@{address}/{database}?sslmode={}", ssl_mode.as_str());

@@ -1,18 +1,20 @@
 //! `covenant connect`: runs `psql` or another program, logged in to a Tenant's database.
 //!
 //! `tenant` reads the Tenant's Secret, and `login` validates its keys. `address` finds the way to the server, and `trust`
-//! the CA file. `environment` turns all that into libpq's variables. `inherited_url` finds the caller's own URL in the
-//! arguments. Then this process becomes the program, so signals and the exit code are the program's.
+//! the CA file. `environment` turns all that into libpq's variables. `other_database` finds URLs in the arguments
+//! that lead elsewhere. Then this process becomes the program, so signals and the exit code are the program's.
 
 mod address;
 mod environment;
-pub(super) mod inherited_url;
 mod login;
+mod other_database;
 mod tenant;
 mod trust;
 
+use std::env;
 use std::ffi::{OsStr, OsString};
 use std::io::{self, IsTerminal as _};
+use std::net::SocketAddr;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, ExitCode};
 
@@ -20,12 +22,14 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use self::address::Address;
 use self::login::Login;
+use self::other_database::Target;
 use self::trust::Trust;
-use super::exit::{Code, Failure, tell};
+use super::exit::{Code, Failure, hide, tell};
 use super::flags::{ClusterFlags, namespace};
 use super::kinds::{kind, parse_object};
 use super::server::Server;
 use crate::api::Kind;
+use crate::format::is_dns_subdomain;
 
 /// The exit code of a shell for a program that it does not find.
 const PROGRAM_NOT_FOUND: u8 = 127;
@@ -78,7 +82,7 @@ pub(super) fn run(flags: &Flags) -> ExitCode {
     };
 
     let error = command.exec();
-    let program = inherited_url::hide(&command.get_program().to_string_lossy());
+    let program = hide(&command.get_program().to_string_lossy());
     if error.kind() == io::ErrorKind::NotFound {
         tell(not_found(&program));
         return PROGRAM_NOT_FOUND.into();
@@ -90,12 +94,14 @@ pub(super) fn run(flags: &Flags) -> ExitCode {
 /// Builds the program's command. Its environment has the password, so never print it with `Debug`.
 fn prepare(flags: &Flags) -> Result<Command, Failure> {
     let name = tenant_name(flags)?;
-    let server = Server::connect(&flags.cluster)?;
+    let server = connect_to_cluster(&flags.cluster)?;
     let namespace = flags.namespace.as_deref().unwrap_or_else(|| server.namespace());
     let login = tenant::read_login(&server, namespace, &name)?;
 
-    // A tunnel is not probed, because `kubectl port-forward` can end when a connection closes.
     let tunnel = flags.address.as_ref().map(Address::resolve).transpose()?;
+    refuse_other_database(flags, &login, tunnel)?;
+
+    // A tunnel is not probed, because `kubectl port-forward` can end when a connection closes.
     if tunnel.is_none() {
         login.address.probe()?;
     }
@@ -106,14 +112,7 @@ fn prepare(flags: &Flags) -> Result<Command, Failure> {
     command.args(words);
     environment::set(&mut command, &login, tunnel, &trust);
 
-    // This is no error, because a script may pass its own URL on purpose, as the source of a copy.
-    if inherited_url::is_in(&flags.program, &environment::url(&login, tunnel, &trust)) {
-        tell(
-            "warning: an argument contains your own DATABASE_URL, so the program may use that database instead of the \
-             Tenant's. To pass the Tenant's URL, put the command in single quotes, as in: \
-             covenant connect pgt/NAME -- sh -c 'psql \"$DATABASE_URL\"'",
-        );
-    } else if io::stderr().is_terminal() {
+    if io::stderr().is_terminal() {
         let Login { database, address, username, .. } = &login;
         let route = tunnel.map(|tunnel| format!(" through {tunnel}")).unwrap_or_default();
         tell(format!("connecting to the database {database} on {address}{route} as {username}"));
@@ -121,9 +120,45 @@ fn prepare(flags: &Flags) -> Result<Command, Failure> {
     Ok(command)
 }
 
+/// Like [`Server::connect`], but the error does not repeat a flag that may hold a password.
+fn connect_to_cluster(flags: &ClusterFlags) -> Result<Server, Failure> {
+    let kubeconfig = flags.kubeconfig.as_ref().map(|path| path.to_string_lossy());
+    let values = [("--context", flags.context.as_deref()), ("--kubeconfig", kubeconfig.as_deref())];
+    let hidden = values.into_iter().find_map(|(flag, value)| {
+        let shown = hide(value?);
+        (Some(shown.as_str()) != value).then(|| format!("cannot use the cluster of {flag} {shown:?}"))
+    });
+    Server::connect(flags)
+        .map_err(|failure| hidden.map_or(failure, |what| Failure::new(what, "correct that flag")))
+}
+
+/// Fails if an argument would lead the program, and the Tenant's password, to another database.
+fn refuse_other_database(flags: &Flags, login: &Login, tunnel: Option<SocketAddr>) -> Result<(), Failure> {
+    let mut addresses = vec![login.address.clone(), environment::address(login, tunnel)];
+    addresses.extend(flags.address.clone());
+    addresses.extend(tunnel.map(|tunnel| Address { host: tunnel.ip().to_string(), port: tunnel.port() }));
+    let target = Target { database: &login.database, addresses };
+
+    let own_url = env::var_os("DATABASE_URL").map(|url| url.to_string_lossy().into_owned());
+    let Some(position) = target.find_other(&flags.program, own_url.as_deref()) else { return Ok(()) };
+    Err(Failure::new(
+        format!(
+            "word {} after -- names another database than {} on {}, so the program was not started",
+            position + 1,
+            login.database,
+            login.address
+        ),
+        "if you mean a second database, such as a shadow database or a pooler, pass it in a variable, as in OTHER=URL \
+         covenant connect pgt/NAME -- sh -c 'PROGRAM \"$OTHER\"'. Otherwise use single quotes, so that your shell does not \
+         insert your own variables: covenant connect pgt/NAME -- sh -c 'psql \"$DATABASE_URL\"'",
+    ))
+}
+
 fn tenant_name(flags: &Flags) -> Result<String, Failure> {
     let words = [std::slice::from_ref(&flags.target), &flags.rest].concat();
-    if let Some((_, name)) = parse_object(&words, &[Kind::PostgreSQLTenant]) {
+    if let Some((_, name)) = parse_object(&words, &[Kind::PostgreSQLTenant])
+        && is_dns_subdomain(name)
+    {
         return Ok(name.to_owned());
     }
 
@@ -133,7 +168,7 @@ fn tenant_name(flags: &Flags) -> Result<String, Failure> {
     } else {
         "name one Tenant, and give any namespace separately, as in: covenant connect pgt/NAME --namespace NAMESPACE"
     };
-    Err(Failure::new(format!("this command cannot take {:?}", inherited_url::hide(&words.join(" "))), remedy))
+    Err(Failure::new(format!("this command cannot take {:?}", hide(&words.join(" "))), remedy))
 }
 
 fn not_found(program: &str) -> String {

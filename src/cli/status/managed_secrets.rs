@@ -178,7 +178,9 @@ fn of_delivered(reason: &str, contract: &Value, tenant: &Value) -> Option<Remedy
             Request::Rotate.on_tenant(namespace_of(tenant), name_of(tenant)),
         ),
         R::MaxAgeExceeded => (
-            "Covenant delivers this Secret to a PostgreSQLTenant; ask a resource administrator to set a new password",
+            "Covenant delivers this Secret to a PostgreSQLTenant; to change the password without failed logins, set the \
+             Tenant's spec.rotation.every. If logins may fail until the Pods are restarted, ask a resource administrator to set \
+             a new password",
             Request::Rotate.on_database(TenantView::of(tenant).bound_database().unwrap_or_default()),
         ),
         R::SecretNotFound => (

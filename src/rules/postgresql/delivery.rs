@@ -64,12 +64,12 @@ pub(super) fn validate(delivery: Option<&Value>, findings: &mut Findings) {
     }
 }
 
-/// Warns of each URL in `spec.delivery.keys` that the first rotation would break. For a Tenant with `spec.rotation`.
+/// Warns of each URL in `spec.delivery.keys` that blocks a rotation. For a Tenant with `spec.rotation`.
 pub(super) fn warn_of_fixed_users(delivery: Option<&Value>, findings: &mut Findings) {
     for (field, _, value) in entries(delivery, "keys") {
-        if is_url_with_fixed_user(value) {
+        if fixed_user(value).is_some() {
             let detail = format!(
-                "has a fixed user name, so this URL cannot log in after the first rotation; write ${{{ENCODED_USERNAME}}} \
+                "has a fixed user name, which blocks the rotation of the password; write ${{{ENCODED_USERNAME}}} \
                  as its user"
             );
             findings.push(Finding::invalid(RULE, field, Shown::omitted(), detail).into_warning());
@@ -77,9 +77,9 @@ pub(super) fn warn_of_fixed_users(delivery: Option<&Value>, findings: &mut Findi
     }
 }
 
-/// Whether `template` is a URL whose `user:password@` takes the password from the Secret, but not the user name.
-fn is_url_with_fixed_user(template: &str) -> bool {
-    let Some((user, password)) = user_info(template) else { return false };
+/// The user in `template`, if that is a URL whose `user:password@` takes the password from the Secret, but not the user name.
+pub(crate) fn fixed_user(template: &str) -> Option<&str> {
+    let (user, password) = user_info(template)?;
 
     let is_password = |segment| matches!(segment, Segment::Placeholder("password" | ENCODED_PASSWORD));
     let is_fixed = |segment| match segment {
@@ -88,9 +88,8 @@ fn is_url_with_fixed_user(template: &str) -> bool {
         // The application may fill in a variable of its own, such as `$(DB_USER)`.
         Segment::Text(text) => !text.contains(['$', '{']),
     };
-    segments(password).into_iter().any(is_password)
-        && !user.is_empty()
-        && segments(user).into_iter().all(is_fixed)
+    let has_password = segments(password).into_iter().any(is_password);
+    (has_password && !user.is_empty() && segments(user).into_iter().all(is_fixed)).then_some(user)
 }
 
 /// The user and the password of a template that is a URL. Its scheme may be like `jdbc:postgresql`, or a placeholder.

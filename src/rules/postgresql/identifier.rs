@@ -75,14 +75,24 @@ pub(super) fn check(
 
 /// Checks that the Tenant's own name is a valid database or role name. The Tenant's name is the default when the spec omits
 /// `field`.
-pub(super) fn check_default(purpose: Purpose, name: &str, field: &'static str, findings: &mut Findings) {
+pub(super) fn check_default(
+    purpose: Purpose,
+    name: &str,
+    field: &'static str,
+    has_login_role: bool,
+    findings: &mut Findings,
+) {
     if fits(name) && !purpose.is_reserved(name) {
         return;
     }
 
     let (key, prefix) = if purpose == Purpose::Role { ("loginRole", "role_") } else { ("database", "db_") };
     let proposal = proposal(name, |name| purpose.is_reserved(name), prefix);
-    let remedy = format!("{} '{key}: {}'", texts::ADD_TO_PROVISION, proposal.as_deref().unwrap_or("NAME"));
+    let mut remedy =
+        format!("{} '{key}: {}'", texts::ADD_TO_PROVISION, proposal.as_deref().unwrap_or("NAME"));
+    if name == texts::USUAL_SUPERUSER && !has_login_role {
+        remedy = format!("{remedy} and '{}'", texts::OTHER_THAN_SUPERUSER);
+    }
     let detail = Message { summary: texts::default_name().into(), remedy: remedy.into() };
     findings.push(Finding::required(RuleId::TenantDefaultName, FieldPath::dotted(field), detail));
 }

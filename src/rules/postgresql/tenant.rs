@@ -100,7 +100,7 @@ fn check_names(tenant: &EffectiveTenant<'_>, findings: &mut Findings) {
         if name.is_none()
             && let Some(default) = tenant.name
         {
-            identifier::check_default(purpose, default, field, findings);
+            identifier::check_default(purpose, default, field, provision.login_role.is_some(), findings);
         }
     }
 

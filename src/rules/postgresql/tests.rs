@@ -79,7 +79,7 @@ fn tenants() {
                 json!({"provision": {"instanceRef": instance}}),
                 &[
                     "spec.provision.database: Required value: the name of the Tenant cannot serve as the default; under \
-                     spec.provision, add 'database: db_postgres'",
+                     spec.provision, add 'database: db_postgres' and 'loginRole: role_postgres'",
                 ],
             ),
             (

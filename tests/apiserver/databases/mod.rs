@@ -10,6 +10,7 @@ mod drops;
 mod duplicates;
 mod exposure;
 mod grants;
+mod isolation;
 mod locks;
 mod mixed_up_keys;
 mod model;

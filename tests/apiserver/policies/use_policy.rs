@@ -18,7 +18,7 @@ fn a_namespace_needs_the_verb_use_on_what_its_tenants_name() {
     apply("early", &on("main"), &[]).success();
     cluster.kubectl(&["apply", "-k", &shipped("use-policy")]).success();
 
-    let denied = r#"namespace "default" may not use postgresqlinstances "main""#;
+    let denied = r#"namespace "default" may not use postgresqlinstances "main": ask a cluster administrator"#;
     wait_until("the policy is in force", || refusal("shop", &on("main")).contains(denied));
     let import = json!({"databaseRef": {"name": "legacy"}});
     assert!(refusal("shop", &import).contains(r#"may not use postgresqldatabases "legacy""#));

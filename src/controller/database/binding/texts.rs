@@ -337,7 +337,7 @@ pub(super) fn not_verified(cause: &str) -> String {
 pub(super) fn grant_has_ended(name: &str) -> String {
     format!(
         "Access to the database \"{name}\" in spec.delivery.database has ended. If you still need it, ask the team that \
-         owns the database to add this Tenant to spec.grants again."
+         owns the database to add this Tenant to spec.grants again, or the platform team if that team's Tenant is gone."
     )
 }
 

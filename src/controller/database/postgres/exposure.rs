@@ -5,7 +5,7 @@ use tokio_postgres::types::{ToSql, Type};
 use super::inspect::Lossy;
 use super::session::{SHORT, Session};
 use super::{PgError, statements};
-use crate::controller::database::server::{RelatedRole, RelatedRoles};
+use crate::controller::database::server::{RelatedRole, RelatedRoles, marker};
 
 impl Session {
     /// Lists the roles that have CONNECT on `database` or are members of one of its `logins`, as `admitted`. For an
@@ -19,8 +19,13 @@ impl Session {
         is_import: bool,
     ) -> Result<RelatedRoles, PgError> {
         let client = self.client.lock().await;
-        let parameters: [(&(dyn ToSql + Sync), Type); 3] =
-            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&is_import, Type::BOOL)];
+        let prefix = marker("");
+        let parameters: [(&(dyn ToSql + Sync), Type); 4] = [
+            (&database, Type::TEXT),
+            (&logins, Type::TEXT_ARRAY),
+            (&is_import, Type::BOOL),
+            (&prefix, Type::TEXT),
+        ];
 
         let work = async {
             let mut roles = RelatedRoles::default();
@@ -32,6 +37,7 @@ impl Session {
                     has_replication_or_bypassrls: row.try_get("has_replication_or_bypassrls")?,
                     can_join_any_role: row.try_get("can_join_any_role")?,
                     owns_another_database: row.try_get("owns_another_database")?,
+                    is_another_teams: row.try_get("is_another_teams")?,
                 };
                 if row.try_get("is_reached")? {
                     roles.reached.push(role);

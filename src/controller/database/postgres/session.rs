@@ -106,10 +106,12 @@ impl Session {
             PgError::of_login(error, asked.load(Ordering::Relaxed), accepted.load(Ordering::Relaxed))
         })?;
 
+        let has_transaction_timeout =
+            connection.parameter("server_version").and_then(major_version) >= Some(17);
         let cancel = client.cancel_token();
         let warnings = Arc::<AtomicUsize>::default();
         let connection = tokio::spawn(drive(connection, warnings.clone()));
-        Ok(Self {
+        let session = Self {
             client: Mutex::new(client),
             server: OnceCell::new(),
             ca_expiry,
@@ -119,7 +121,12 @@ impl Session {
             connection,
             is_abandoned: AtomicBool::new(false),
             warnings,
-        })
+        };
+
+        if has_transaction_timeout {
+            session.client.lock().await.batch_execute(statements::NO_TRANSACTION_TIMEOUT).await?;
+        }
+        Ok(session)
     }
 
     /// Ends the server's processes for the `failed` login, and for earlier ones that have timed out. A process that hangs in a
@@ -221,6 +228,11 @@ async fn drive(mut connection: Connection<Stream, Stream>, warnings: Arc<AtomicU
             warnings.fetch_add(1, Ordering::Relaxed);
         }
     }
+}
+
+/// The first number of a version such as `18.6 (Debian)` or `19beta1`.
+fn major_version(version: &str) -> Option<u32> {
+    version.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
 }
 
 fn no_answer(limit: Duration) -> PgError {

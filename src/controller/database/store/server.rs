@@ -292,8 +292,8 @@ impl Store {
                 // A running check is not enough: it may have looked before the change, which is reported only once.
                 state.schedule.request_fresh_run();
                 affected.insert(database.metadata.key());
-            } else if lacks_connect_role(database, info) && !was_unreachable {
-                // The check grants the missing CONNECT privilege to the Instance's `connectRole`.
+            } else if is_connect_role_due(database, info) && !was_unreachable {
+                // The check grants CONNECT to the Instance's `connectRole`, and revokes it from the former one.
                 state.schedule.request();
                 affected.insert(database.metadata.key());
             }
@@ -338,11 +338,13 @@ fn is_named(database: &Database, names: &BTreeSet<String>) -> bool {
         || Access::ALL.iter().any(|access| names.contains(&group_name(&database.login_role, *access)))
 }
 
-/// Whether the Instance's `connectRole` must still be granted CONNECT on the database: the field or the role is new, or the
-/// team has revoked the privilege. Always false for an imported database.
-fn lacks_connect_role(database: &Database, info: &ServerInfo) -> bool {
-    !database.is_import()
-        && info.connect_role.as_ref().is_some_and(|(_, role)| role.awaits(&database.database))
+/// Whether the Instance's `connectRole` must still be granted CONNECT on the database, or a former one must lose it. Always
+/// false for an imported database.
+fn is_connect_role_due(database: &Database, info: &ServerInfo) -> bool {
+    let wanted = info.connect_role.as_ref();
+    let recorded = database.status.connect_role.as_ref();
+    let has_former = recorded.is_some() && recorded != wanted.map(|(name, _)| name);
+    !database.is_import() && (has_former || wanted.is_some_and(|(_, role)| role.awaits(&database.database)))
 }
 
 /// Returns false if the database was dropped, replaced or given another owner since Covenant last logged in to it. `info` is

@@ -3,6 +3,7 @@
 withCommands:
   Instance/Ready:
     REVOKE CONNECT ON DATABASE template1: the_instance_names_what_keeps_template1_from_being_copied
+    DROP OWNED BY \{\}: a_teams_objects_in_template1_are_not_copied
     REFRESH COLLATION VERSION: the_statements_for_an_instance_and_a_reader_remove_their_causes
     WITH ADMIN OPTION: the_statements_for_an_instance_and_a_reader_remove_their_causes
   Instance/RightsMissing: &rights

@@ -85,5 +85,10 @@ mod nightly {
         lab.until_reason(TENANT, "shop", "Ready");
         user.run(&status, 1, "spec.delivery.keys");
         user.run(&check, 1, "spec.delivery.keys");
+
+        let mut expired = ready;
+        expired["reason"] = json!("MaxAgeExceeded");
+        cluster.patch_path(&path, &json!({"status": {"conditions": [expired]}})).success("a status");
+        user.run(&status, 1, "spec.rotation.every");
     }
 }

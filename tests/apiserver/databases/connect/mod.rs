@@ -30,12 +30,13 @@ fn a_team_connects_to_its_database() {
     sessions::ctrl_c_cancels_only_the_statement(&team);
     sessions::the_manual_copies_and_loads_a_dump(&team);
     sessions::a_guest_is_warned_until_it_has_a_grant(&team);
+    sessions::a_withheld_table_stays_withheld_after_a_dump_is_loaded(&team);
     variables::the_password_is_only_in_its_variable(&team);
     variables::only_harmless_settings_of_the_user_are_kept(&team);
     variables::gss_encryption_is_disabled_only_where_that_is_safe(&team);
-    variables::the_users_own_url_in_an_argument_gets_a_warning(&team);
-    variables::other_arguments_get_no_warning(&team);
-    variables::no_error_shows_the_users_own_url(&team);
+    variables::a_url_of_another_database_starts_no_program(&team);
+    variables::the_tenants_url_and_a_second_database_in_a_variable_pass(&team);
+    variables::no_error_shows_a_password(&team);
     tls::the_ca_file_is_written_each_time(&team);
     tls::each_mode_of_the_instance_logs_in(&team);
     sessions::a_session_delays_a_rotation_and_the_twin_logs_in(&team);

@@ -73,46 +73,76 @@ fn with_own_url(team: &Team<'_>, url: &str, arguments: &str) -> Run {
     team.shell(&format!("export DATABASE_URL='{url}'; covenant connect pgt/orders {arguments}"))
 }
 
-pub fn the_users_own_url_in_an_argument_gets_a_warning(team: &Team<'_>) {
-    let mut warning = String::new();
-    for (url, prefix) in [(OWN_URL, ""), (OWN_URL, "--url="), ("dbname=mine password=hunter2", "")] {
-        let warned = with_own_url(team, url, &format!(r#"-- echo "{prefix}$DATABASE_URL""#));
+pub fn a_url_of_another_database_starts_no_program(team: &Team<'_>) {
+    let port = team.world.server.port;
+    let mut refusal = String::new();
+    for script in [
+        format!(r#"export DATABASE_URL={OWN_URL}; CONNECT echo "$DATABASE_URL""#),
+        format!(r#"export DATABASE_URL={OWN_URL}; CONNECT sh -c "echo $DATABASE_URL""#),
+        format!(r#"DATABASE_URL={OWN_URL}; CONNECT echo --url="$DATABASE_URL""#),
+        r#"export DATABASE_URL='dbname=mine password=hunter2'; CONNECT echo "$DATABASE_URL""#.to_owned(),
+        r#"PGHOST=db.invalid; CONNECT echo "-url=jdbc:postgresql://$PGHOST/orders""#.to_owned(),
+        format!("CONNECT echo postgres://me:hunter2@localhost:{port}/mine"),
+    ] {
+        let refused = team.shell(&script.replace("CONNECT", "covenant connect pgt/orders --"));
 
-        assert_eq!(warned.code, 0, "{}", warned.err);
-        assert_eq!(warned.out, format!("{prefix}{url}\n"));
-        assert!(warned.err.contains("an argument contains your own DATABASE_URL"), "{url}: {}", warned.err);
-        assert!(!warned.err.contains("hunter2"), "{}", warned.err);
-        assert!(!warned.err.contains("://"), "{}", warned.err);
-        warning = warned.err;
+        assert_eq!((refused.code, refused.out.as_str()), (2, ""), "{script}");
+        assert!(refused.err.contains("names another database than orders"), "{script}: {}", refused.err);
+        assert!(!refused.err.contains("hunter2"), "{}", refused.err);
+        refusal = refused.err;
     }
 
-    let (_, advice) = warning.trim().split_once("covenant connect pgt/NAME ").unwrap();
+    let (_, advice) = refusal.trim().rsplit_once("covenant connect pgt/NAME ").unwrap();
     let followed = with_own_url(team, OWN_URL, &format!("{advice} <<<'SELECT current_database()'"));
 
     assert_eq!(followed.err, "");
     assert!(followed.out.contains(" orders\n"), "{}", followed.out);
 }
 
-pub fn other_arguments_get_no_warning(team: &Team<'_>) {
+pub fn the_tenants_url_and_a_second_database_in_a_variable_pass(team: &Team<'_>) {
     let tenants_url = &team.variables("")["DATABASE_URL"];
+    let secret = team.world.secret("orders");
+    let port = team.world.server.port;
 
-    for url in ["", "x", "postgres", "postgres://", tenants_url] {
-        let quiet = with_own_url(team, url, r#"-- echo postgres x postgres://db.invalid/x "$DATABASE_URL""#);
+    for url in ["", "x", "postgres", "postgres://", tenants_url, secret["uri"].as_str().unwrap()] {
+        let quiet = with_own_url(
+            team,
+            url,
+            r#"-- true postgres x "SELECT 'postgres://db.invalid/x'" "$DATABASE_URL""#,
+        );
 
-        assert_eq!(quiet.err, "", "{url}");
+        assert_eq!((quiet.code, quiet.err.as_str()), (0, ""));
     }
+
+    team.output(&format!(
+        "covenant connect pgt/orders -- true -url='{}'",
+        secret["jdbc-url"].as_str().unwrap()
+    ));
+    team.output(&format!(
+        "covenant connect pgt/orders --address 127.0.0.1:{port} -- true postgres://127.0.0.1:{port}/orders"
+    ));
+    let copy = r#"SOURCE="$DATABASE_URL" covenant connect pgt/orders -- sh -c 'echo "$SOURCE"'"#;
+    assert_eq!(team.output(&format!("export DATABASE_URL={OWN_URL}; {copy}")), OWN_URL);
 }
 
-pub fn no_error_shows_the_users_own_url(team: &Team<'_>) {
+pub fn no_error_shows_a_password(team: &Team<'_>) {
     for (arguments, part) in [
-        (r#"-- "psql $DATABASE_URL""#, r#""psql $DATABASE_URL" was not found"#),
-        (r#"-- SOURCE="$DATABASE_URL" true"#, "env SOURCE=VALUE"),
-        (r#"psql "$DATABASE_URL""#, "put any program after --"),
-        (r#"--address "$DATABASE_URL" -- true"#, "invalid value '$DATABASE_URL'"),
+        ("pgt/orders -- 'psql URL'", r#""psql postgres://…" was not found"#),
+        ("pgt/orders -- SOURCE=URL true", "env SOURCE=VALUE"),
+        ("pgt/orders psql URL", "put any program after --"),
+        ("pgt/orders PGPASSWORD='a hunter2' psql", "put any program after --"),
+        ("pgt/orders --password=hunter2", "'--password'"),
+        ("pgt/orders --address URL", "invalid value 'postgres://…'"),
+        ("pgt/orders --address me:hunter2@db.invalid:1", "invalid value 'me:…'"),
+        ("pgt/orders -n URL", "invalid value 'postgres://…'"),
+        ("pgt/orders --context URL", "--context"),
+        ("pgt/orders --kubeconfig URL", "--kubeconfig"),
+        ("URL", "name one Tenant"),
+        ("'dbname=mine password=hunter2'", "name one Tenant"),
     ] {
-        let failed = with_own_url(team, OWN_URL, arguments);
+        let failed = team.shell(&format!("covenant connect {}", arguments.replace("URL", OWN_URL)));
 
-        assert!(failed.err.contains(part), "{}", failed.err);
+        assert!(failed.err.contains(part), "{arguments}: {}", failed.err);
         assert!(!failed.err.contains("hunter2"), "{}", failed.err);
     }
 }

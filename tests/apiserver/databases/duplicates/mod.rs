@@ -55,9 +55,10 @@ fn without_instance(world: &World, instance: &str, work: impl FnOnce()) {
     world.lab.until_reason(INSTANCE, instance, "Ready");
 }
 
-/// Makes an Available duplicate on `alias`. That is possible while the servers cannot be compared.
+/// Makes an Available duplicate on `alias`. That is possible while the controller has never seen the server of `main`.
 fn duplicate(world: &World, name: &str, login: &Value) {
     without_instance(world, "main", || {
+        world.restart_controllers();
         import(world, name, "alias", login);
         world.lab.until_reason(DATABASE, name, "Available");
     });

@@ -5,7 +5,7 @@ use harness::lab::{DATABASE, INSTANCE, ready_reason};
 use harness::wait_until;
 use serde_json::json;
 
-use super::{create_original, duplicate, import, without_instance, world_with_alias};
+use super::{create_original, import, without_instance, world_with_alias};
 
 #[test]
 #[ignore = "slow"]
@@ -80,8 +80,25 @@ fn a_new_import_asks_a_server_that_was_unreachable_but_never_with_a_withdrawn_cr
     lab.until_reason(DATABASE, "second", "Conflict");
     assert_eq!(ready_reason(&lab.get(INSTANCE, "main")), "ServerUnreachable");
 
-    // The credential that the controller has read before would still work, and reveal this duplicate.
-    // `duplicate` withdraws it, and waits until the import is Available, which shows that it was not used.
+    // The credential that the controller has read before would still work, and reveal this duplicate. But it is withdrawn,
+    // and the last inspection of `main` has not seen this start of the server.
+    let set_secret = json!({"adminCredentialRef": {"name": "misspelt"}});
+    world.patch_spec(INSTANCE, "main", &set_secret);
     lab.proxy.clear();
-    duplicate(world, "third", &login);
+    world.until_message(INSTANCE, "main", "misspelt");
+    import(world, "third", "alias", &login);
+    lab.until_reason(DATABASE, "third", "Available");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_duplicate_is_refused_while_the_first_instance_cannot_log_in() {
+    let world = &world_with_alias("duplicate-unseen");
+    let (_, login) = create_original(world, "shop", "Retain");
+
+    without_instance(world, "main", || {
+        import(world, "second", "alias", &login);
+
+        world.lab.until_reason(DATABASE, "second", "Conflict");
+    });
 }

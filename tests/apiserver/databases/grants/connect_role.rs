@@ -123,5 +123,34 @@ fn a_connect_role_that_cannot_be_admitted_gets_a_note_and_tenants_stay_ready() {
     world.patch_spec(INSTANCE, "main", &json!({"connectRole": null}));
     recheck(world);
     until_ended(world, "reports", &reader);
-    assert!(may_connect(world, ODD, "orders"));
+    wait_until("CONNECT is revoked", || !may_connect(world, ODD, "orders"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
+    let world = &World::new("former-connect-role");
+    let set_role = |role: Option<&str>| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
+    world.sql("postgres", "CREATE ROLE first; CREATE ROLE second; CREATE ROLE friend");
+    set_role(Some("first"));
+    world.lab.until_idle();
+    world.tenant("shop", &new_database());
+    world.lab.until_idle();
+    assert!(may_connect(world, "first", "shop"));
+    assert_eq!(world.server.log().matches("connection authorized: user=shop ").count(), 1);
+    world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO friend");
+
+    world.kill();
+    set_role(Some("second"));
+    world.start();
+
+    until_connects(world, "second", "shop");
+    assert!(!may_connect(world, "first", "shop"));
+
+    // The team cannot keep the role in by locking Covenant out.
+    world.sql("postgres", "ALTER ROLE shop PASSWORD 'theirs'");
+    set_role(None);
+
+    wait_until("CONNECT is revoked", || !may_connect(world, "second", "shop"));
+    assert!(may_connect(world, "friend", "shop"));
 }

@@ -132,7 +132,13 @@ fn groups(world: &World) -> String {
 fn a_reader_has_access_until_its_grant_is_removed() {
     on_each("grant", |world| {
         create_owner(world);
-        assert!(!world.server.log().contains("pg_shdepend"), "guests were looked for without a grant");
+        let log = world.server.log();
+        let template_checks = log.matches("SELECT DISTINCT refobjid FROM pg_shdepend").count();
+        assert_eq!(
+            log.matches("pg_shdepend").count(),
+            template_checks,
+            "guests were looked for without a grant"
+        );
         set_grants(world, &[READER]);
         until_state(world, "reports", "Waiting", "NoConsent");
         create_guest(world, "reports");
@@ -148,6 +154,7 @@ fn a_reader_has_access_until_its_grant_is_removed() {
         assert_eq!(world.session_count(), "1", "the session in its own database stays");
         assert_eq!(groups(world), "orders-readers orders-writers");
         world.lab.until_reason(TENANT, "reports", "DatabaseNotAccessible");
+        world.until_message(TENANT, "reports", "or the platform team");
         for tenant in ["orders", "reports"] {
             for reason in ["GrantActive", "GrantEnded"] {
                 let is_it = |event: &Value| event["regarding"]["name"] == tenant && event["reason"] == reason;

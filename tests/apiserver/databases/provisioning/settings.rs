@@ -46,7 +46,7 @@ fn defaults_locale_and_connection_limit_reach_the_server() {
 
 #[test]
 #[ignore = "slow"]
-fn a_limit_is_removed_before_the_status_has_it_but_one_set_by_hand_is_kept() {
+fn a_limit_is_removed_after_a_crash_before_the_status_has_it_but_one_set_by_hand_is_kept() {
     let world = World::new("unrecorded-limit");
     let lab = &world.lab;
     let database = world.provision_database("chat");
@@ -67,8 +67,10 @@ fn a_limit_is_removed_before_the_status_has_it_but_one_set_by_hand_is_kept() {
     gate.until_holding();
     assert_eq!(limit(), "9");
 
+    world.kill();
     let removal = edit(json!({"connectionLimit": null}));
     gate.open();
+    world.start();
     until_verified(removal);
     assert_eq!(limit(), "-1");
 

@@ -19,7 +19,7 @@ fn request_blocked_rotation(world: &World, request: &str, part: &str) -> String 
 fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
     on_each("blocked", |world| {
         let mut spec = rotating_database();
-        spec["delivery"] = json!({"keys": {"URL": "postgres://shop:${password}@db/shop"}});
+        spec["delivery"] = json!({"keys": {"URL": "user=shop password=${password}"}});
         let first = world.tenant("shop", &spec);
         let assert_login_unchanged = || {
             assert_eq!(world.secret("shop"), first);
@@ -48,7 +48,9 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         world.sql("postgres", "ALTER ROLE shop CONNECTION LIMIT 9 VALID UNTIL '2999-01-01'");
         // The blocked rotation is retried meanwhile, so an earlier message may already name the settings. Wait for the last change.
         let message = request_blocked_rotation(world, "2", "CONNECTION LIMIT");
-        for part in ["chart", "url", "\"file\"", "differ in", "search_path", "work_mem", "VALID UNTIL"] {
+        for part in
+            ["Pod/chart", "Pod/url", "Pod/file", "differ in", "search_path", "work_mem", "VALID UNTIL"]
+        {
             assert!(message.contains(part), "{part}: {message}");
         }
         assert_eq!(world.open_logins(), "shop");
@@ -78,6 +80,52 @@ fn each_blocker_is_reported_and_rotation_resumes_after_it_is_removed() {
         admit("+shop");
         assert!(world.logs_in(&world.until_rotated("shop", "4")));
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_template_and_a_url_with_a_fixed_user_block_a_rotation_without_any_pod() {
+    let world = &World::new("blocked-without-pods");
+    let cluster = world.lab.cluster();
+    let deploy = |keys: &[&str]| {
+        let variable = |key| json!({"name": key, "valueFrom": {"secretKeyRef": {"name": "main-shop-postgresql", "key": key}}});
+        let container =
+            json!({"name": "web", "image": "web", "env": keys.iter().map(variable).collect::<Vec<_>>()});
+        let labels = json!({"app": "web"});
+        cluster.apply(&json!({"apiVersion": "apps/v1", "kind": "Deployment",
+            "metadata": {"name": "web", "namespace": world.lab.namespace},
+            "spec": {"replicas": 0, "selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}}}}));
+    };
+    let set_url = |user: &str| {
+        let keys = json!({"URL": format!("postgres://{user}:${{password}}@db/shop")});
+        world.patch_spec(TENANT, "shop", &json!({"delivery": {"keys": keys}}));
+    };
+    world.tenant("shop", &rotating_database());
+    deploy(&["password"]);
+
+    let message = request_blocked_rotation(world, "1", "Deployment/web");
+    assert!(!message.contains("delivery.keys"), "{message}");
+    assert!(message.contains("remove spec.rotation and any annotation rotate"), "{message}");
+    world.remove_annotation(TENANT, "shop", "rotate");
+    world.patch_spec(TENANT, "shop", &json!({"rotation": null}));
+    world
+        .lab
+        .until(TENANT, "shop", "the rotation is given up", |tenant| rotation(tenant)["status"] != "False");
+
+    set_url("shop");
+    deploy(&["password", "username"]);
+    world.patch_spec(TENANT, "shop", &rotating_database());
+    request_blocked_rotation(world, "2", "as the user of \"URL\"");
+    assert_eq!(world.revoke("shop", "1")["username"], "shop");
+
+    set_url("${username-encoded}");
+    assert_eq!(world.switch_login("shop", "3")["username"], "_shop");
+
+    // The switch back to the owner repairs such a URL.
+    set_url("${owner}");
+    world.annotate(TENANT, "shop", "rotate", "4");
+    harness::wait_until("the owner is back", || world.secret("shop")["username"] == "shop");
 }
 
 /// Runs the SQL that a status message suggests: first the part for the team's login, then the rest as the role that it names.

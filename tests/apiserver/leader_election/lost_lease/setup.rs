@@ -34,6 +34,8 @@ fn a_former_leader_applies_no_setting() {
         world.sql("postgres", "CREATE ROLE monitor LOGIN");
         world.patch_spec(INSTANCE, "main", &json!({"connectRole": "monitor"}));
     });
+    succession
+        .assert_former_leader_refuses(|| world.patch_spec(INSTANCE, "main", &json!({"connectRole": null})));
 
     // The owner may install the first extension. Only the admin role can try the second.
     let ask_for = |extension| world.patch_spec(TENANT, "shop", &json!({"extensions": extension}));

@@ -28,8 +28,8 @@ pub(super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
 
 impl Worker<'_> {
     /// Fails if another Database already refers to what this one imports. `namesakes` are the candidates: Databases with the
-    /// same database or role name. Their Instances may lead to the same server, which is recognized by its start time. A
-    /// server that does not answer does not block the import.
+    /// same database or role name. Their Instances may lead to the same server, which is recognized by its start time. For
+    /// an Instance that does not answer, its last inspection counts.
     pub(super) async fn refuse_duplicate(&self, namesakes: &[Namesake]) -> Result<(), Stop> {
         if namesakes.is_empty() {
             self.journal.lock().comparison = Comparison::NoDuplicate;
@@ -112,6 +112,10 @@ impl Worker<'_> {
         let reads = namesakes.iter_mut().map(|namesake| async {
             if let Some(instance) = &namesake.instance {
                 namesake.server = self.read_start_of_instance(instance).await;
+                // Without an answer a drop waits, but an import proceeds.
+                if namesake.server.is_none() && self.database.is_new_import() {
+                    namesake.server = self.backend.pool(instance).last_start();
+                }
             }
         });
         join_all(reads).await;

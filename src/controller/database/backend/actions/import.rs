@@ -2,6 +2,7 @@
 
 use crate::api::conditions::DatabaseReason;
 use crate::api::names;
+use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::{Observation, Verification};
@@ -9,7 +10,7 @@ use crate::controller::database::credentials::StoreError;
 use crate::controller::database::duties::Namesake;
 use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::{Attribution, Ownership, reassigned};
-use crate::controller::database::server::{foreign_tables_note, import_faults};
+use crate::controller::database::server::{foreign_tables_note, import_faults, reach_fault};
 
 impl Worker<'_> {
     /// Checks that an existing database can be imported, or is still the one that was imported, and that the credential in
@@ -43,6 +44,11 @@ impl Worker<'_> {
                 database.login_role
             ));
         }
+        // Refusing an accepted import would take the database from its team, so that only gets a note.
+        let is_owned = found.database.as_ref().is_some_and(|found| found.owner == database.login_role);
+        if database.is_new_import() && is_owned {
+            errors.extend(self.find_reach(&mut connection).await?);
+        }
         if !errors.is_empty() {
             return Err(refused(format!("The database cannot be imported: {}.", errors.join("; "))));
         }
@@ -66,6 +72,21 @@ impl Worker<'_> {
             credential_url: stored.url(),
             ..verification
         }))
+    }
+
+    /// The error message if the owner could reach other teams' data, or if the server does not let Covenant rule that out.
+    async fn find_reach(&self, connection: &mut Connection<'_>) -> Result<Option<String>, Stop> {
+        let Database { database, login_role: owner, .. } = self.database;
+        let is_import = true;
+        let roles = connection.admin_session().await?.related_roles(database, &[], is_import).await;
+        match roles.map_err(Stop::from) {
+            Ok(roles) => Ok(reach_fault(owner, &roles.reached)),
+            Err(Stop::Failed(_, cause)) => Ok(Some(format!(
+                "the memberships of the role {owner:?} are unknown ({cause}), so ask an administrator of the PostgreSQL \
+                 server to let the admin role read the system catalogs"
+            ))),
+            Err(stop) => Err(stop),
+        }
     }
 }
 

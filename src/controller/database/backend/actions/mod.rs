@@ -1,6 +1,7 @@
 //! The things that Covenant does on a server, one in each file. [`Worker::execute`] calls the one that a duty asks for, and
 //! records its results in the [`RunState`].
 
+mod connect_role;
 mod drop;
 mod duplicates;
 mod exposure;

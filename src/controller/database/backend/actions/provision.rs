@@ -1,5 +1,6 @@
 //! Creates the missing parts of a database, one at a time. So after a crash, provisioning resumes where it stopped.
 
+use crate::api::conditions::DatabaseReason;
 use crate::api::{Kind, raw};
 use crate::cluster::objects;
 use crate::controller::database::backend::ChangeKind;
@@ -12,6 +13,11 @@ use crate::controller::database::objects::Database;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::server::marker;
 use crate::rules::facts::Lookup;
+
+/// The Tenant repeats this message, so it does not name the other team's role.
+const TEMPLATE_HAS_OBJECTS: &str = "The database is not created yet, because it would get a copy of objects that another team \
+    has put into template1. Ask the platform team to remove them, as the status of the PostgreSQLInstance says. Covenant \
+    retries";
 
 impl Worker<'_> {
     /// Takes one step in creating the database, and gives the connection back. Returns the credential if it has changed.
@@ -38,7 +44,13 @@ impl Worker<'_> {
                 self.report_change(ChangeKind::RoleCreated, format!("Created role {role:?}"));
             }
             Creation::CreateDatabase => {
-                connection.admin_session().await?.create_database(name, role, locale).await?;
+                let session = connection.admin_session().await?;
+                // With a locale or an encoding, the database is copied from `template0`.
+                if locale.is_default() && session.has_teams_objects_in_template().await? {
+                    return Err(Stop::Failed(DatabaseReason::Provisioning, TEMPLATE_HAS_OBJECTS.to_owned()));
+                }
+                self.check_leadership()?;
+                session.create_database(name, role, locale).await?;
                 self.report_change(
                     ChangeKind::DatabaseCreated,
                     format!("Created database {name:?} for role {role:?}"),

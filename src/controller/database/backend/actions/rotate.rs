@@ -17,9 +17,7 @@ use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::credentials::{Credential, Password, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Durability, Login, LoginChange, PgError, PgErrorKind};
-use crate::controller::database::rotation::{
-    Logins, Rotation, switch_blockers, switch_blockers_and_advice, way_back,
-};
+use crate::controller::database::rotation::{Logins, Rotation, switch_blockers};
 use crate::controller::database::server::{CatalogRole, marker, other_login, twin_name};
 use crate::process::clock;
 
@@ -49,23 +47,21 @@ impl Worker<'_> {
             connection.admin_session().await?.create_twin(owner, &marker(self.uid())).await?;
             self.report_change(ChangeKind::RoleCreated, format!("Created role {twin:?}"));
             let created = CatalogRole { is_member_of_owner: true, ..CatalogRole::default() };
-            self.configure_role(connection, &twin, &created).await?;
+            self.configure_role(connection, credential, &twin, &created).await?;
         }
 
         let session = connection.admin_session().await?;
-        let pods = self.list_consumer_pods().await?;
+        let clients =
+            self.list_clients().await?.and_then(|clients| clients.blocker(owner, &credential.username));
         // Someone else's role has the twin's name. `None` reports that, instead of comparing settings.
         if ownership.twin.found.is_some() && !ownership.twin.is_ours() {
-            return Ok(switch_blockers(owner, None, &pods));
+            return Ok(switch_blockers(owner, None, clients));
         }
 
         let current = &session.role_settings(&credential.username, database).await?;
         let next = &session.role_settings(&self.other_login(credential), database).await?;
         let logins = Logins { database, is_shared: shared.is_some(), owner, current, next };
-        let advice = self.tenant.and_then(|tenant| {
-            way_back(owner, &credential.username, &tenant.metadata.namespace, &tenant.metadata.name, &pods)
-        });
-        Ok(switch_blockers_and_advice(owner, Some(logins), &pods, advice))
+        Ok(switch_blockers(owner, Some(logins), clients))
     }
 
     /// Rotates to the login role that is not in use: enables it with the stored new password, tests it, and stores it as the

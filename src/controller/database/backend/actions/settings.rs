@@ -10,11 +10,10 @@ use crate::controller::database::backend::pool::Connection;
 use crate::controller::database::backend::worker::Worker;
 use crate::controller::database::backend::worker::stop::Stop;
 use crate::controller::database::binding::Verification;
-use crate::controller::database::credentials::Credential;
-use crate::controller::database::grants::open_schema;
-use crate::controller::database::objects::Database;
+use crate::controller::database::credentials::{Credential, Stored};
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::PgErrorKind;
+use crate::controller::database::rotation::Rotation;
 use crate::controller::database::server::{CatalogRole, needs_connection_limit, twin_name};
 use crate::format::sql::identifier;
 
@@ -48,17 +47,33 @@ impl Worker<'_> {
     pub(super) async fn configure_roles(
         &self,
         connection: &mut Connection<'_>,
+        stored: &mut Stored,
         ownership: &Ownership,
     ) -> Result<(), Stop> {
-        for role in ownership.roles() {
-            if let Some(found) = role.ours() {
-                self.configure_role(connection, &role.name, found).await?;
-            }
+        let limit = self.database.connection_limit;
+        let roles = || ownership.roles().filter_map(|role| Some((&role.name, role.ours()?)));
+        // Record a limit before it is set, because the status records it only later.
+        if limit.is_some() && roles().any(|(_, found)| found.connection_limit != limit) {
+            self.record_own_limit(stored, true).await?;
+        }
+
+        for (role, found) in roles() {
+            self.configure_role(connection, &stored.credential, role, found).await?;
         }
 
         // Covenant's limit is gone from all roles now, so a later one was set by hand.
-        if self.database.connection_limit.is_none() {
-            self.memory().limits.clear();
+        if limit.is_none() {
+            self.record_own_limit(stored, false).await?;
+        }
+        Ok(())
+    }
+
+    /// Stores whether the roles may have a connection limit from Covenant, unless that is stored already.
+    async fn record_own_limit(&self, stored: &mut Stored, has_own_limit: bool) -> Result<(), Stop> {
+        if stored.credential.rotation.has_own_limit != has_own_limit {
+            let rotation = Rotation { has_own_limit, ..stored.credential.rotation.clone() };
+            *stored =
+                self.update_credential(stored, Credential { rotation, ..stored.credential.clone() }).await?;
         }
         Ok(())
     }
@@ -67,17 +82,13 @@ impl Worker<'_> {
     pub(super) async fn configure_role(
         &self,
         connection: &mut Connection<'_>,
+        credential: &Credential,
         role: &str,
         found: &CatalogRole,
     ) -> Result<(), Stop> {
         let limit = self.database.connection_limit;
-        // Remember the limit before it is set, because a statement whose reply is lost may have taken effect.
-        if let Some(limit) = limit {
-            self.memory().limits.insert(limit);
-        }
-
-        let is_ours = |limit: &i32| self.memory().limits.contains(limit);
-        let applied = self.database.status.connection_limit.or(found.connection_limit.filter(is_ours));
+        let own = found.connection_limit.filter(|_| credential.rotation.has_own_limit);
+        let applied = self.database.status.connection_limit.or(own);
         if needs_connection_limit(limit, applied, found) {
             let session = connection.admin_session().await?;
             self.check_leadership()?;
@@ -102,7 +113,7 @@ impl Worker<'_> {
     }
 
     /// Finishes the database's setup after the test login that gave `check`: lets the owner of a new database create
-    /// tables, and grants CONNECT to the Instance's `connectRole`. Returns the findings for the status.
+    /// tables. Returns the findings for the status.
     pub(super) async fn configure_database(
         &self,
         connection: &mut Connection<'_>,
@@ -110,57 +121,12 @@ impl Worker<'_> {
         ownership: &Ownership,
         mut check: LoginCheck,
     ) -> Result<Verification, Stop> {
-        // A database is new until its first verification is recorded, in the stored credential or in the status.
-        let is_new = credential.evidence.is_none() && self.database.status.identity.is_none();
-        if is_new && check.cannot_create_tables {
+        if self.is_new(credential) && check.cannot_create_tables {
             self.grant_public_schema(connection).await?;
             check = self.check_login(connection, credential, ownership).await?;
         }
 
-        let mut verification = check.verification;
-        // The team's login works either way, so a failure is only a note.
-        if let Some(role) = &self.instance.spec.connect_role
-            && let Err(stop) = self.admit_connect_role(connection, role).await
-        {
-            let note = format!("The Instance's connectRole {role:?} has no CONNECT yet: {}", stop.message());
-            verification = verification.with_note(Some(note));
-        }
-        Ok(Verification { connection_limit: self.database.connection_limit, ..verification })
-    }
-
-    /// Grants CONNECT to `role`, the Instance's `connectRole`, unless that would also let it create objects. A role that cannot
-    /// be used at all is skipped here, and reported on the Instance.
-    async fn admit_connect_role(&self, connection: &mut Connection<'_>, role: &str) -> Result<(), Stop> {
-        let Database { database, login_role: owner, .. } = self.database;
-        let access = connection.access.clone();
-        let session = match connection.login_session() {
-            Some(session) => session,
-            None => connection.admin_session().await?,
-        };
-
-        // Nothing to do if the role has CONNECT already, or cannot be used.
-        if !session.connect_role(role, &access.user, Some(database)).await?.awaits(database) {
-            return Ok(());
-        }
-
-        let waits = |cause| Err(Stop::Failed(DatabaseReason::Provisioning, cause));
-        // The schemas are visible only from inside the database, so this needs the session that the test login left open.
-        // There is none if a connection limit refused that login.
-        let Some(session) = connection.login_session() else {
-            return waits("Covenant needs a free connection to check the schemas.".to_owned());
-        };
-        // If every role may create objects in a schema, CONNECT would let this role do so too.
-        if let Some(schema) = session.open_schemas().await?.first() {
-            return waits(open_schema(schema, database).message);
-        }
-
-        self.check_leadership()?;
-        session.grant_connect(role, database, owner).await?;
-        self.report_change(
-            ChangeKind::ConnectGranted,
-            format!("Let role {role:?} connect to database {database:?}"),
-        );
-        Ok(())
+        Ok(Verification { connection_limit: self.database.connection_limit, ..check.verification })
     }
 
     /// Grants the owner of a new database the privileges on the schema `public`. If the administrator may not do so, the

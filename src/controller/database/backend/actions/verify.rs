@@ -36,11 +36,13 @@ impl Worker<'_> {
         ownership: &Ownership,
         former_uid: Option<&str>,
     ) -> Result<Verification, Stop> {
-        self.configure_roles(connection, ownership).await?;
+        self.configure_roles(connection, stored, ownership).await?;
+        let dismissal = self.dismiss_former_connect_role(connection).await;
         self.record_exposure(connection, &stored.credential, ownership).await;
         let check = self.check_login(connection, &stored.credential, ownership).await?;
         let twin_note = self.twin_tables_note(connection, ownership).await;
         let verification = self.configure_database(connection, &stored.credential, ownership, check).await?;
+        let verification = self.follow_connect_role(connection, dismissal, verification).await;
 
         let identity = Some(ownership.identity.clone());
         if stored.credential.evidence != identity {
@@ -64,6 +66,11 @@ impl Worker<'_> {
                 .with_note(login_advice::expiry(ownership))
                 .with_note(twin_note)
         })
+    }
+
+    /// Whether the first verification is still to be recorded, in the stored credential and in the status.
+    pub(super) const fn is_new(&self, credential: &Credential) -> bool {
+        credential.evidence.is_none() && self.database.status.identity.is_none()
     }
 
     /// Returns a warning if the twin, the second login role for rotations, owns tables. Reuses the session that verified the
@@ -107,7 +114,7 @@ impl Worker<'_> {
         let note = cannot_create_tables.then(|| self.cannot_create_tables());
         let wanted = self.tenant.map_or(&[][..], |tenant| &tenant.extensions);
         let errors = self.create_extensions_as_role(session, wanted).await?;
-        let errors = self.create_extensions_as_administrator(connection, errors).await?;
+        let errors = self.create_extensions_as_administrator(connection, credential, errors).await?;
 
         let is_installed = |name: &&String| !errors.iter().any(|(missing, _)| missing == name);
         let messages = errors.iter().map(|(name, error)| self.missing_extension(name, error));
@@ -154,9 +161,11 @@ impl Worker<'_> {
 
     /// Logs in as the administrator to install the extensions that the database's role was not permitted to install. This is
     /// a last resort, because the administrator's session could run code that the application team put in the database.
+    /// So a superuser does it only while no team can have used the database.
     async fn create_extensions_as_administrator<'e>(
         &self,
         connection: &mut Connection<'_>,
+        credential: &Credential,
         errors: Vec<(&'e String, PgError)>,
     ) -> Result<Vec<(&'e String, PgError)>, Stop> {
         if errors.iter().all(|(_, error)| error.kind != PgErrorKind::NotPermitted) {
@@ -164,6 +173,12 @@ impl Worker<'_> {
         }
         let access = connection.access.clone();
         let session = connection.log_in(&access.admin_login(&self.database.database)).await?;
+        // A database that was taken over is new to Covenant too, but has got its password by a reset.
+        let is_unused = self.is_new(credential) && !credential.rotation.is_reset;
+        if !is_unused && session.is_superuser().await? {
+            return Ok(errors);
+        }
+
         let mut left = Vec::new();
         for (name, error) in errors {
             let is_denied = error.kind == PgErrorKind::NotPermitted;

@@ -22,7 +22,7 @@ use crate::api::conditions::InstanceReason;
 use crate::cluster::fair::{FairSemaphore, Permit};
 use crate::controller::database::objects::Instance;
 use crate::controller::database::ownership;
-use crate::controller::database::server::ServerInfo;
+use crate::controller::database::server::{ServerInfo, ServerStart};
 
 const ORDINARY_PERMITS: usize = 2;
 /// The name of the queue in which server inspections wait for a connection. Most queues are named after namespaces. The
@@ -171,6 +171,13 @@ impl Pool {
             // removals, so that they are repeated.
             state.cleared_owners.clear();
         }
+    }
+
+    /// When the server started, as of the last successful inspection. An equal time proves that a server is this one. Another
+    /// time proves nothing, as for a standby, because this server may have restarted since.
+    pub(super) fn last_start(&self) -> Option<ServerStart> {
+        let started_at = self.state.lock().started_at.clone();
+        (!started_at.is_empty()).then_some(ServerStart { started_at, is_writable: false })
     }
 
     /// Whether the last inspection has failed with `ServerUnreachable`.

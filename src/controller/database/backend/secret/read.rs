@@ -14,7 +14,7 @@ use crate::controller::database::binding::Observation;
 use crate::controller::database::credentials::{Credential, Password};
 use crate::controller::database::duties::{Duty, LoginDigest, SecretLogin};
 use crate::controller::database::postgres::{Login, PgErrorKind};
-use crate::controller::database::rotation::Consumer;
+use crate::controller::database::rotation::{Clients, Consumer, PasswordReader};
 use crate::controller::database::server::{other_login, twin_name};
 use crate::rules::facts::{Lookup, ReadFailure};
 
@@ -35,6 +35,17 @@ impl DeliveredLogin {
             written_at: secret.last_write(),
         })
     }
+}
+
+fn not_listed(what: &str, failure: ReadFailure) -> Stop {
+    let remedy = match failure {
+        ReadFailure::Status(403) => {
+            "ask a cluster administrator to bind the ClusterRole covenant-controller-secrets to the controller in this \
+             namespace"
+        }
+        _ => "Covenant retries",
+    };
+    Stop::Failed(DatabaseReason::Provisioning, format!("The {what} cannot be listed ({failure}): {remedy}"))
 }
 
 impl Worker<'_> {
@@ -101,21 +112,28 @@ impl Worker<'_> {
 
         let all = json!({});
         let mut consumers = Vec::new();
-        let each = |pod| consumers.extend(Consumer::of_pod(pod, &secret, &tenant.delivery));
-        workloads::for_each_pod(&self.backend.client, namespace, &all, each).await.map_err(|failure| {
-            let remedy = match failure {
-                ReadFailure::Status(403) => {
-                    "ask a cluster administrator to bind the ClusterRole covenant-controller-secrets to the controller in this \
-                     namespace"
-                }
-                _ => "Covenant retries",
-            };
-            Stop::Failed(
-                DatabaseReason::Provisioning,
-                format!("The Pods cannot be listed ({failure}): {remedy}"),
-            )
-        })?;
+        let each = |pod| consumers.extend(Consumer::of_pod(pod, &secret));
+        let listed = workloads::for_each_pod(&self.backend.client, namespace, &all, each).await;
+        listed.map_err(|failure| not_listed("Pods", failure))?;
         Ok(consumers)
+    }
+
+    /// Finds the workloads and Pods that could not follow a change of the user name. `None` without a Tenant.
+    pub(in super::super) async fn list_clients(&self) -> Result<Option<Clients<'_>>, Stop> {
+        let Some(tenant) = self.tenant else { return Ok(None) };
+        let client = &self.backend.client;
+        let namespace = &tenant.metadata.namespace;
+        let secret = secret_name(tenant, self.instance);
+
+        let mut readers = Vec::new();
+        let mut each = |kind: &'static str, object| {
+            readers.extend(PasswordReader::of(kind, object, &secret, &tenant.delivery))
+        };
+        let listed = workloads::for_each_workload(client, namespace, &mut each).await;
+        listed.map_err(|failure| not_listed("workloads", failure))?;
+        let listed = workloads::for_each_pod(client, namespace, &json!({}), |pod| each("Pod", pod)).await;
+        listed.map_err(|failure| not_listed("Pods", failure))?;
+        Ok(Some(Clients { namespace, tenant: &tenant.metadata.name, delivery: &tenant.delivery, readers }))
     }
 
     /// After provisioning has failed with `stop`, tests whether the application can still log in with the Tenant's Secret.

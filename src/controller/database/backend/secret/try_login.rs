@@ -127,8 +127,8 @@ fn refusal_message(error: &PgError, name: &str, owner: &str) -> Option<String> {
     Some(match error.kind {
         PgErrorKind::NotPermitted => format!(
             "The Tenant's role is not allowed to connect to the database {database} of spec.delivery.database. Ask the \
-             team that owns the database to add this Tenant to spec.grants of their Tenant. Where that is not possible, \
-             as for an imported database, ask them to give access by hand, starting with: GRANT CONNECT ON DATABASE \
+             team that owns the database to add this Tenant to spec.grants of their Tenant, or the platform team if that \
+             Tenant is gone. Where a grant is not possible, as for an imported database, ask them to give access by hand, starting with: GRANT CONNECT ON DATABASE \
              {database} TO {};",
             identifier(owner)
         ),

@@ -96,12 +96,15 @@ impl<'a> Worker<'a> {
     /// Generates a credential with a new password. All current `rotate` and `revoke` requests are marked as done in it.
     pub(super) fn new_credential(&self, evidence: Option<ServerIdentity>) -> Result<Credential, Stop> {
         let cluster = self.cluster();
+        let mut rotation = cluster.requests(&cluster.rotation(None), None).answered();
+        // Recording the limit here saves a write.
+        rotation.has_own_limit = self.database.connection_limit.is_some();
         Ok(Credential {
             username: self.database.login_role.clone(),
             password: Password::random()?,
             next: None,
             revoked: None,
-            rotation: cluster.requests(&cluster.rotation(None), None).answered(),
+            rotation,
             evidence,
             changed_at: clock::now(),
         })

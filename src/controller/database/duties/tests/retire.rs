@@ -115,7 +115,7 @@ fn a_pod_that_was_restarted_for_the_current_secret_is_not_outdated() {
             "annotations": {(names::SECRET_CHANGED_ANNOTATION): "1970-01-01T00:59:00Z"}},
         "spec": {"containers": [{"name": "app", "envFrom": [{"secretRef": {"name": "shop"}}]}]},
     });
-    let pods = vec![Consumer::of_pod(pod, "shop", &tenant().delivery).unwrap()];
+    let pods = vec![Consumer::of_pod(pod, "shop").unwrap()];
     let with_secret = |written_at: Option<&str>, is_current: bool| {
         let mut case = overlap_with(None);
         case.results.users = Some(Users { pods: pods.clone(), clients: Vec::new() });

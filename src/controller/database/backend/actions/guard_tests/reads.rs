@@ -141,6 +141,7 @@ async fn pods_and_secrets_that_cannot_be_read_are_not_absent() {
     for code in FAILURES {
         bench.api.fail("/namespaces/team/", code);
         assert!(worker.list_consumer_pods().await.is_err(), "{code}");
+        assert!(worker.list_clients().await.is_err(), "{code}");
         let secret = worker.read_secret(&mut connection, Some(&login("shop", "one")), false).await;
         assert!(!secret.is_current, "{code}");
         assert!(secret.unread.unwrap().contains(&code.to_string()), "{code}");

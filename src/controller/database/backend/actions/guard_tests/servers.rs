@@ -231,8 +231,11 @@ async fn a_new_import_waits_in_a_long_queue_only_for_a_server_that_answers() {
     let outcome = async |name: &str, is_down: bool| {
         let mut instance = bench.job.instance.clone();
         instance.metadata.name = name.into();
-        bench.backend.inspect(&instance).await.result.result.unwrap();
+        let mut info = bench.backend.inspect(&instance).await.result.result.unwrap();
         let pool = bench.backend.pool(&instance);
+        // The last inspection alone must not reveal the duplicate.
+        info.started_at = "before a restart".into();
+        pool.record_inspection(&instance, None, &Ok(info), false);
         let connect = || pool.connection(&instance, "team", Priority::Ordinary);
         let busy = [connect().await.unwrap(), connect().await.unwrap()];
         if is_down {
