@@ -5154,7 +5154,8 @@ restarts/kustomization.yaml: |
     # Leave this one out to bind the role per namespace: role.yaml says how.
     - role-binding.yaml
 restarts/policy.yaml: |
-  # The controller may change one annotation of a workload's pod template, and nothing else of the workload.
+  # The controller may change one annotation of a workload's pod template, set or remove a minReadySeconds of 1 to 20, and change
+  # nothing else of the workload.
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
   metadata:
@@ -5182,13 +5183,13 @@ restarts/policy.yaml: |
           [dyn(object), dyn(oldObject)].map(w, [
           dyn(w.metadata.transformMap(k, v, !(k in ['annotations', 'generation', 'managedFields']), v)),
           dyn(w.metadata.?annotations.orValue({}).transformMap(k, v, k != 'deprecated.daemonset.template.generation', v)),
-          dyn(w.spec.transformMap(k, v, k != 'template', v)),
+          dyn(w.spec.transformMap(k, v, k != 'template' && !(k == 'minReadySeconds' && v >= 1 && v <= 20), v)),
           dyn(w.spec.template.metadata.transformMap(k, v, k != 'annotations', v)),
           dyn(w.spec.template.metadata.?annotations.orValue({}).transformMap(k, v, k != 'secrets.codepop.tech/secret-changed-at', v)),
           dyn(w.spec.template.spec)])
     validations:
       - expression: variables.rest[0] == variables.rest[1]
-        message: the controller may change only the annotation secrets.codepop.tech/secret-changed-at of the pod template
+        message: the controller may change only the annotation secrets.codepop.tech/secret-changed-at of the pod template, and a minReadySeconds of 1 to 20
         reason: Forbidden
   ---
   apiVersion: admissionregistration.k8s.io/v1
@@ -5218,7 +5219,7 @@ restarts/role-binding.yaml: |
       name: covenant-controller
       namespace: covenant-system
 restarts/role.yaml: |
-  # A restart is a patch of one annotation. RBAC cannot limit a patch to one field; the admission policy covenant-restarts does.
+  # A restart is a patch of two fields. RBAC cannot limit a patch to those; the admission policy covenant-restarts does.
   #
   # To allow restarts in some namespaces only, leave role-binding.yaml out and run this for each:
   #

@@ -1,4 +1,4 @@
-# A restart is a patch of one annotation. RBAC cannot limit a patch to one field; the admission policy covenant-restarts does.
+# A restart is a patch of two fields. RBAC cannot limit a patch to those; the admission policy covenant-restarts does.
 #
 # To allow restarts in some namespaces only, leave role-binding.yaml out and run this for each:
 #

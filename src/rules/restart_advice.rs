@@ -21,8 +21,16 @@ pub(crate) fn argo_command(namespace: &str, rollout: &str) -> String {
     format!("kubectl argo rollouts restart {name} --namespace {}", quote(namespace))
 }
 
+/// Whether the status shows that new Pods of the workload could not start.
+pub(crate) fn cannot_start(workload: &WorkloadStatus) -> bool {
+    workload.block.as_ref().is_some_and(|block| block.prevents_start)
+}
+
 /// The next step for a workload that has this reason.
 pub(crate) fn next_step(reason: PodsReason, workload: &WorkloadStatus) -> &'static str {
+    if matches!(reason, PodsReason::NoRecord | PodsReason::PodsOutdated) && cannot_start(workload) {
+        return "correct that before you restart the workload";
+    }
     match (reason, &workload.argo_rollout, &workload.owner) {
         (PodsReason::NoRecord, Some(_), _) => {
             "the next rollout resolves this; to be sure now, restart the Rollout"

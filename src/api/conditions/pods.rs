@@ -25,8 +25,9 @@ closed_words! {
         RolloutStuck
             => "find out why Pods are not available; if the Secret's new content is the cause, correct the Secret",
         /// False: Covenant's restart of the workload was undone before all Pods were replaced: the restart annotation was
-        /// removed from the pod template. Covenant does not retry until the Secret changes again.
-        RestartReverted => "restart the workload yourself",
+        /// removed from the pod template. Covenant does not retry until the Secret changes again, and the workloads listed
+        /// after this one wait.
+        RestartReverted => "correct the Secret; if it is right, restart the workload yourself",
         /// False: Pods are outdated, but a restart is impossible or would do harm, or an outdated Pod is stuck terminating.
         /// The message says why, and what to do.
         RestartBlocked,

@@ -11,6 +11,7 @@ use crate::api::conditions::{ConditionStatus, PodsCondition, WorkloadFindingReas
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus};
 use crate::cli::server::Server;
 use crate::cli::view::status_of;
+use crate::rules::restart_advice;
 use crate::scan::collect::cluster::{CHANGE_PASSWORD_FIRST, DatabasePasswords};
 use crate::scan::{ObjectRef, SecretName};
 
@@ -22,7 +23,8 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
     for Subject { object: contract, report, .. } in subjects {
         let Some(namespace) = &report.namespace else { continue };
         let Some(name) = EffectiveContract::of_object(contract).secret_name else { continue };
-        let may_be_faulty = report.stored != ConditionStatus::True || lacks_taken_key(contract);
+        let may_be_faulty =
+            report.stored != ConditionStatus::True || lacks_taken_key(contract) || cannot_start(contract);
 
         for problem in &mut report.problems {
             let needs_restart = problem.condition == PodsCondition::PodsCurrent.as_str()
@@ -44,6 +46,11 @@ pub(super) fn advise(server: &Server, subjects: &mut [Subject]) {
             }
         }
     }
+}
+
+fn cannot_start(contract: &Value) -> bool {
+    let SecretContractStatus { workloads, .. } = status_of(contract);
+    workloads.iter().any(restart_advice::cannot_start)
 }
 
 /// Whether a workload of the contract needs a key that the Secret lacks. The contract can be Ready all the same.

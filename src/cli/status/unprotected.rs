@@ -1,4 +1,5 @@
-//! Notes the workloads of a contract whose restart Kubernetes would not stop if the new Pods crashed.
+//! Notes the workloads of a contract whose restart Kubernetes would not stop if the new Pods crashed: they have no probe, and
+//! the controller cannot set their `minReadySeconds`.
 
 use serde_json::Value;
 
@@ -7,8 +8,7 @@ use crate::api::secret_contract::EffectiveContract;
 use crate::api::{Kind, raw};
 use crate::cli::server::Server;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Lookup, Obstacle, WorkloadFacts};
-use crate::rules::secret_contract::protection::Protection;
+use crate::rules::facts::{Lookup, MinReady, Obstacle, WorkloadFacts};
 use crate::rules::text::first_of;
 
 /// The maximum number of workloads to name.
@@ -40,8 +40,12 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
         let Some(plural) = kind.plural() else { continue };
         // Someone who may not read the workload gets no note.
         let Lookup::Found(workload) = read(plural, name) else { continue };
-        let obstacle = WorkloadFacts::of_object(&workload).rollout.obstacle;
-        if matches!(obstacle, Some(Obstacle::Owned | Obstacle::OnDelete | Obstacle::Partition)) {
+        let WorkloadFacts { rollout, protection, .. } = WorkloadFacts::of_object(&workload);
+        // The field must stay below the progress deadline.
+        if rollout.min_ready != MinReady::Chosen && rollout.progress_deadline != Some(1) {
+            continue;
+        }
+        if matches!(rollout.obstacle, Some(Obstacle::Owned | Obstacle::OnDelete | Obstacle::Partition)) {
             // Covenant never restarts it. A paused workload keeps its note, because a pause ends.
             continue;
         }
@@ -51,7 +55,6 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
         }
 
         let containers: Vec<&str> = reference.containers.iter().map(|listed| listed.value).collect();
-        let protection = Protection::of_object(&workload);
         if !protection.covers(&containers, reference.include_init_containers) {
             unprotected.push(format!("{} {}", kind.as_str(), quote_bounded(name)));
             if protection.forbids_probes(&containers) {
@@ -66,9 +69,9 @@ fn of_contract(object: &Value, read: impl Fn(&str, &str) -> Lookup<Value>) -> Op
         _ => ("have", "each workload's"),
     };
     Some(format!(
-        "Note: {} {verb} neither minReadySeconds nor a readiness probe on a container that the contract selects. A \
-         restart with a wrong value can therefore replace all Pods before they crash, and go on to the next workload. \
-         Add {probe}, or this line to {owner} spec: minReadySeconds: 20",
+        "Note: {} {verb} no readiness probe on a container that the contract selects, and minReadySeconds: 0 or a \
+         progress deadline of one second. A restart with a wrong value can therefore replace all Pods before they crash, \
+         and go on to the next workload. Add {probe}, or remove that setting from {owner} spec",
         first_of(unprotected.into_iter(), SHOWN)
     ))
 }
@@ -87,7 +90,9 @@ mod tests {
             let containers = json!([{"name": "app"}, {"name": "proxy", "readinessProbe": {}}]);
             let owner =
                 json!({"apiVersion": "example.com/v1", "kind": "Shop", "name": "shop", "controller": true});
-            match name {
+            let zero = json!([{"manager": "helm", "fieldsV1": {"f:spec": {"f:minReadySeconds": {}}}}]);
+            let found = match name {
+                "unset" => return Lookup::Found(json!({})),
                 "forbidden" => Lookup::Forbidden,
                 "absent" => Lookup::Absent,
                 "patient" => Lookup::Found(json!({"spec": {"minReadySeconds": 20}})),
@@ -106,7 +111,11 @@ mod tests {
                     Lookup::Found(json!({"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}}))
                 }
                 _ => Lookup::Found(json!({})),
-            }
+            };
+            found.map(|mut workload| {
+                workload["metadata"]["managedFields"] = zero;
+                workload
+            })
         })
     }
 
@@ -119,10 +128,10 @@ mod tests {
         let beside_proxy = json!({"kind": "StatefulSet", "name": "proxied", "containers": ["app"]});
         let note = note_for(true, &[deployment("bare"), deployment("patient"), beside_proxy]).unwrap();
         assert!(
-            note.starts_with("Note: Deployment \"bare\", StatefulSet \"proxied\" have neither"),
+            note.starts_with("Note: Deployment \"bare\", StatefulSet \"proxied\" have no readiness probe"),
             "{note}"
         );
-        assert!(note.ends_with("each workload's spec: minReadySeconds: 20"), "{note}");
+        assert!(note.ends_with("remove that setting from each workload's spec"), "{note}");
     }
 
     #[test]
@@ -139,7 +148,7 @@ mod tests {
     #[test]
     fn a_workload_that_is_protected_unread_or_never_restarted_gets_no_note() {
         assert_eq!(note_for(false, &[deployment("bare")]), None);
-        for name in ["patient", "proxied", "forbidden", "absent", "owned", "template"] {
+        for name in ["unset", "patient", "proxied", "forbidden", "absent", "owned", "template"] {
             assert_eq!(note_for(true, &[deployment(name)]), None, "{name}");
         }
         for name in ["on-delete", "partitioned"] {

@@ -129,7 +129,8 @@ fn state_stored_by_ad3e5d5_restarts_once_what_only_a_warning_or_an_old_violation
         let pod = eventually("a new Pod", || {
             cluster.list("pods", namespace).into_iter().find(|pod| pod["status"]["phase"] == "Pending")
         });
-        let running = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}],
+        let running = json!({"status": {"phase": "Running", 
+            "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": pod["metadata"]["creationTimestamp"]}],
             "containerStatuses": [{"name": "web", "state": {"running": {"startedAt": pod["metadata"]["creationTimestamp"]}}}]}});
         cluster.patch(
             "pod",
@@ -154,10 +155,6 @@ fn state_stored_by_ad3e5d5_restarts_once_what_only_a_warning_or_an_old_violation
             contract["status"]["observedSecret"]["resourceVersion"] == touched["metadata"]["resourceVersion"]
                 && contract["status"]["workloads"][0]["reason"] == reason
         });
-        assert_eq!(
-            cluster.get("deployment", namespace, "web")["metadata"]["generation"],
-            1 + restarts,
-            "{namespace}"
-        );
+        assert_eq!(cluster.list("replicasets", namespace).len(), 1 + restarts, "{namespace}");
     }
 }

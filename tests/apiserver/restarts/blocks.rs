@@ -96,7 +96,8 @@ fn a_missing_secret_blocks_even_a_revocation_from_the_first_reconcile() {
     app.kubectl("delete secret mail").success();
     app.cluster.patch("secret", &app.namespace, "web", &revocation(&json!({"password": "second"})));
     let _controller = app.start_controller(&app.flags());
-    app.until_message("SecretContract \"mail\" blocks the restart, because new Pods could not start");
+    let blocked = app.until_message("new Pods could not start without Secret \"mail\"");
+    assert_eq!(blocked["reason"], "RestartBlocked");
     assert_eq!(app.generation(), 2);
 
     app.set_mail("first");
@@ -109,7 +110,7 @@ fn a_block_outlasts_its_repair_and_the_controller_but_not_a_revocation() {
     let app = Application::with_mail();
     let flags = ["--leader-elect=false", "--restart-delay=1h", "--watch-namespace", &app.namespace];
     let first = app.start_controller(&flags);
-    app.kubectl("delete secret mail").success();
+    app.set_mail("");
     app.set_key("password", "second");
     app.until_message("blocks the restart");
     // A contract tells its peers of a block before it stores it, and only a stored block outlasts the controller.

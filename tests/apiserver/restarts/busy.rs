@@ -29,7 +29,7 @@ impl Application {
     }
 
     /// Starts a controller behind a proxy, and waits until it has evaluated the contract `web`.
-    fn start_controller_behind_proxy(&self) -> (Proxy, Controller) {
+    pub(super) fn start_controller_behind_proxy(&self) -> (Proxy, Controller) {
         let proxy = self.start_proxy();
         let controller = self.start_controller_via(&proxy, &self.flags());
         self.touch_secret("started");
@@ -157,4 +157,26 @@ fn the_block_of_an_unread_secret_stays_and_holds_a_revocation_only_if_pods_could
         }
         controller.kill();
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_secret_that_breaks_while_its_contract_cannot_read_it_delays_the_restart_for_another() {
+    let app = Application::with_mail();
+    let (proxy, _controller) = app.start_controller_behind_proxy();
+    app.until_message_of("mail", 0, "before the Secret was written");
+    // An optional Secret is read only by its own contract.
+    let reference = json!({"name": "mail", "key": "token", "optional": true});
+    let container = json!({"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}],
+        "env": [{"name": "MAIL", "valueFrom": {"secretKeyRef": reference}}]});
+    super::guards::roll_out(&app, &json!({"containers": [container]}));
+
+    proxy.on_reads(usize::MAX, BUSY, |read| read.resource() == ["secrets", "mail"]);
+    app.set_mail("");
+    app.set_key("password", "second");
+    let delayed = app.until_message("delayed until Covenant can check SecretContract \"mail\"");
+    assert_eq!((&delayed["reason"], app.generation()), (&json!("RestartPending"), json!(3)));
+
+    app.revoke();
+    app.until_generation(4);
 }

@@ -49,7 +49,9 @@ pub(super) fn roll_out(app: &Application, pod: &Value) {
 #[ignore = "slow"]
 fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
     let app = Application::restartable();
-    let secrets = ["web", "mail"].map(|name| json!({"secretRef": {"name": name}}));
+    // Only its own contract reads an optional Secret.
+    let secrets =
+        ["web", "mail"].map(|name| json!({"secretRef": {"name": name, "optional": name == "mail"}}));
     roll_out(&app, &json!({"containers": [{"name": "web", "image": "web", "envFrom": secrets}]}));
     create_contract(app.cluster, &app.namespace, "mail", "web");
     let proxy = app.start_proxy();
@@ -60,9 +62,10 @@ fn a_due_restart_waits_until_the_other_contract_has_read_its_secret() {
 
     let gate = Gate::default();
     proxy.on_reads(usize::MAX, gate.fault(), |read| read.resource() == ["secrets", "mail"]);
-    app.kubectl("delete secret mail").success();
+    app.cluster.patch("secret", &app.namespace, "mail", &json!({"stringData": {"password": "bad"}}));
     gate.until_holding();
-    let workload = app.write(&revocation())["workloads"][0].take();
+    app.set_key("password", "second");
+    let workload = app.until_message("has checked every SecretContract");
     assert_eq!(workload["reason"], "RestartPending", "{workload}");
 
     gate.open();

@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::guards::roll_out;
+use super::unwell::next_second;
 use super::{Application, FUTURE, LONG_AGO};
 
 impl Application {
@@ -204,4 +205,38 @@ fn a_late_secret_that_is_only_mounted_restarts_once_the_pods_from_over_five_seco
         assert!(contract["status"]["content"]["changedTime"].is_string(), "{contract:#}");
         assert_eq!(app.generation(), generation);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pod_that_started_while_an_optional_secret_was_deleted_is_not_current() {
+    let app = Application::without_secret();
+    app.create_secret("first");
+    let _controller = app.start_controller(&app.flags());
+    app.kubectl("delete secret web").success();
+    app.until_pods_current("Unknown", "NotEvaluated");
+    app.start_pod(&next_second());
+
+    next_second();
+    app.create_secret("first");
+
+    app.until_pods_current("Unknown", "NoRecord");
+    assert_eq!(app.generation(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn pods_that_require_a_secret_stay_current_when_it_is_created_again_with_the_same_values() {
+    let app = Application::restartable();
+    app.kubectl("rollout restart deployment/web").success();
+    app.start_pod(&next_second());
+    let _controller = app.start_controller(&app.flags());
+    app.until_pods_current("True", "AllPodsCurrent");
+    app.kubectl("delete secret web").success();
+    app.until_pods_current("Unknown", "NotEvaluated");
+
+    next_second();
+    app.create_secret("first");
+
+    app.until_pods_current("True", "AllPodsCurrent");
 }

@@ -1,5 +1,5 @@
 //! Tests the PodsCurrent condition and workload restarts on an API server without nodes. `start_pod` marks Pods as
-//! running. `tests/node/restarts.rs` tests restarts with real Pods.
+//! running. `tests/node/restarts` tests restarts with real Pods.
 
 mod arrival;
 mod awaited;
@@ -14,8 +14,11 @@ mod mistakes;
 mod model;
 mod nightly;
 mod order;
+mod required;
 mod several;
 mod status;
+mod undo;
+mod unprobed;
 mod unwell;
 mod warnings;
 
@@ -23,7 +26,7 @@ use std::sync::Arc;
 
 use covenant::api::names::REVOKED_AT_ANNOTATION;
 use covenant::controlplane::{Output, Signal};
-use harness::contracts::{MANIFESTS, apply, get, until};
+use harness::contracts::{MANIFESTS, get, until};
 use harness::controller::Controller;
 use harness::fault::Fault;
 use harness::program::{Run, covenant, unwrapped};
@@ -70,9 +73,20 @@ impl Application {
                 "workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}],
                 "rotation": {"restartOnChange": restart_on_change}}},
         ]);
-        apply(&json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
+        for object in objects.as_array().unwrap() {
+            app.cluster.create(object);
+        }
+        app.choose_min_ready("Deployment", "web", Some(0));
         app.start_pod("2020-01-01T00:00:00Z");
         app
+    }
+
+    /// Applies a workload's `minReadySeconds` as its team would, or gives the field up. With 0, a restart is a single patch, and
+    /// a Pod is available as soon as the test starts it.
+    fn choose_min_ready(&self, kind: &str, name: &str, seconds: Option<u8>) {
+        let spec = seconds.map_or(json!({}), |seconds| json!({"minReadySeconds": seconds}));
+        self.cluster.apply(&json!({"apiVersion": "apps/v1", "kind": kind,
+            "metadata": {"name": name, "namespace": self.namespace}, "spec": spec}));
     }
 
     #[must_use]
@@ -308,7 +322,7 @@ fn a_contract_says_that_restarts_are_off_before_its_secret_changes() {
 }
 
 #[test]
-fn controller_may_patch_only_the_restart_annotation() {
+fn controller_may_patch_only_the_restart_annotation_and_a_short_min_ready_seconds() {
     let app = Application::restartable();
     let patch = |patch: &Value| {
         let arguments = [
@@ -327,6 +341,7 @@ fn controller_may_patch_only_the_restart_annotation() {
     let template = |template| json!({"spec": {"template": template}});
     for other in [
         json!({"spec": {"replicas": 0}}),
+        json!({"spec": {"minReadySeconds": 21}}),
         json!({"metadata": {"labels": {"a": "b"}}}),
         json!({"metadata": {"annotations": {"a": "b"}}}),
         template(json!({"metadata": {"labels": {"a": "b"}}})),
@@ -340,6 +355,18 @@ fn controller_may_patch_only_the_restart_annotation() {
 
     patch(&template(json!({"metadata": {"annotations": {"secrets.codepop.tech/secret-changed-at": "now"}}})))
         .success();
+
+    let min_ready = |seconds: Option<u8>| patch(&json!({"spec": {"minReadySeconds": seconds}}));
+    min_ready(Some(1)).success();
+    min_ready(Some(20)).success();
+    for (chosen, may_change) in [(20, true), (21, false)] {
+        app.choose_min_ready("Deployment", "web", Some(chosen));
+        assert_eq!(
+            [None, Some(1)].map(|seconds| min_ready(seconds).is_success()),
+            [may_change; 2],
+            "{chosen}"
+        );
+    }
 }
 
 fn assert_one_restart_despite_crashes(is_after: bool) {

@@ -19,6 +19,7 @@ impl Application {
             "metadata": {"name": "ledger", "namespace": app.namespace},
             "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": {
                 "containers": [{"name": "web", "image": "web", "envFrom": [{"secretRef": {"name": "web"}}]}]}}}}));
+        app.choose_min_ready("StatefulSet", "ledger", Some(0));
         app.start_pod(LONG_AGO);
         app.change_contract(
             &json!({"workloadRefs": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
@@ -36,7 +37,12 @@ impl Application {
     }
 
     /// Starts the Pod of the Deployment's current template, once the pending Pods of earlier ones are gone.
-    fn start_newest_pod(&self) {
+    pub(super) fn start_newest_pod(&self) {
+        self.until_only_newest_pod_is_pending();
+        self.start_pod(LONG_AGO);
+    }
+
+    pub(super) fn until_only_newest_pod_is_pending(&self) {
         let template = self.cluster.get("deployment", &self.namespace, "web")["spec"]["template"].take();
         let restarted_for =
             |object: &Value| object["metadata"]["annotations"][SECRET_CHANGED_ANNOTATION].clone();
@@ -45,7 +51,6 @@ impl Application {
             let pending = pods.iter().filter(|pod| pod["status"]["phase"] == "Pending");
             pending.map(restarted_for).eq([restarted_for(&template)])
         });
-        self.start_pod(LONG_AGO);
     }
 
     /// Waits until the StatefulSet is held back for the Secret's last change, and asserts that it was never restarted.

@@ -47,8 +47,8 @@ fn an_old_violation_blocks_the_restart_for_a_change_but_not_for_a_revocation() {
 
 #[test]
 #[ignore = "slow"]
-fn status_notes_a_workload_without_a_probe_before_any_change() {
-    const NOTE: &str = "Note: Deployment \"web\" has neither minReadySeconds nor a readiness probe";
+fn status_notes_a_workload_without_a_probe_and_with_min_ready_seconds_0_before_any_change() {
+    const NOTE: &str = "Note: Deployment \"web\" has no readiness probe";
     let app = Application::restartable();
     app.kubectl("rollout restart deployment/web").success();
     app.start_pod(FUTURE);
@@ -72,6 +72,6 @@ fn status_notes_a_workload_without_a_probe_before_any_change() {
     let run = covenant(&reader, &["status", "sctr/web", "-n", &app.namespace], "");
     run.assert_code(0).assert_stdout_lacks("minReadySeconds");
 
-    app.change_deployment(&json!({"minReadySeconds": 20}));
+    app.choose_min_ready("Deployment", "web", None);
     assert!(!app.status(&[]).out.contains("minReadySeconds"));
 }

@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use super::count;
 use super::observation::Observation;
 use crate::api::conditions::{ContractCondition, ContractReason};
-use crate::api::secret_contract::Content;
 use crate::api::secret_contract::effective::EffectiveWorkload;
+use crate::api::secret_contract::{Content, SecretContractStatus};
 use crate::rules::facts::{Part, PodTemplate, SecretFacts};
 
 impl Observation<'_> {
@@ -36,11 +36,7 @@ impl Observation<'_> {
 
     /// Whether the last check of this spec found no Secret, and no earlier check has recorded one.
     fn was_never_found(&self) -> bool {
-        let was_missing = self.stored.conditions.iter().any(|condition| {
-            condition.type_ == ContractCondition::SecretExists.as_str()
-                && condition.reason == ContractReason::SecretNotFound.as_str()
-        });
-        was_missing && self.stored.content.is_none() && !self.is_edited()
+        reports_missing_secret(self.stored) && self.stored.content.is_none() && !self.is_edited()
     }
 
     /// Whether a selected container needs a restart to get the value of a watched key, as it would after a change.
@@ -73,6 +69,14 @@ impl Observation<'_> {
                 && count::holds(self.contract, &taken, finishing.contains(name)) == Some(true)
         })
     }
+}
+
+/// Whether the check that wrote `status` found no Secret.
+pub(super) fn reports_missing_secret(status: &SecretContractStatus) -> bool {
+    status.conditions.iter().any(|condition| {
+        condition.type_ == ContractCondition::SecretExists.as_str()
+            && condition.reason == ContractReason::SecretNotFound.as_str()
+    })
 }
 
 /// Whether `pod` refers to `secret`, and starts without it. Every container counts, selected or not.

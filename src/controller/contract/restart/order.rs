@@ -3,9 +3,11 @@
 //! A workload that is trying the Secret's new content holds back those listed after it, so that a wrong value stops there.
 //!
 //! 1. A restart holds them until it finishes. A stuck one lets them go once a new Pod has proven the content.
+//!    One that was undone holds them until the workload runs with that content after all.
 //! 2. Someone else's rollout holds them until its progress deadline, or for an hour if it has left the workload down.
 //! 3. After a revocation, a workload waits only for an earlier running restart that has no ready Pod yet.
-//! 4. A restart that cannot begin holds them too, so that a temporary error cannot change the order.
+//! 4. A restart that cannot begin holds them too, so that a temporary error cannot change the order. That includes
+//!    a workload whose new Pods could not start.
 //! 5. So does a workload that cannot be read for now, because it may be in any of these states.
 //!
 //! A workload holds back earlier ones only while its restart is running.
@@ -13,8 +15,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::plan::{Entry, Workload};
-use super::{after, progress};
-use crate::api::secret_contract::Content;
+use super::{after, min_ready, progress};
+use crate::api::secret_contract::{Content, RestartState};
 use crate::rules::facts::Rollout;
 
 /// How long failing Pods that someone else has created hold back later workloads. They may fail for a reason of their own.
@@ -29,6 +31,12 @@ pub(super) enum Hold {
     EarlierRestart(Option<Timestamp>),
     /// It is listed earlier, and someone else rolls it out. The hold ends at the time.
     EarlierRelease(Timestamp),
+    /// It is listed earlier, and its restart was undone.
+    Undone,
+    /// It is listed earlier, and its new Pods could not start.
+    CannotStart,
+    /// It is listed earlier, and waits until the time after a repair.
+    Repaired(Timestamp),
     /// It is listed later, and its restart is running.
     LaterRestart,
     /// It has the next turn.
@@ -42,8 +50,8 @@ impl Hold {
     pub(super) const fn end(self) -> Option<Timestamp> {
         match self {
             Self::EarlierRestart(end) => end,
-            Self::EarlierRelease(end) => Some(end),
-            Self::LaterRestart | Self::GoesFirst | Self::Unread => None,
+            Self::EarlierRelease(end) | Self::Repaired(end) => Some(end),
+            Self::Undone | Self::CannotStart | Self::LaterRestart | Self::GoesFirst | Self::Unread => None,
         }
     }
 }
@@ -140,7 +148,25 @@ impl<'a> Order<'a> {
         if earlier.refusal.is_some() {
             return Some(Hold::GoesFirst);
         }
-        self.restart_hold(earlier).or_else(|| self.release_hold(earlier, later))
+        self.restart_hold(earlier)
+            .or_else(|| self.turn_hold(&earlier.workload))
+            .or_else(|| self.release_hold(earlier, later))
+    }
+
+    /// The workload is to try the content first, as soon as its other Secrets allow that.
+    fn turn_hold(&self, workload: &Workload<'_>) -> Option<Hold> {
+        workload.waiting_since?;
+        if workload.restarts_off.is_some() || workload.rollout?.obstacle.is_some() {
+            return None;
+        }
+
+        if workload.cannot_start() {
+            return Some(Hold::CannotStart);
+        }
+        if workload.unread_secret.is_some() {
+            return Some(Hold::GoesFirst);
+        }
+        workload.repair_end().filter(|end| self.now < *end).map(Hold::Repaired)
     }
 
     /// The later workload's Pods fail already, so one sign that the new password works is enough.
@@ -164,9 +190,20 @@ impl<'a> Order<'a> {
         if workload.is_restarting() {
             return Some(Hold::EarlierRestart(None));
         }
-        // A peer's record can be stale, so the workload itself must show that the rollout is not over.
-        let is_restarted_by_peer = workload.is_restarted_by_peer && incomplete_rollout(workload).is_some();
-        if !workload.has_unfinished_restart() && !is_restarted_by_peer {
+        let undone = workload.restart.filter(|restart| restart.state == RestartState::Reverted);
+        let undone = undone.map(|restart| restart.for_change);
+        if workload.count.as_ref().is_ok_and(|count| count.lacks(undone)) {
+            return Some(Hold::Undone);
+        }
+
+        // Each of these signs can be stale, so the workload itself must show that the rollout is not over. An undo that has no
+        // old Pod to return to only creates more Pods with the new content.
+        let is_trying = incomplete_rollout(workload).is_some_and(|rollout| {
+            workload.is_restarted_by_peer
+                || min_ready::is_set(rollout)
+                || (undone.is_some() && undone == self.content.changed_time)
+        });
+        if !workload.has_unfinished_restart() && !is_trying {
             return None;
         }
         match proof_time(earlier) {

@@ -30,7 +30,7 @@ const fn is_temporary(failure: ReadFailure) -> bool {
     !matches!(failure, ReadFailure::Status(403 | 404))
 }
 
-const fn temporary_failure<T>(lookup: &Lookup<T>) -> Option<ReadFailure> {
+pub(super) const fn temporary_failure<T>(lookup: &Lookup<T>) -> Option<ReadFailure> {
     match lookup {
         Lookup::Failed(failure) if is_temporary(*failure) => Some(*failure),
         _ => None,

@@ -88,6 +88,16 @@ impl Workload<'_> {
         self.block.iter().map(|block| (None, block)).chain(others)
     }
 
+    /// Whether new Pods could not start.
+    pub(super) fn cannot_start(&self) -> bool {
+        self.blocks().any(|(_, block)| block.prevents_start)
+    }
+
+    /// The end of the last wait that follows a repair.
+    pub(super) fn repair_end(&self) -> Option<Timestamp> {
+        self.blocks().filter_map(|(_, block)| block.end_time).max()
+    }
+
     /// Describes the unrepaired faults that block the restart. Pods with a revoked password already fail, so only Pods that
     /// cannot start would be worse.
     pub(super) fn blocked_by(&self, content: &Content) -> Option<String> {
@@ -95,7 +105,10 @@ impl Workload<'_> {
         let holding = self
             .blocks()
             .filter(|(_, block)| block.end_time.is_none() && (block.prevents_start || !is_revoked));
+        // Every contract of the workload reports a missing Secret.
+        let is_repeated = |block: &Block| block.prevents_start && self.block.as_ref() == Some(block);
         let messages: Vec<String> = holding
+            .filter(|(contract, block)| contract.is_none() || !is_repeated(block))
             .map(|(contract, Block { message, .. })| match contract {
                 Some(contract) => {
                     format!("SecretContract \"{contract}\" blocks the restart, because {message}")
@@ -141,7 +154,7 @@ impl Workload<'_> {
     /// When the last block of the waiting restart has ended, or will end.
     pub(super) fn last_block_end(&self) -> Option<Timestamp> {
         self.waiting_since?;
-        self.blocks().filter_map(|(_, block)| block.end_time).max().max(self.unblocked_time)
+        self.repair_end().max(self.unblocked_time)
     }
 
     /// Until when a restart that has waited `since` then waits for a rollout that someone else started, which may replace the

@@ -160,8 +160,9 @@ impl Now<'_> {
             && self.has_failing_pod(workload)
     }
 
-    /// Any contract's restart holds back the later workloads. Two other holds end at a deadline, which only a Deployment reaches
-    /// within a run: a failing release holds later workloads, and the contract's own restart holds earlier ones.
+    /// Any contract's restart holds back the later workloads, and so does a workload whose Pods cannot start. Two other holds end
+    /// at a deadline, which only a Deployment reaches within a run: a failing release holds later workloads, and the contract's
+    /// own restart holds earlier ones.
     fn may_be_held_back(&self, contract: &Contract, workload: &Workload) -> bool {
         let position = contract.workloads.iter().position(|name| *name == workload.name).unwrap();
         let mut earlier = contract.workloads[..position].iter();
@@ -172,7 +173,12 @@ impl Now<'_> {
                 && !self.scene.is_complete(name)
                 && self.has_failing_pod(name)
         };
-        earlier.any(|name| is_stuck(name) || has_failing_release(name))
+        let secrets = &self.diary.views[self.diary.last()].world.secrets;
+        let cannot_start = |name: Name| {
+            let workload = Workload::named(name);
+            workload.secrets.iter().any(|(secret, _)| !workload.can_start_with(&secrets[secret]))
+        };
+        earlier.any(|name| is_stuck(name) || has_failing_release(name) || cannot_start(name))
             || later.any(|name| {
                 Workload::named(name).kind != Kind::Deployment && self.is_stuck(contract.name, name)
             })

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::steps::{Content, Step};
 use super::untidy::world::{self as untidy_world, Password, Read, Trouble, WEB, WORKER};
 use super::world::{AUDIT, Kind, PASSWORD, Setting, Workload};
-use super::{EPISODES, SEEDS, draw, is_untidy, parse_seeds, untidy};
+use super::{EPISODES, SEEDS, draw, is_tidy, is_untidy, parse_seeds, unprobed, untidy};
 
 /// Describes a step without the names of its objects.
 fn kind(step: Step) -> String {
@@ -42,6 +42,16 @@ fn kinds(seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
             kinds.extend(steps.into_iter().map(untidy_kind));
             continue;
         }
+        if !is_tidy(seed) {
+            let (world, steps) = unprobed::draw::run(seed);
+            let first = world.order[0];
+            kinds.insert(format!(
+                "without probes, {first} first, Recreate: {}",
+                first == WEB && world.recreates
+            ));
+            kinds.extend(steps.into_iter().map(|step| format!("without probes, {step:?}")));
+            continue;
+        }
         let (world, steps) = draw::run(seed, EPISODES);
         kinds.insert(format!("{} restarts at once", world.limits.at_once));
         kinds.extend(steps.into_iter().map(kind));
@@ -59,7 +69,7 @@ fn the_default_seeds_have_every_kind_of_step() {
 /// Later in a run, the timing decides which Pods and restarts these situations meet.
 #[test]
 fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
-    let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| !is_untidy(*seed));
+    let seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_tidy(*seed));
     let runs: Vec<_> = seeds.map(|seed| draw::run(seed, EPISODES)).collect();
     let changes_while_stuck = runs.iter().any(|(world, steps)| {
         let [Step::Write(secret, _, Content::Wrong), Step::Settle, Step::Write(..), Step::Settle, ..] =
@@ -88,7 +98,7 @@ fn default_seeds_begin_with_a_stuck_deployment_and_with_a_forgotten_contract() {
 
 #[test]
 fn a_default_seed_begins_with_a_revocation_beside_an_old_violation() {
-    let mut seeds = parse_seeds(SEEDS).into_iter().filter(|seed| !is_untidy(*seed));
+    let mut seeds = parse_seeds(SEEDS).into_iter().filter(|seed| is_tidy(*seed));
     let is_covered = seeds.any(|seed| {
         let (_, steps) = draw::run(seed, EPISODES);
         matches!(steps[..], [Step::TurnOn(contract, Setting::StrictToken), _, Step::Revoke(secret), Step::Settle, ..]

@@ -6,7 +6,8 @@
 //!   and the controllers of Deployments, StatefulSets and DaemonSets are real.
 //! - `diary` keeps what the test has written, and `history` what the cluster has shown, as changes of a `scene`.
 //! - `promises` checks what must never happen, and `arrival` what must happen in the end.
-//! - In that world, Pods fail only because of a Secret. Every third seed runs the world in `untidy` instead.
+//! - In that world, Pods have probes, and fail only because of a Secret. A third of the seeds runs the world in `untidy`
+//!   instead, and another third that in `unprobed`.
 
 mod arrival;
 mod coverage;
@@ -21,6 +22,7 @@ mod promises;
 mod run;
 mod scene;
 mod steps;
+mod unprobed;
 mod untidy;
 mod world;
 
@@ -42,7 +44,7 @@ use run::Run;
 
 /// The default seeds. Together they have every kind of step, which `coverage` checks. A change in `draw` changes the steps
 /// of every seed.
-const SEEDS: &str = "30,492,1101,1173,1446,2244,3586,7005,15934,24891";
+const SEEDS: &str = "8,30,128,380,492,1101,1173,1446,2244,3586,7005,15934,24891";
 const EPISODES: usize = 14;
 /// The only node. It has no kubelet.
 const NODE: &str = "fake";
@@ -60,6 +62,10 @@ fn parse_seeds(text: &str) -> BTreeSet<u64> {
         first..=last
     };
     text.split(',').flat_map(range).collect()
+}
+
+fn is_tidy(seed: u64) -> bool {
+    seed.is_multiple_of(3)
 }
 
 fn is_untidy(seed: u64) -> bool {
@@ -139,9 +145,12 @@ fn passes(stage: &Stage, seed: u64) -> bool {
     if is_untidy(seed) {
         let (world, steps) = untidy::draw::run(seed);
         take_all(stage, seed, untidy::run::Run::new(stage, &namespace, world), &steps)
-    } else {
+    } else if is_tidy(seed) {
         let (world, steps) = draw::run(seed, EPISODES);
         take_all(stage, seed, Run::new(stage, &namespace, world), &steps)
+    } else {
+        let (world, steps) = unprobed::draw::run(seed);
+        take_all(stage, seed, unprobed::run::Run::new(stage, &namespace, world), &steps)
     }
 }
 

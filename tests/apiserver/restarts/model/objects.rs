@@ -55,8 +55,8 @@ pub fn workload(namespace: &str, world: &World, workload: &Workload, release: us
         }
     }
     let labels = json!({"app": workload.name});
-    let container =
-        json!({"name": "app", "image": format!("app:{release}"), "env": env, "envFrom": env_from});
+    let container = json!({"name": "app", "image": format!("app:{release}"), "env": env, "envFrom": env_from,
+        "readinessProbe": {"tcpSocket": {"port": 80}}});
     // The node has no kubelet, and so gets taints.
     let pod = json!({"containers": [container], "tolerations": [{"operator": "Exists"}], "automountServiceAccountToken": false});
     let mut spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});

@@ -16,7 +16,7 @@ use crate::controller::contract::references::{References, Referent};
 
 /// The blocks of the contracts of one watch. A contract that neither blocks nor restarts anything takes no memory here.
 pub(crate) struct Peers {
-    references: Arc<References>,
+    pub(super) references: Arc<References>,
     pub(super) waker: Waker,
     state: Mutex<State>,
 }
@@ -29,6 +29,8 @@ struct State {
     blocks: BTreeMap<ObjectName, Vec<(Referent, Block)>>,
     /// The workloads whose restart is running or stuck.
     restarts: BTreeMap<ObjectName, Vec<Referent>>,
+    /// The workloads for which a read has failed for now, so that the contract may lack a block.
+    unchecked: BTreeMap<ObjectName, Vec<Referent>>,
     /// The contracts whose restart is due, and waits for their peers.
     requests: BTreeMap<ObjectName, Request>,
 }
@@ -81,6 +83,29 @@ impl Peers {
         let peers = self.of(contract, workload);
         let state = self.state.lock();
         peers.iter().filter_map(|peer| state.restarts.get(peer)).any(|restarts| restarts.contains(workload))
+    }
+
+    /// The name of a peer of `contract` that could not check the workload, because a read has failed for now.
+    pub(super) fn unchecked_by(&self, contract: &ObjectName, workload: &Referent) -> Option<String> {
+        let peers = self.of(contract, workload);
+        let state = self.state.lock();
+        let has_failed =
+            |peer: &ObjectName| state.unchecked.get(peer).is_some_and(|it| it.contains(workload));
+        peers.into_iter().find(has_failed).map(|peer| peer.name)
+    }
+
+    /// Stores the workloads that a contract could not check, and enqueues the peers for which that is new.
+    pub(crate) fn publish_unchecked(&self, contract: &ObjectName, workloads: Vec<Referent>) {
+        let mut state = self.state.lock();
+        let before = state.unchecked.remove(contract).unwrap_or_default();
+        if before != workloads {
+            for workload in before.iter().chain(&workloads) {
+                self.of(contract, workload).into_iter().for_each(|peer| self.wake(peer));
+            }
+        }
+        if !workloads.is_empty() {
+            state.unchecked.insert(contract.clone(), workloads);
+        }
     }
 
     /// Stores the unfinished restarts of a contract.
@@ -140,6 +165,7 @@ impl Peers {
     pub(crate) fn forget(&self, contract: &ObjectName) {
         self.read(contract);
         self.cancel(contract);
+        self.publish_unchecked(contract, Vec::new());
         self.publish(contract, &[], Instant::now());
     }
 

@@ -43,7 +43,10 @@ pub fn contract(namespace: &str, world: &World) -> Value {
 
 pub fn workload(namespace: &str, workload: &Workload) -> Value {
     let image = format!("app:{}", workload.release);
-    let container = |name| json!({"name": name, "image": image, "envFrom": [{"secretRef": {"name": DB}}]});
+    let container = |name| {
+        json!({"name": name, "image": image, "envFrom": [{"secretRef": {"name": DB}}],
+        "readinessProbe": {"tcpSocket": {"port": 80}}})
+    };
     let mut containers = vec![container("app")];
     if workload.has_proxy {
         containers.push(container("proxy"));

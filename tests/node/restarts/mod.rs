@@ -1,6 +1,8 @@
 //! Tests that the controller restarts real Pods when their Secret changes. Each container prints the password that it
 //! started with.
 
+mod unprobed;
+
 use std::collections::HashSet;
 
 use serde_json::{Value, json};
@@ -17,7 +19,12 @@ const KILL_CONTROLLER: &str = "kill -KILL $(cat $TMPDIR/controller.pid)";
 /// Runs the controller as a local process with its service account's token, in a loop that restarts it whenever it is
 /// killed.
 fn start_controller() {
-    sh("for part in namespace crds rbac policies restarts; do kubectl apply -k manifests/$part; done
+    start_controller_with_delay("2s");
+}
+
+fn start_controller_with_delay(delay: &str) {
+    sh(&format!(
+        "for part in namespace crds rbac policies restarts; do kubectl apply -k manifests/$part; done
         until kubectl get sctr,pgi,pgdb,pgt; do sleep 0.5; done
         cd $TMPDIR
         cp $KUBECONFIG controller.kubeconfig
@@ -27,22 +34,24 @@ fn start_controller() {
         kubectl config set-context --current --user controller
         while true; do
             covenant-controller --kubeconfig $KUBECONFIG --metrics-listen 127.0.0.1:8080 --log-level trace \\
-                --leader-elect=false --restart-delay 2s --restart-interval 0s &
+                --leader-elect=false --restart-delay {delay} --restart-interval 0s &
             echo $! >controller.pid
             wait $! || sleep 0.2
-        done &>controller.log &");
+        done &>controller.log &"
+    ));
 }
 
 fn secret(name: &str, password: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": {"password": password}})
 }
 
+/// Its `minReadySeconds: 0` keeps Covenant from setting that field, so each restart adds 1 to its generation.
 fn workload(kind: &str, name: &str, secret: &str) -> Value {
     let labels = json!({"app": name, "kind": kind});
     let container = json!({"name": "app", "image": "busybox:test", "command": ["sh", "-c", PROGRAM],
         "envFrom": [{"secretRef": {"name": secret}}]});
     json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": {
-        "selector": {"matchLabels": labels},
+        "selector": {"matchLabels": labels}, "minReadySeconds": 0,
         "template": {"metadata": {"labels": labels}, "spec": {"containers": [container], "automountServiceAccountToken": false}}}})
 }
 
@@ -162,7 +171,7 @@ fn a_missing_secret_keeps_another_contract_from_ending_the_only_pod() {
         sh("kubectl delete secret mail");
         apply_all([secret("db", "second")]);
         eventually(
-            "kubectl get sctr/db -o jsonpath={.status.workloads[0].message} | grep 'mail\" blocks the restart'",
+            "kubectl get sctr/db -o jsonpath={.status.workloads[0].message} | grep 'without Secret \"mail'",
         );
         // Let the restart's delay pass.
         sh("sleep 5");
