@@ -9,7 +9,6 @@ use super::pointer::find_strings;
 use super::redraw::Redrawn;
 use super::sops::Encrypted;
 use super::{ObjectRef, SecretName, redact, steps};
-use crate::api::Message;
 use crate::api::postgresql_tenant::delivery::placeholders;
 use crate::go::quote::quote_bounded;
 
@@ -72,6 +71,10 @@ pub(crate) struct Substitution {
     pub(crate) sources: Rc<Sources>,
 }
 
+/// The remedy for an [`EmptiedValue`].
+pub(crate) const DEFINE_OR_ESCAPE: &str =
+    "define the variable in postBuild. If the text is not a variable, escape its $ as $$";
+
 /// A value of a Secret that loses a part, because no source defines a variable in it.
 pub(crate) struct EmptiedValue<'a> {
     pub(crate) key: String,
@@ -125,14 +128,12 @@ impl Substitution {
 
 impl EmptiedValue<'_> {
     /// `by` is the Kustomization that applies `object`.
-    pub(crate) fn message(&self, object: &ObjectRef, by: &str) -> Message {
-        let summary = format!(
+    pub(crate) fn summary(&self, object: &ObjectRef, by: &str) -> String {
+        format!(
             "the key {} of {object} uses a variable that no substitution source of {by} defines, so Flux replaces it \
              with nothing, or fails",
             quote_bounded(redact::key(&self.key))
-        );
-        let remedy = "define the variable in postBuild. If the text is not a variable, escape its $ as $$";
-        Message { summary: summary.into(), remedy: remedy.into() }
+        )
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Manifest, Scope};
 use crate::go::quote::quote_bounded;
 use crate::rules::suggestion::nearest;
-use crate::scan::handling::{Deployment, Sources};
+use crate::scan::handling::{DEFINE_OR_ESCAPE, Deployment, Sources};
 use crate::scan::roots::Root;
 use crate::scan::{Finding, ScanReason, SecretName, Use, Way};
 
@@ -32,15 +32,15 @@ pub(super) fn undefined(manifest: &Manifest<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut in_values = BTreeSet::new();
     for value in substitution.emptied_values(reference) {
-        let mut message = value.message(reference, by);
-        if let Some((meant, source)) = value.variables.iter().find_map(|name| similar_key(sources, name)) {
-            message.remedy = did_you_mean(meant, source).into();
-        }
+        let remedy = match value.variables.iter().find_map(|name| similar_key(sources, name)) {
+            Some((meant, source)) => did_you_mean(meant, source),
+            None => DEFINE_OR_ESCAPE.to_owned(),
+        };
         let finding = Finding::warning(
             ScanReason::VariableNotDefined,
             reference,
-            message.summary.into(),
-            &message.remedy,
+            value.summary(reference, by),
+            &remedy,
         );
         findings.push(Finding { secret: manifest.secret(), key: Some(value.key), ..finding.at(value.field) });
         in_values.extend(value.variables);

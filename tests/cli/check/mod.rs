@@ -13,6 +13,7 @@ mod input;
 #[cfg(feature = "demo")]
 mod kubectl;
 mod kustomizations;
+mod lost_values;
 mod output;
 mod pasting;
 mod patterns;

@@ -1,0 +1,56 @@
+//! Warns about values that do not reach a contract's Secret: Flux empties them, or an ExternalSecret's template drops them.
+
+use super::contract_source::ContractSource;
+use super::report::Finding;
+use crate::api::conditions::{ConditionStatus, ContractCondition};
+use crate::cli::input::object::Object;
+use crate::rules::facts::{ContractFacts, Lookup};
+use crate::rules::finding::Severity;
+use crate::rules::secret_contract::state::Report;
+use crate::scan::handling::DEFINE_OR_ESCAPE;
+use crate::scan::{ScanReason, steps, template};
+
+/// The prefix of the annotations with which `check` marks its own copy of a Secret whose values Flux empties.
+pub(super) const EMPTIED_BY_FLUX: &str = "covenant.internal/emptied-by-flux-";
+
+/// Keeps a contract from being Ready with a value that has lost a part. Flux may refuse to apply the Secret instead. What is
+/// wrong with the rest of the value stays an error.
+pub(super) fn withhold_ready(facts: &mut ContractFacts, judge: impl Fn(&ContractFacts) -> Report) {
+    let Lookup::Found(secret) = &facts.secret else { return };
+    let fails = || {
+        judge(facts).verdict(ContractCondition::Ready).is_some_and(|it| it.status == ConditionStatus::False)
+    };
+    if secret.annotations.keys().any(|name| name.starts_with(EMPTIED_BY_FLUX)) && !fails() {
+        facts.produced_keys = Some(secret.data.keys().cloned().collect());
+        facts.made_by = Some("Flux's postBuild".to_owned());
+        facts.secret = Lookup::NotInInput;
+    }
+}
+
+pub(super) fn warnings(
+    ContractSource { contract, namespace, facts, .. }: ContractSource<'_>,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for maker in facts.makers(namespace, contract.secret_name.unwrap_or_default()) {
+        let Some(fact) = facts.get(&maker.object.kind, namespace, &maker.object.name) else { continue };
+        findings.extend(emptied_values(&fact.object));
+
+        if let Some(message) = template::unread_values(&fact.object.value, &maker.object) {
+            let place = fact.object.place_of(steps(template::TEMPLATE).into_iter().flatten());
+            let reason = ScanReason::MakerFieldIgnored.as_str();
+            findings.push(
+                Finding::new(Severity::Warning, reason, &message.summary, &message.remedy).in_place(&place),
+            );
+        }
+    }
+    findings
+}
+
+fn emptied_values(secret: &Object) -> impl Iterator<Item = Finding> {
+    let annotations = secret.lines.entries_at(&["metadata", "annotations"]).iter();
+    annotations.filter(|(name, _)| name.starts_with(EMPTIED_BY_FLUX)).map(|(name, problem)| {
+        let reason = ScanReason::VariableNotDefined.as_str();
+        Finding::new(Severity::Warning, reason, problem.text_at(&[]), DEFINE_OR_ESCAPE)
+            .in_place(&secret.place_of(["metadata", "annotations", name]))
+    })
+}
