@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::collect::Facts;
 use super::collect::form::Form;
 use super::collect::values::Suspicion;
-use super::makers::Maker;
+use super::makers::{Maker, Role, any_creates};
 use super::{ObjectRef, Row, SecretName, Use, User, Way};
 use crate::api::Kind;
 use crate::api::secret_contract::effective::{Consumption, Format, WorkloadKind};
@@ -41,6 +41,26 @@ pub(crate) struct Contract {
     pub(crate) omitted_workloads: Vec<(ObjectRef, String)>,
 }
 
+/// Why a required Secret gets no contract.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Omission {
+    /// A hook makes the Secret, and is deleted on success.
+    DeletedHook,
+    /// Contracts may not refer to a Secret of its type.
+    DeniedType,
+    /// Only Helm values, custom resources or other objects without containers refer to it.
+    NoContainer,
+    /// A contract for it would not be admitted.
+    Invalid,
+}
+
+/// The generated contracts, and the Secrets that get none.
+#[derive(Debug, Default)]
+pub(crate) struct Generated {
+    pub(crate) contracts: Vec<Contract>,
+    pub(crate) omitted: BTreeMap<Omission, BTreeSet<SecretName>>,
+}
+
 /// Maps each Secret key that a container uses to whether the key is required.
 type Keys<'a> = BTreeMap<&'a str, bool>;
 
@@ -49,32 +69,54 @@ type Keys<'a> = BTreeMap<&'a str, bool>;
 type Consumer<'a> = (&'a User, Vec<&'a str>);
 
 /// Generates contracts for the Secrets in `rows`, with names that differ from those of the existing contracts.
-pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Vec<Contract> {
+pub(super) fn generate(facts: &Facts, rows: &[Row<'_>]) -> Generated {
     let mut taken = facts.injection.defined.clone();
     let mut contracts = Vec::new();
-    let is_denied = |row: &Row<'_>| row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it));
+    let mut omitted = BTreeMap::<_, BTreeSet<_>>::new();
+    let mut omit = |why, row: &Row<'_>| omitted.entry(why).or_default().insert(row.secret.clone());
 
-    for row in rows.iter().filter(|row| row.is_required() && !is_denied(row)) {
+    for row in rows.iter().filter(|row| row.is_required()) {
+        if let Some(why) = omission(facts, row) {
+            omit(why, row);
+            continue;
+        }
+
         let specs = specs(facts, row);
+        if specs.is_empty() {
+            omit(Omission::NoContainer, row);
+        }
         let is_alone = specs.len() == 1;
         for (user, spec, omitted_workloads) in specs {
             let secret = &row.secret.name;
             let wanted = if is_alone { secret.clone() } else { format!("{secret}-{}", user.object.name) };
             let name = free_name(&row.secret.namespace, &wanted, &taken);
-            if is_admitted(&name, &spec) {
-                taken.insert(name.clone());
-                let implausible_keys = implausible_keys(row, &spec.required_keys);
-                contracts.push(Contract {
-                    name,
-                    user: user.object.clone(),
-                    spec,
-                    implausible_keys,
-                    omitted_workloads,
-                });
+            if !is_admitted(&name, &spec) {
+                omit(Omission::Invalid, row);
+                continue;
             }
+
+            taken.insert(name.clone());
+            let implausible_keys = implausible_keys(row, &spec.required_keys);
+            contracts.push(Contract {
+                name,
+                user: user.object.clone(),
+                spec,
+                implausible_keys,
+                omitted_workloads,
+            });
         }
     }
-    contracts
+    Generated { contracts, omitted }
+}
+
+/// Why no contract for this Secret could stay Ready.
+fn omission(facts: &Facts, row: &Row<'_>) -> Option<Omission> {
+    if row.type_().is_some_and(|it| Settings::DENIED_TYPES.contains(&it)) {
+        return Some(Omission::DeniedType);
+    }
+    let mut creators = row.makers.iter().filter(|maker| maker.role != Role::Merges);
+    let is_deleted = any_creates(&row.makers) && creators.all(|it| facts.order.deletes_secret_of(it));
+    is_deleted.then_some(Omission::DeletedHook)
 }
 
 /// The workloads that a contract does not list, each with the reason.

@@ -8,7 +8,7 @@ use super::checks::{self, Manifest};
 use super::collect::Facts;
 use super::collect::users::{Collected, user_identity};
 use super::handling::Deployment;
-use super::{Contract, Finding, Identity, ObjectRef, Row, SecretName, Settings, contracts};
+use super::{Finding, Generated, Identity, ObjectRef, Row, SecretName, Settings, contracts};
 use crate::rules::facts::{Lookup, SecretFacts};
 use crate::rules::injection::Coverage;
 
@@ -142,7 +142,7 @@ impl Estate {
 
     /// Generates contracts for the Secrets in `rows`. Names of existing contracts are avoided, so applying the result
     /// overwrites nothing.
-    pub(crate) fn contracts(&self, rows: &[Row<'_>]) -> Vec<Contract> {
+    pub(crate) fn contracts(&self, rows: &[Row<'_>]) -> Generated {
         contracts::generate(&self.facts, rows)
     }
 

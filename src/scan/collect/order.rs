@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use serde_json::Value;
 
 use crate::scan::handling::Installer;
-use crate::scan::makers::Maker;
+use crate::scan::makers::{Maker, Role};
 use crate::scan::pointer::value_at;
 use crate::scan::{ObjectRef, SecretName, word};
 
@@ -197,6 +197,14 @@ impl Order {
         is_installed(&needed) && !is_installed(&made)
             || runs_after_deletion && !made.is_hook
             || !is_argo && made.is_deleted_on_success && has_other_event
+    }
+
+    /// Whether `maker` is a hook that is deleted on success, together with its Secret.
+    pub(crate) fn deletes_secret_of(&self, maker: &Maker) -> bool {
+        let Some(is_argo) = self.is_ordered_by_argo(&maker.object, &maker.object) else { return false };
+        let schedule = self.schedule_of(&maker.object);
+        let timing = if is_argo { schedule.argo } else { schedule.helm };
+        timing.is_deleted_on_success && (maker.object.kind == "Secret" || maker.role == Role::Owns)
     }
 
     /// What applies both objects. `None` if they belong to different releases or Applications.

@@ -2,6 +2,7 @@
 
 mod apply_order;
 mod base;
+mod contracts;
 mod deployed;
 mod deployer_details;
 mod guards;
