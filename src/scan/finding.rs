@@ -63,13 +63,14 @@ closed_words! {
         ClusterUncertain,
         /// You lack permission to read some objects in the cluster, so they are not checked.
         NotReadable,
-        /// The input has neither a Pod template nor a reference to a Secret, so nothing was checked. With --complete, this is an error.
+        /// The input has neither a Pod template nor a reference to a Secret, so nothing was checked. This is an error with
+        /// --complete, and if a chart in the repository is not rendered.
         NoPodTemplate,
         /// A Helm chart in the input is not rendered, or only in part: --helm is not given, the render fails, or it depends on
         /// the cluster or on something that is not in the repository.
         ChartNotRendered,
-        /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. With --base, this is an error if the
-        /// change broke the build.
+        /// A root, such as a kustomize overlay, cannot be built, so it is not scanned. This is an error if Flux or Argo
+        /// CD deploys the root, if another overlay beside it builds on the same base, or with --base if the change broke it.
         RootBroken,
         /// The scan skips a build step, such as a remote base, a Helm chart or a plugin. Errors in the affected root (an
         /// overlay, for example) are then reported as warnings, unless --complete is given.

@@ -118,6 +118,11 @@ impl ProblemKind {
         )
     }
 
+    /// Whether kustomize fails on this too, wherever it runs.
+    pub(crate) const fn fails_everywhere(self) -> bool {
+        matches!(self, Self::Missing | Self::Cycle | Self::Invalid)
+    }
+
     /// Whether a kustomization with this problem counts as broken.
     pub(super) fn is_fatal(self) -> bool {
         !self.is_unsupported() && self != Self::Patch

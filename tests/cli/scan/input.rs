@@ -28,7 +28,7 @@ fn workloads_that_are_not_checked_are_reported() {
         folder.file(name, "{{- if .Values.enabled }}\napiVersion: apps/v1\nkind: Deployment\n{{- end }}\n");
     }
     folder.file("web.yaml", text(&[web(taking("db", &[]))]));
-    assert_eq!(run(&["scan", "shop", "--complete"], &folder.path, "").code, 1);
+    assert_eq!(run(&["scan", "shop", "--complete"], &folder.path, "").code, 2);
     let mixed = run(&["scan", "shop", "web.yaml"], &folder.path, "");
     assert_eq!((mixed.code, mixed.out.matches("pass --helm to render it").count()), (0, 1), "{}", mixed.out);
     let wrong_path = run(&["scan", "nowhere"], &folder.path, "");

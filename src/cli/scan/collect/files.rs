@@ -66,7 +66,7 @@ fn failing_files<'a>(side: &'a Side, gaps: &'a Gaps) -> HashSet<&'a str> {
     let mut files = HashSet::new();
     let mut names = HashSet::new();
     for (effect, problem, roots) in gaps.iter() {
-        if matches!(effect, Effect::Unreadable | Effect::NewlyBroken) {
+        if matches!(effect, Effect::Unreadable | Effect::NewlyBroken | Effect::NeededBroken) {
             files.insert(&*problem.place.file);
             names.extend(roots);
         }

@@ -80,3 +80,13 @@ pub(crate) fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
         remedy,
     )
 }
+
+/// The error for a repository in which nothing was checked, because its charts were not rendered.
+pub(crate) fn only_charts() -> Finding {
+    Finding::new(
+        Severity::Error,
+        ScanReason::NoPodTemplate.as_str(),
+        "nothing is checked, because no Pod template was found and a chart is not rendered",
+        "pass --helm, and give each chart the values and dependencies that it needs",
+    )
+}

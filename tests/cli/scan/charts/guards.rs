@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 
-use super::{Repository, pod};
+use super::{NOTHING_CHECKED, Repository, pod};
 
 /// A port on the loopback interface that nothing may connect to.
 struct Server(TcpListener);
@@ -43,7 +43,10 @@ fn names_and_versions_are_never_flags() {
     repository.trap("run.sh");
     let flag = format!("--post-renderer={}", repository.path("run.sh").display());
     repository.deploy(&format!("{{releaseName: '{flag}'}}"));
-    repository.scan_with_helm(&[]).assert(0, &[]).assert_note("the name of the Helm release is not valid");
+    repository
+        .scan_with_helm(&[])
+        .assert(2, &[NOTHING_CHECKED])
+        .assert_note("the name of the Helm release is not valid");
     repository.deploy(&format!("{{apiVersions: ['{flag}'], namespace: '{flag}'}}"));
     repository.scan_with_helm(&[]);
     repository.deploy(&format!("{{kubeVersion: '{flag}'}}"));
@@ -177,7 +180,7 @@ fn what_helm_says_about_an_error_is_not_passed_on() {
         ("{{ .Values.missing.field }}", "a value that is not set"),
     ] {
         repository.file("web/templates/more.yaml", template);
-        repository.scan_with_helm(&[]).assert(0, &[]).assert_note(cause);
+        repository.scan_with_helm(&[]).assert(2, &[NOTHING_CHECKED]).assert_note(cause);
     }
 }
 
@@ -198,7 +201,7 @@ fn a_cycle_of_chart_dependencies_is_a_note() {
     let depends_on =
         |name| format!("dependencies: [{{name: {name}, version: 1.0.0, repository: 'file://../{name}'}}]\n");
     repository.deploy("{}").chart("web", &depends_on("other")).chart("other", &depends_on("web"));
-    repository.scan_with_helm(&[]).assert(0, &[]).assert_note("in a cycle");
+    repository.scan_with_helm(&[]).assert(2, &[NOTHING_CHECKED]).assert_note("in a cycle");
 }
 
 #[test]

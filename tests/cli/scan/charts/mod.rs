@@ -23,6 +23,9 @@ use serde_json::Value;
 use crate::repository::{GIT_ENVIRONMENT, Repository};
 use crate::tools::{HELMS, path_with};
 
+/// The error of a repository whose only chart is not rendered.
+const NOTHING_CHECKED: &str = "error NoPodTemplate null:null";
+
 impl Repository {
     /// An empty repository, next to a folder for temporary files and one for what lies outside.
     fn for_helm(name: &str) -> Self {

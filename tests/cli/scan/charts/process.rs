@@ -28,7 +28,7 @@ fn a_missing_or_old_helm_is_exit_code_2() {
         let missing = run(&[command, ".", "--helm"]);
         missing.assert_code(2).assert_stderr_has("not on the PATH; install Helm 3.16");
     }
-    assert_eq!(run(&["scan", "."]).code, 0);
+    assert_eq!(run(&["scan", "."]).err, "");
 
     for (version, error) in [
         ("v3.15.4+gfa9efb0", "version 3.15, which is too old"),

@@ -1,6 +1,6 @@
 //! Charts that nothing deploys, and the lines that findings point at.
 
-use super::{Repository, pod, secret};
+use super::{NOTHING_CHECKED, Repository, pod, secret};
 
 #[test]
 fn defaults_are_rendered_and_their_placeholders_are_not_reported() {
@@ -128,7 +128,7 @@ fn two_charts_share_only_the_secrets_with_a_fixed_name() {
 fn a_syntax_error_in_the_defaults_breaks_the_chart() {
     let repository = Repository::with_chart("values-syntax");
     repository.commit().file("web/values.yaml", "auth:\n  name: mail\n\tkey: token\n");
-    repository.scan_with_helm(&[]).assert(0, &[]).assert_note("values.yaml:3: a tab");
+    repository.scan_with_helm(&[]).assert(2, &[NOTHING_CHECKED]).assert_note("values.yaml:3: a tab");
     repository.scan_with_helm(&["--base", "HEAD"]).assert(1, &["error RootBroken web/values.yaml:3"]);
     repository.scan_with_helm(&["--complete"]).assert(2, &["error InputUnreadable web/values.yaml:3"]);
 }

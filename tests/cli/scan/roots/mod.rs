@@ -1,5 +1,6 @@
 //! Tests how the scan finds the roots of a repository, and what it concludes within one root and across them.
 
+mod broken;
 mod deployers;
 mod environments;
 mod files;

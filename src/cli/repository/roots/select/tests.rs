@@ -22,7 +22,7 @@ fn select(mut units: Vec<Unit>, loose: &[(&str, bool)]) -> Repository {
     let mut finder = Finder::new(Loader::new(Paths::new(&files, &location)), &location, &[]);
     finder.units = units;
     let loose = loose.iter().map(|(file, is_left_out)| ((*file).to_owned(), *is_left_out));
-    finder.into_repository(loose.collect())
+    finder.take_repository(loose.collect())
 }
 
 fn deployed(folder: &str, output: Output) -> Unit {
