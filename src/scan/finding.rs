@@ -49,6 +49,8 @@ closed_words! {
         /// An environment variable or an argument names a file in a mounted Secret, but the mount has no such file.
         /// This is also reported if the path has the name of a Secret's volume that no container mounts.
         FileNotMounted,
+        /// The subPath of a mount is not among the items of a Secret's volume, or the files of a projected volume.
+        SubPathNotFound,
         /// Running Pods read a Secret into environment variables, and started before its data was last written.
         StalePods,
         /// The Pods of a workload do not get the variables that a contract should inject. Either the webhook refuses the

@@ -27,6 +27,7 @@ mod sealed_secret;
 mod secret_as_config_map;
 mod sops_file;
 pub(super) mod stale_pods;
+mod sub_path;
 mod template_field;
 mod uncertain_cluster;
 mod username_not_taken;
@@ -76,6 +77,7 @@ const CHECKS: &[Check] = &[
     Check::Root(sops_file::moved_ciphertexts, &[]),
     Check::Root(flux_variable::unescaped, &[]),
     Check::Root(file_not_mounted::missing_files, &[]),
+    Check::Root(sub_path::check, &[]),
     Check::Missing(missing::check),
     Check::Root(apply_order::check, &[Premise::RootIsKnown]),
     Check::Root(failing_maker::check, &[]),

@@ -1,4 +1,4 @@
-//! Finds the environment variables and arguments that name a file in a mounted Secret.
+//! Finds the environment variables, arguments and mounts that name a file in a mounted Secret.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,10 @@ use serde_json::Value;
 
 use crate::format::is_secret_key;
 use crate::go::quote::quote_bounded;
-use crate::rules::facts::{Container, PodTemplate, SecretSource, VolumeSource, WorkloadFacts};
+use crate::rules::facts::{
+    Container, PodTemplate, ProjectedSource, SecretSource, VolumeMount, VolumeSource, WorkloadFacts,
+};
+use crate::scan::unknown::may_be;
 use crate::scan::{ObjectRef, SecretName, User, items_at, word_at};
 
 /// A file that a container expects in the mount of a Secret.
@@ -44,6 +47,65 @@ pub(crate) fn mounted_paths(object: &Value, user: &User) -> Vec<MountedPath> {
         }
     }
     paths
+}
+
+/// A `subPath` that no entry of its volume's `items` provides.
+#[derive(Debug)]
+pub(crate) struct UnlistedSubPath {
+    pub(crate) container: String,
+    pub(crate) path: String,
+    /// The first Secret of the volume.
+    pub(crate) secret: SecretName,
+    /// The paths that the volume lists.
+    pub(crate) listed: Vec<String>,
+    /// The Secrets of which a projected volume has all keys. One of them may have the file.
+    pub(crate) whole: Vec<SecretName>,
+}
+
+/// Finds the mounts of a Secret's volume whose `subPath` is not among the files that the volume lists.
+pub(crate) fn unlisted_sub_paths(pod: &PodTemplate, namespace: &str) -> Vec<UnlistedSubPath> {
+    let unlisted = |container: &Container, mount: &VolumeMount| {
+        let path = mount.literal_sub_path().filter(|path| !path.is_empty())?;
+        let volume = &pod.volume(&mount.name)?.source;
+        let secret = |source: &SecretSource| SecretName::new(namespace, &source.name);
+        let whole: Vec<_> = volume.secrets().filter(|source| source.items.is_empty()).collect();
+        let mut listed: Vec<_> =
+            volume.secrets().flat_map(|it| &it.items).map(|it| it.path.clone()).collect();
+
+        match volume {
+            // Without `items`, the `subPath` is a reference to a key.
+            VolumeSource::Secret(_) if !whole.is_empty() => return None,
+            VolumeSource::Projected(sources) => {
+                for source in sources {
+                    match source {
+                        ProjectedSource::Other { open: true, .. } => return None,
+                        ProjectedSource::Other { paths, .. } => listed.extend(paths.iter().cloned()),
+                        ProjectedSource::Secret(_) => {}
+                    }
+                }
+            }
+            _ => {}
+        }
+
+        // `..data` is the kubelet's link to the folder with all files.
+        let wanted: Vec<_> = segments(&path).skip_while(|name| *name == "..data").collect();
+        let provides = |file: &String| segments(file).zip(&wanted).all(|(name, wanted)| may_be(name, wanted));
+        if wanted.is_empty() || listed.iter().any(provides) || whole.iter().any(|source| source.optional) {
+            return None;
+        }
+        Some(UnlistedSubPath {
+            container: container.name.clone(),
+            path: wanted.join("/"),
+            secret: secret(volume.secrets().next()?),
+            listed,
+            whole: whole.into_iter().map(secret).collect(),
+        })
+    };
+
+    let containers = pod.init_containers.iter().chain(&pod.containers);
+    let mounts =
+        containers.flat_map(|container| container.volume_mounts.iter().map(move |it| (container, it)));
+    mounts.filter_map(|(container, mount)| unlisted(container, mount)).collect()
 }
 
 /// Pairs each container of `pod` with its part of the manifest `object`.

@@ -33,6 +33,8 @@ pub(crate) struct Row<'a> {
     pub(crate) keys: Option<BTreeSet<String>>,
     /// The keys that the Secret is known to have if `keys` is `None`.
     pub(crate) listed_keys: BTreeSet<&'a str>,
+    /// Those of the listed keys that their maker may leave out, such as the `ca.crt` of a Certificate.
+    uncertain_keys: BTreeSet<&'a str>,
     /// Objects that target this Secret but will not write it, such as a SecretProviderClass that no Pod mounts.
     pub(crate) ineffective: Vec<&'a Maker>,
     /// The Secret's content, if it was read from the cluster or from a manifest.
@@ -138,7 +140,8 @@ impl Row<'_> {
 
     /// Whether the Secret is certain to have `key`.
     pub(crate) fn lists(&self, key: &str) -> bool {
-        if self.borrowed.is_some_and(|borrowed| borrowed.unconfirmed_keys.contains(key)) {
+        let is_unconfirmed = self.borrowed.is_some_and(|borrowed| borrowed.unconfirmed_keys.contains(key));
+        if is_unconfirmed || self.uncertain_keys.contains(key) {
             return false;
         }
         match &self.keys {
@@ -172,19 +175,48 @@ impl Row<'_> {
     }
 
     pub(crate) fn evaluation_of<'a>(&self, mut uses: impl Iterator<Item = &'a Use>) -> Evaluation {
-        let is_decided = |used: &Use| used.key.as_ref().is_none_or(|key| self.lists(key) || self.lacks(key));
         let is_made_in_part = !self.is_declared && self.borrowed.is_some_and(|it| it.is_partial);
         match self.presence {
             Presence::Unread => Evaluation::NotReadable,
             Presence::Made if self.unserved_user.is_some() => Evaluation::MakerPresumed,
             Presence::Made if is_made_in_part && self.is_required() => Evaluation::NoMaker,
-            Presence::Made if self.doubt().is_some() => Evaluation::MakerPresumed,
-            Presence::Made | Presence::Stored if !uses.all(is_decided) => Evaluation::KeysUnknown,
+            Presence::Made if self.doubt().is_some() || self.may_be_in_other_namespace() => {
+                Evaluation::MakerPresumed
+            }
+            Presence::Made | Presence::Stored if !uses.all(|used| self.decides(used)) => {
+                Evaluation::KeysUnknown
+            }
             Presence::Absent | Presence::NoMaker if self.presumed.is_some() => Evaluation::MakerPresumed,
             Presence::Absent | Presence::NoMaker if uses.all(|used| used.optional) => Evaluation::Optional,
             Presence::Made | Presence::Stored | Presence::Absent => Evaluation::Compared,
             Presence::NoMaker => Evaluation::NoMaker,
         }
+    }
+
+    /// Whether it is known if the Secret has what `used` needs of it: its key, or the type of a pull Secret.
+    fn decides(&self, used: &Use) -> bool {
+        if used.way == Way::ImagePull && self.type_().is_none() && !self.is_declared {
+            return false;
+        }
+        let key = used.key.as_deref().or(used.origin.projected_file.as_deref());
+        key.is_none_or(|key| self.lists(key) || self.lacks(key))
+    }
+
+    /// Whether the Secret is made, but perhaps not in the namespace where it is read.
+    fn may_be_in_other_namespace(&self) -> bool {
+        if self.is_declared || self.secret.is_anywhere() {
+            return false;
+        }
+        // cert-manager reads the Secrets of a ClusterIssuer from one namespace, which one of its flags can change.
+        let is_cluster_issuer =
+            |user: &User| user.object.kind == "ClusterIssuer" && user.object.group() == "cert-manager.io";
+        if self.secret.namespace != "cert-manager"
+            && self.users.iter().any(|(user, _)| is_cluster_issuer(user))
+        {
+            return true;
+        }
+        let mut creators = self.makers.iter().filter(|maker| maker.role != Role::Merges);
+        !creators.any(|maker| maker.audience.includes(&self.secret.namespace))
     }
 
     /// Why it is not known whether the Secret's maker goes to the cluster of its users.
@@ -345,6 +377,11 @@ impl Facts {
             presence,
             keys,
             listed_keys,
+            uncertain_keys: if presence == Presence::Made {
+                self.uncertain_keys(secret)
+            } else {
+                BTreeSet::new()
+            },
             ineffective,
             content,
             possible: self.links.possible.get(secret),

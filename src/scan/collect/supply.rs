@@ -89,6 +89,23 @@ impl Facts {
         Some(keys)
     }
 
+    /// Whether `maker`, which is in this root, is certain to write `key`.
+    pub(crate) fn surely_writes(&self, maker: &Maker, key: &str) -> bool {
+        maker.known_keys().contains(key) && !self.context.may_omit(maker, key)
+    }
+
+    /// The keys that this root's makers of `secret` list, but that nothing is certain to write.
+    pub(super) fn uncertain_keys(&self, secret: &SecretName) -> BTreeSet<&str> {
+        let (own, _) = self.split_makers(secret);
+        let declared = self.listed_keys(secret, &[]);
+        let listed = own.iter().flat_map(|&maker| {
+            maker.known_keys().iter().filter(move |key| self.context.may_omit(maker, key)).map(String::as_str)
+        });
+        let is_certain =
+            |key: &str| declared.contains(key) || own.iter().any(|it| self.surely_writes(it, key));
+        listed.filter(|key| !is_certain(key)).collect()
+    }
+
     /// The keys that `secret` will have, from all objects that write it and from `--made-elsewhere`. `None` if nothing
     /// creates the Secret, or if any source does not list its keys.
     pub(crate) fn expected_keys(&self, secret: &SecretName) -> Option<BTreeSet<String>> {
@@ -118,13 +135,17 @@ impl Facts {
     /// The `--made-elsewhere` declarations that apply to `secret`.
     ///
     /// A declaration without keys is ignored if one of `makers` creates the Secret. Otherwise a broad pattern such as `*`
-    /// would make the Secret's keys unknown, and missing keys would go unreported.
+    /// would make the Secret's keys unknown, and missing keys would go unreported. Declared keys are ignored if one of
+    /// `makers` would remove them.
     pub(crate) fn declarations(
         &self,
         secret: &SecretName,
         makers: &[&Maker],
     ) -> impl Iterator<Item = &Declaration> {
-        let applies = |it: &&Declaration| it.covers(secret) && (it.keys.is_some() || !any_creates(makers));
+        let applies = |it: &&Declaration| {
+            let adds_keys = it.keys.is_some() && !makers.iter().any(|maker| maker.decides_all_keys());
+            it.covers(secret) && (adds_keys || !any_creates(makers))
+        };
         self.settings.made_elsewhere.iter().filter(applies)
     }
 }

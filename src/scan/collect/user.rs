@@ -52,6 +52,8 @@ pub(crate) struct Origin {
     pub(crate) assumes_namespace: bool,
     /// Whether the reference is in a volume that is mounted with a `subPath`.
     pub(crate) has_sub_path: bool,
+    /// The file that a `subPath` takes from a projected volume. This Secret or another source has to provide it.
+    pub(super) projected_file: Option<Box<str>>,
     /// JSON pointers to the fields that hold the Secret's name (`name`) and key (`key`). Empty if the manifest has no such
     /// field, for example for an injected variable.
     pub(super) name: Box<str>,
@@ -305,12 +307,16 @@ fn of_pod(pod: &PodTemplate, namespace: &str) -> Vec<Use> {
         for Taken { secret, part, via, optional } in taken {
             let way = if via == Via::Variable { Way::Variable } else { Way::Volume };
             let container = if matches!(part, Part::Hidden(_)) { None } else { Some(container.name.clone()) };
+            let mut origin = Origin { has_sub_path: via == Via::SubPath, ..Origin::default() };
             let (key, way) = match part {
-                Part::All | Part::File { is_certain: false, .. } => (None, way),
+                Part::All => (None, way),
+                Part::File { key, is_certain: false } => {
+                    origin.projected_file = Some(key.into());
+                    (None, way)
+                }
                 Part::Key(key) | Part::Hidden(key) => (Some(key.to_owned()), way),
                 Part::File { key, is_certain: true } => (Some(key), Way::SubPath),
             };
-            let origin = Origin { has_sub_path: via == Via::SubPath, ..Origin::default() };
             uses.push(Use { key, container, origin, ..whole(secret, way, optional) });
         }
     }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Facts;
 use super::environment::{ConfigMapReference, Environment};
 use super::invalid::{self, InvalidText};
-use super::paths::{MountedPath, containers, mounted_paths};
+use super::paths::{MountedPath, UnlistedSubPath, containers, mounted_paths, unlisted_sub_paths};
 use super::syntax::empty_names;
 use super::user::{Owners, is_finished};
 use crate::rules::facts::PodTemplate;
@@ -41,6 +41,7 @@ pub(crate) struct Users {
 #[derive(Debug)]
 pub(crate) struct PodDetails {
     pub(crate) mounted_paths: Vec<MountedPath>,
+    pub(crate) sub_paths: Vec<UnlistedSubPath>,
     pub(crate) environments: Vec<Environment>,
     pub(crate) config_maps: Vec<ConfigMapReference>,
     /// JSON pointers to the names of Secrets that are empty.
@@ -54,6 +55,8 @@ impl PodDetails {
 
         let mut mounted_paths = mounted_paths(object, user);
         mounted_paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
+        let mut sub_paths = unlisted_sub_paths(pod, &user.object.namespace);
+        sub_paths.retain(|path| user.uses.iter().any(|used| used.secret == path.secret));
         let environments = if user.uses.is_empty() {
             Vec::new()
         } else {
@@ -65,13 +68,14 @@ impl PodDetails {
         let empty_names = empty_names(object, &user.object);
 
         let is_empty = mounted_paths.is_empty()
+            && sub_paths.is_empty()
             && environments.is_empty()
             && config_maps.is_empty()
             && empty_names.is_empty();
         if is_empty {
             return None;
         }
-        Some(Self { mounted_paths, environments, config_maps, empty_names })
+        Some(Self { mounted_paths, sub_paths, environments, config_maps, empty_names })
     }
 }
 

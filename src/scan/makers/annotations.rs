@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Maker, Reach, Role, named};
+use super::{Audience, Maker, Reach, Role, named};
 use crate::scan::pointer::value_at;
 use crate::scan::word;
 
@@ -27,13 +27,9 @@ const DEFAULT_ISSUER: &str = "kubernetes.io/tls-acme";
 /// An annotation with the comma-separated names of the listeners for which cert-manager issues no certificate.
 const IGNORED_LISTENERS: &str = "cert-manager.io/ignore-tls-listeners";
 
-/// Annotations that ask Reflector, kubernetes-replicator or kubed to copy a Secret to other namespaces.
-const COPIED: [&str; 4] = [
-    "reflector.v1.k8s.emberstack.com/reflection-auto-enabled",
-    "replicator.v1.mittwald.de/replicate-to",
-    "replicator.v1.mittwald.de/replicate-to-matching",
-    "kubed.appscode.com/sync",
-];
+/// How the annotations of Reflector and of kubernetes-replicator begin.
+const REFLECTOR: &str = "reflector.v1.k8s.emberstack.com/reflection-";
+const REPLICATOR: &str = "replicator.v1.mittwald.de/replicate-";
 
 /// Annotations that let an operator add keys to a Secret beyond those in its manifest.
 const FILLED_IN: [&str; 4] = [
@@ -88,10 +84,13 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
     let own = object.pointer("/metadata/annotations");
     let template = word(own, "cert-manager.io/secret-template");
     let template: Option<Value> = template.and_then(|text| serde_json::from_str(text).ok());
+    let maps = pointers.iter().filter_map(|pointer| object.pointer(pointer));
+    let maps: Vec<_> =
+        maps.chain(template.as_ref().and_then(|template| template.get("annotations"))).collect();
     let has_any = |names: &[&str]| {
-        let maps = pointers.iter().filter_map(|pointer| object.pointer(pointer));
-        let maps = maps.chain(template.as_ref().and_then(|template| template.get("annotations")));
-        maps.flat_map(|map| names.iter().filter_map(|name| map.get(name))).any(|value| value != "false")
+        maps.iter()
+            .flat_map(|map| names.iter().filter_map(|name| map.get(name)))
+            .any(|value| value != "false")
     };
 
     let (name, types) = GENERATED_TYPE;
@@ -113,14 +112,39 @@ pub(super) fn apply(object: &Value, pointers: &[&str], mut makers: Vec<Maker>) -
         }
     }
 
-    if has_any(&COPIED) {
+    if let Some(audience) = audience_of_copies(&maps) {
         let copy = |maker: &Maker| Maker {
             reach: Reach::OtherNamespaces,
             namespace: maker.namespace.clone(),
+            audience: audience.clone(),
+            type_: maker.type_.clone(),
+            issuer: maker.issuer.clone(),
             listed_keys: maker.keys.clone().unwrap_or_else(|| maker.listed_keys.clone()),
             ..named(&maker.secret)
         };
         makers.extend(makers.iter().map(copy).collect::<Vec<_>>());
     }
     makers
+}
+
+/// The namespaces to which Reflector, kubernetes-replicator or kubed copies a Secret with the annotations in `maps`.
+fn audience_of_copies(maps: &[&Value]) -> Option<Audience> {
+    let get = |name: &str| {
+        let value = maps.iter().find_map(|map| map.get(name)).filter(|value| *value != "false");
+        value.map(|value| value.as_str().unwrap_or_default())
+    };
+    let of_reflector = |step: &str| {
+        let listed = get(&format!("{REFLECTOR}{step}-namespaces")).filter(|list| !list.is_empty());
+        let selected = get(&format!("{REFLECTOR}{step}-namespaces-selector")).map(|_| Audience::SELECTED);
+        listed.map(Audience::of_list).into_iter().chain(selected).reduce(Audience::or).unwrap_or_default()
+    };
+    let of_selector = |selector: &str| if selector.is_empty() { Audience::All } else { Audience::SELECTED };
+
+    let audiences = [
+        get(&format!("{REFLECTOR}auto-enabled")).map(|_| of_reflector("allowed").and(of_reflector("auto"))),
+        get(&format!("{REPLICATOR}to")).map(Audience::of_list),
+        get(&format!("{REPLICATOR}to-matching")).map(of_selector),
+        get("kubed.appscode.com/sync").map(of_selector),
+    ];
+    audiences.into_iter().flatten().reduce(Audience::or)
 }

@@ -4,6 +4,7 @@
 //! Secret manifest.
 
 mod annotations;
+mod audience;
 mod predict;
 mod presumed;
 mod table;
@@ -13,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use serde_json::Value;
 
 pub(super) use self::annotations::of_annotations;
+use self::audience::Audience;
 #[cfg(feature = "cli")]
 pub(crate) use self::predict::STAYS_EMPTY;
 pub(crate) use self::predict::tls_secrets;
@@ -32,6 +34,8 @@ pub(crate) struct Maker {
     pub(crate) secret: String,
     /// The namespaces in which the Secret appears.
     pub(crate) reach: Reach,
+    /// Which of the namespaces in `reach` get the Secret, if it goes to several.
+    pub(crate) audience: Audience,
     /// The complete set of keys that the Secret can have. `None` if the object's manifest does not reveal all of them.
     pub(crate) keys: Option<BTreeSet<String>>,
     /// The Secret's type; `None` if the object does not determine it.
@@ -143,6 +147,11 @@ impl Maker {
         self.object.kind == "Secret" && self.reach == Reach::Namespace
     }
 
+    /// Whether the object lists all keys that its Secret will have, because its operator removes any other.
+    pub(super) fn decides_all_keys(&self) -> bool {
+        self.keys.is_some() && (self.role == Role::Owns || self.object.is_tenant())
+    }
+
     /// The keys that the Secret is known to get. It may get others too.
     pub(super) fn known_keys(&self) -> &BTreeSet<String> {
         self.keys.as_ref().unwrap_or(&self.listed_keys)
@@ -160,8 +169,8 @@ impl Maker {
         match self.reach {
             Reach::Namespace => is_here && self.secret == name,
             Reach::Pattern => is_here && matches(&self.secret, name),
-            Reach::OtherNamespaces => !is_here && self.secret == name,
-            Reach::Cluster => self.secret == name,
+            Reach::OtherNamespaces => !is_here && self.secret == name && self.audience.may_include(namespace),
+            Reach::Cluster => self.secret == name && self.audience.may_include(namespace),
         }
     }
 
@@ -187,6 +196,7 @@ pub(super) fn of_embedded(object: &Value, reference: &ObjectRef) -> impl Iterato
     let makers = table::read(object, reference).into_iter();
     makers.filter(|maker| maker.role != Role::Merges).map(|maker| Maker {
         reach: maker.reach,
+        audience: maker.audience,
         listed_keys: maker.keys.unwrap_or(maker.listed_keys),
         ..named(&maker.secret)
     })

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::annotations::{self, TLS_KEYS};
-use super::{Maker, Reach, Role, named};
+use super::{Audience, Maker, Reach, Role, named};
 use crate::api::postgresql_tenant::effective::EffectiveTenant;
-use crate::api::raw;
+use crate::api::{names, raw};
 use crate::rules::facts::{ExternalSecretFacts, SecretFacts, written_keys};
 use crate::scan::{SecretName, items_at, keys_at, word, word_at};
 
@@ -116,7 +116,9 @@ pub(super) fn external_secret(object: &Value, name: &str) -> Vec<Maker> {
 pub(super) fn cluster_external_secret(object: &Value, name: &str) -> Vec<Maker> {
     let names = ["/spec/externalSecretSpec/target/name", "/spec/externalSecretName"];
     let secret = names.iter().find_map(|pointer| word_at(object, pointer)).unwrap_or(name);
-    vec![Maker { reach: Reach::Cluster, ..named(secret) }]
+    let audience = Audience::of_cluster_external_secret(object);
+    let type_ = word_at(object, "/spec/externalSecretSpec/target/template/type").map(str::to_owned);
+    vec![Maker { reach: Reach::Cluster, audience, type_, ..named(secret) }]
 }
 
 pub(super) fn certificate(object: &Value, _: &str) -> Vec<Maker> {
@@ -151,7 +153,8 @@ pub(super) fn tenant(object: &Value, _: &str) -> Vec<Maker> {
     let is_named = tenant.declared_secret_name.is_some() || tenant.instance().is_some();
     let secret = tenant.secret_name(tenant.instance().unwrap_or("*")).unwrap_or_default();
     let reach = if is_named { Reach::Namespace } else { Reach::Pattern };
-    vec![Maker { reach, keys: Some(tenant.secret_keys().map(str::to_owned).collect()), ..named(&secret) }]
+    let keys = Some(tenant.secret_keys().map(str::to_owned).collect());
+    vec![Maker { reach, keys, type_: Some(names::TENANT_SECRET_TYPE.to_owned()), ..named(&secret) }]
 }
 
 pub(super) fn annotated_for_cert_manager(object: &Value, _: &str) -> Vec<Maker> {

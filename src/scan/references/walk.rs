@@ -7,10 +7,11 @@ use super::keys::{self, Key};
 use super::scope::{Below, Scope, confidence, expand_release_name, valid_namespace};
 use super::{Confidence, Mentions, Reference, ingress};
 use crate::format::is_dns_subdomain;
+use crate::rules::facts::WorkloadFacts;
 use crate::scan::collect::user::controller;
 use crate::scan::makers::{self, Maker};
 use crate::scan::unknown::is_unknown;
-use crate::scan::{ObjectRef, SecretName, step, word, word_at};
+use crate::scan::{ObjectRef, SecretName, items_at, step, word, word_at};
 
 /// Fields nested deeper than this are ignored, so that no input can overflow the stack.
 const MAX_DEPTH: usize = 200;
@@ -202,6 +203,9 @@ impl<'a> Walk<'a> {
             return;
         }
         if field.name == "secretproviderclass" {
+            if self.is_in_unmounted_volume() {
+                return;
+            }
             return self
                 .found
                 .mounted_classes
@@ -337,6 +341,21 @@ impl<'a> Walk<'a> {
         if !grammar::is_skipped_kind(inner.group(), &inner.kind) {
             self.fields(map, "", scope);
         }
+    }
+
+    /// Whether the current position is in a volume of the object's own Pod template that no container mounts. The kubelet
+    /// skips such a volume.
+    fn is_in_unmounted_volume(&self) -> bool {
+        let pod_path = WorkloadFacts::pod_spec_path(&self.reference.kind);
+        let Some([Step::Field("volumes"), Step::Item(index), ..]) = self.path.get(pod_path.len()..) else {
+            return false;
+        };
+        let Some(pod) = self.object.pointer(&format!("/{}", pod_path.join("/"))) else { return false };
+        let Some(volume) = word_at(pod, &format!("/volumes/{index}/name")) else { return false };
+
+        let containers = items_at(pod, "/initContainers").chain(items_at(pod, "/containers"));
+        let mut mounts = containers.flat_map(|container| items_at(container, "/volumeMounts"));
+        pod.get("containers").is_some() && !mounts.any(|mount| word_at(mount, "/name") == Some(volume))
     }
 
     /// The nesting depth of the current position, counting fields but not list indices.

@@ -15,21 +15,23 @@ pub(super) fn lend(roots: &mut [Root]) {
         }
     }
 
-    let acme_issuers_for = |root: &Root| -> Vec<SecretName> {
-        let is_acme = |issuer: &&SecretName| {
+    let issuers_for = |root: &Root| -> Vec<(SecretName, bool)> {
+        let with_kind = |issuer: &SecretName| {
             let all = definitions.get(issuer).into_iter().flatten();
-            let mut in_reach = all.filter(|(lender, _)| root.borrows_from(lender)).peekable();
-            in_reach.peek().is_some() && in_reach.all(|(_, is_acme)| *is_acme)
+            let mut in_reach =
+                all.filter(|(lender, _)| root.borrows_from(lender)).map(|(_, is_acme)| *is_acme);
+            let is_acme = in_reach.next()?;
+            in_reach.all(|other| other == is_acme).then(|| (issuer.clone(), is_acme))
         };
         let used: BTreeSet<_> =
             root.facts().makers.iter().filter_map(|maker| maker.issuer.as_ref()).collect();
         let foreign = used.into_iter().filter(|issuer| !root.facts().context.issuers.contains_key(issuer));
-        foreign.filter(is_acme).cloned().collect()
+        foreign.filter_map(with_kind).collect()
     };
-    let borrowed: Vec<_> = roots.iter().map(acme_issuers_for).collect();
+    let borrowed: Vec<_> = roots.iter().map(issuers_for).collect();
 
     for (root, issuers) in roots.iter_mut().zip(borrowed) {
-        root.estate.facts.context.issuers.extend(issuers.into_iter().map(|issuer| (issuer, true)));
+        root.estate.facts.context.issuers.extend(issuers);
     }
 }
 

@@ -34,10 +34,7 @@ impl<'a> Lender<'a> {
     }
 
     fn lists(&self, key: &str) -> bool {
-        match &self.keys {
-            Some(keys) => keys.contains(key),
-            None => self.makers.iter().any(|maker| maker.known_keys().contains(key)),
-        }
+        self.makers.iter().any(|maker| self.root.facts().surely_writes(maker, key))
     }
 
     /// Whether the keys of `other` are lost if both are in one cluster.
@@ -102,7 +99,11 @@ pub(super) fn borrow(
     let mut borrowed = Borrowed { keys: keys_of(lenders), ..Borrowed::default() };
     let Some(need) = need else { return with_makers(borrowed, lenders.iter()) };
 
-    let own_keys = root.facts().listed_keys(secret, &root.facts().own_makers(secret));
+    let mut own_keys = root.facts().listed_keys(secret, &root.facts().own_makers(secret));
+    if lenders.iter().flat_map(|lender| &lender.makers).any(|maker| maker.decides_all_keys()) {
+        own_keys
+            .retain(|key| root.facts().own_makers(secret).iter().any(|it| it.known_keys().contains(*key)));
+    }
     let keys: Vec<_> = need.keys.difference(&own_keys).copied().collect();
     let anywhere = [Environment::default()];
     let environments = if root.environments.is_empty() { &anywhere } else { root.environments_of_users() };

@@ -27,7 +27,11 @@ impl RootMaker<'_> {
         // Repairing a broken build does not move its Secrets out of the namespace that they state.
         let stays = self.root.unbuilt.is_some() && self.maker.reach == Reach::Namespace;
         let stated = self.maker.namespace.as_ref().filter(|it| stays && is_dns_label(it));
-        self.target.may_be(secret) && stated.is_none_or(|namespace| may_be(namespace, &secret.namespace))
+        let is_in_audience =
+            is_unknown(&secret.namespace) || self.maker.audience.may_include(&secret.namespace);
+        self.target.may_be(secret)
+            && is_in_audience
+            && stated.is_none_or(|namespace| may_be(namespace, &secret.namespace))
     }
 }
 

@@ -33,6 +33,7 @@ mod sealed_secret;
 mod secret_as_config_map;
 mod sops_file;
 mod template_field;
+mod uncompared;
 mod unknown_keys;
 mod username_not_taken;
 mod variable_overridden;
