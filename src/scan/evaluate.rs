@@ -33,7 +33,10 @@ impl Roots {
     ) -> impl Iterator<Item = Evaluated<'a>> {
         let change = baseline.map(|baseline| Change::new(baseline, self));
         self.iter().map(move |root| {
-            let rows = root.facts().rows();
+            let rows = match &change {
+                Some(change) => root.facts().rows_with(&change.base_of(root).weakly_used),
+                None => root.facts().rows(),
+            };
             let scope =
                 Scope { facts: root.facts(), rows: &rows, root, roots: self, change: change.as_ref() };
             let graded = grade::grade(&scope, check(&root.estate, &scope), ignore);

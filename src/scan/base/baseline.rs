@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use super::Vocabulary;
+use super::{Vocabulary, added_keys};
 use crate::rules::finding::Severity;
 use crate::scan::collect::row::row_of;
 use crate::scan::makers::Reach;
+use crate::scan::references::Confidence;
 use crate::scan::roots::{Deployer, Inventory, Root, Roots};
 use crate::scan::unknown::{Unknowns, may_be};
 use crate::scan::{Evaluation, Finding, ObjectRef, Presence, Row, ScanReason, SecretName};
@@ -40,6 +41,10 @@ pub(crate) struct BaseRoot {
     pub(crate) made: HashMap<SecretName, (ObjectRef, String)>,
     /// The targets of the root's makers, as far as they were known.
     pub(crate) targets: HashSet<SecretName>,
+    /// See [`added_keys::written_keys`].
+    pub(super) written_keys: HashMap<SecretName, Option<BTreeSet<String>>>,
+    /// The Secrets that had a maker, and that a weak reference named. That text is known to be no password.
+    pub(crate) weakly_used: HashSet<SecretName>,
     /// The referenced Secrets that a Job or an operator was presumed to create.
     pub(crate) presumed: HashSet<SecretName>,
     /// The references of each object that can use Secrets, by its kind and name.
@@ -152,6 +157,7 @@ impl BaseRoot {
             placeholders: root.facts().placeholders(),
             unplaced: unplaced.map(|(name, _)| name).collect(),
             made: made.collect(),
+            written_keys: added_keys::written_keys(root),
             targets: root.makers_with_targets().map(|it| root.unhashed(&it.target)).collect(),
             references: users.map(|user| ((user.kind.clone(), user.name.clone()), Vec::new())).collect(),
             ..Self::default()
@@ -169,6 +175,9 @@ impl BaseRoot {
             // the Secret, the scan can no longer work out its namespace, and has to look it up in this form.
             let wanted = row.users.iter().flat_map(|(_, uses)| uses).map(|used| root.unhashed(&used.secret));
             self.made.extend(wanted.map(|secret| (secret, made.clone())));
+
+            let weak = row.uses().filter(|used| used.origin.confidence >= Confidence::Weak);
+            self.weakly_used.extend(weak.map(|used| used.secret.clone()));
         }
 
         for (user, uses) in &row.users {

@@ -1,11 +1,13 @@
 //! The facts about a change, for `--base`. The two revisions are compared by root, namespace and Secret, never by file or line.
 
+mod added_keys;
 mod baseline;
 mod unknowns;
 mod vocabulary;
 
 use std::collections::HashMap;
 
+use self::added_keys::AddedKeys;
 pub(crate) use self::baseline::{BaseRoot, Baseline};
 use self::unknowns::UnknownsDiff;
 use self::vocabulary::{Spellings, Vocabulary};
@@ -31,6 +33,8 @@ pub(super) struct Change<'a> {
     bases: HashMap<&'a str, &'a BaseRoot>,
     /// The objects that create the new, unused Secrets of this revision, with their roots.
     new_makers: HashMap<Near<'a>, Vec<(&'a Root, &'a Maker)>>,
+    /// What the change adds to each maker, by the id of its object.
+    pub(crate) added_keys: HashMap<usize, AddedKeys<'a>>,
     /// Stands for the base version of a root that is new.
     empty: BaseRoot,
     pub(crate) unknowns: UnknownsDiff<'a>,
@@ -45,9 +49,13 @@ impl<'a> Change<'a> {
 
         let mut bases = HashMap::new();
         let mut new_makers = HashMap::<_, Vec<_>>::new();
+        let mut added_keys = HashMap::new();
         for root in roots.iter() {
             let base = baseline.roots.get(&root.id).or_else(|| moved(root, &gone));
             bases.extend(base.map(|base| (root.id.as_str(), base)));
+            if let Some(base) = base {
+                added_keys.extend(added_keys::of_root(root, base, baseline.roots.contains_key(&root.id)));
+            }
             for maker in new_unused_makers(roots, root, base) {
                 for near in [Near::Name(&maker.secret), Near::Namespace(&root.id, maker.target().namespace)] {
                     new_makers.entry(near).or_default().push((root, maker));
@@ -57,7 +65,16 @@ impl<'a> Change<'a> {
 
         let unknowns = UnknownsDiff::new(roots, &bases);
         let spellings = Spellings::new(&baseline.vocabulary, roots);
-        Self { baseline, current, bases, new_makers, empty: BaseRoot::default(), unknowns, spellings }
+        Self {
+            baseline,
+            current,
+            bases,
+            new_makers,
+            added_keys,
+            empty: BaseRoot::default(),
+            unknowns,
+            spellings,
+        }
     }
 
     /// The scan results of `root` in the base revision.

@@ -8,7 +8,7 @@ use crate::scan::unknown::may_be;
 use crate::scan::{Finding, ObjectRef, Row, ScanReason, Use, Way};
 
 /// The kinds for whose Pods Argo CD waits before it starts the next wave.
-const AWAITED_BY_ARGO: [&str; 7] =
+pub(super) const AWAITED_BY_ARGO: [&str; 7] =
     ["DaemonSet", "Deployment", "Job", "Pod", "ReplicaSet", "Rollout", "StatefulSet"];
 
 pub(super) fn check(scope: &Scope<'_>) -> Vec<Finding> {

@@ -17,6 +17,7 @@ mod implausible_value;
 mod invalid_reference;
 mod key_left_behind;
 mod key_not_made;
+mod key_too_late;
 mod maker_conflict;
 pub(super) mod missing;
 mod new_reference;
@@ -80,6 +81,7 @@ const CHECKS: &[Check] = &[
     Check::Root(sub_path::check, &[]),
     Check::Missing(missing::check),
     Check::Root(apply_order::check, &[Premise::RootIsKnown]),
+    Check::Root(key_too_late::check, &[Premise::BaseIsKnown]),
     Check::Root(failing_maker::check, &[]),
     Check::Root(failing_maker::unready_tenants, &[]),
     Check::Root(host_not_covered::check, &[]),

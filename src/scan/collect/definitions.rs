@@ -29,6 +29,8 @@ pub(crate) struct Definitions {
     pub(crate) password_generators: HashMap<usize, Regeneration>,
     /// The ExternalSecrets that write their Secret only once, by `ObjectRef::id`.
     pub(crate) single_syncs: HashSet<usize>,
+    /// Those, and the ExternalSecrets of immutable Secrets, each with the setting that keeps a new key out.
+    pub(crate) frozen: HashMap<usize, &'static str>,
 }
 
 /// When an ExternalSecret takes a new password from its generator.
@@ -68,10 +70,11 @@ impl Definitions {
         if !null_keys.is_empty() {
             self.null_keys.insert(reference.id, null_keys);
         }
-        if reference.is_external_secret()
-            && ExternalSecretFacts::of_object(object).single_sync_setting().is_some()
-        {
-            self.single_syncs.insert(reference.id);
+        if reference.is_external_secret() {
+            let single_sync = ExternalSecretFacts::of_object(object).single_sync_setting();
+            self.single_syncs.extend(single_sync.map(|_| reference.id));
+            let setting = single_sync.or(is_immutable(object).then_some("target.immutable"));
+            self.frozen.extend(setting.map(|setting| (reference.id, setting)));
         }
         self.specs.insert(reference.identity(), fingerprints(object));
 
@@ -142,11 +145,14 @@ pub(crate) fn changes_maker(manifest: &Value, stored: &Value) -> bool {
     !fingerprints(manifest).is_subset(&fingerprints(stored)) || keys(manifest) != keys(stored)
 }
 
+fn is_immutable(external_secret: &Value) -> bool {
+    value_at(external_secret, "/spec/target/immutable") == Some(&Value::Bool(true))
+}
+
 /// When an ExternalSecret replaces its password. `None` if it has no `Password` generator, or writes its Secret only once.
 fn regeneration(object: &Value) -> Option<Regeneration> {
     let is_generator = |source| word_at(source, "/sourceRef/generatorRef/kind") == Some("Password");
-    let is_immutable = value_at(object, "/spec/target/immutable") == Some(&Value::Bool(true));
-    if is_immutable || !items_at(object, "/spec/dataFrom").any(is_generator) {
+    if is_immutable(object) || !items_at(object, "/spec/dataFrom").any(is_generator) {
         return None;
     }
 

@@ -232,6 +232,10 @@ impl Order {
         }
     }
 
+    pub(crate) fn all_temporary_copies(&self) -> impl Iterator<Item = &Maker> {
+        self.temporary_copies.values().flatten()
+    }
+
     pub(crate) fn temporary_copies(&self, secret: &SecretName) -> &[Maker] {
         self.temporary_copies.get(secret).map_or(&[], Vec::as_slice)
     }

@@ -3,7 +3,7 @@
 //! A row lists the Secret's *users* (objects that reference it) and *makers* (objects that create it or merge keys into it),
 //! and records whether the references could be checked.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Facts;
 use super::content::Content;
@@ -249,12 +249,18 @@ pub(crate) type SecretsByName<'a> = HashMap<&'a str, BTreeSet<&'a SecretName>>;
 impl Facts {
     /// Returns one row for each referenced Secret, sorted by namespace and name.
     pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        self.rows_with(&HashSet::new())
+    }
+
+    /// Like [`rows`](Self::rows), but a weak reference to one of the `former` Secrets counts even without a maker.
+    pub(crate) fn rows_with(&self, former: &HashSet<SecretName>) -> Vec<Row<'_>> {
         let by_name = self.secrets_by_name();
         let mut users: BTreeMap<&SecretName, Vec<(&User, Vec<&Use>)>> = BTreeMap::new();
         for user in self.users.iter() {
             for used in &user.uses {
                 let secret = self.resolve(user, &used.secret, &by_name);
-                if !self.counts(used, secret) {
+                let was_secret = former.contains(secret) && !self.context.config_maps.contains(secret);
+                if !was_secret && !self.counts(used, secret) {
                     continue;
                 }
                 let users = users.entry(secret).or_default();

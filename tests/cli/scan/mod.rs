@@ -20,6 +20,7 @@ mod implausible_value;
 mod input;
 mod invalid_reference;
 mod key_not_made;
+mod key_too_late;
 mod maker_conflict;
 mod makers;
 mod missing;

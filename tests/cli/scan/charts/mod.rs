@@ -12,6 +12,7 @@ mod property;
 mod remote;
 mod sets;
 mod undeployed;
+mod upgrades;
 mod value_changes;
 
 use std::path::{Path, PathBuf};
