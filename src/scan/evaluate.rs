@@ -1,10 +1,12 @@
 //! Passes the collected facts of each root through the checks, and then through grading.
 
+use std::collections::HashSet;
+
 use super::base::{Baseline, Change};
 use super::checks::{self, Draft, Scope};
 use super::collect::row::row_of;
 use super::grade::{self, Graded, Ignore};
-use super::roots::Roots;
+use super::roots::{Root, Roots};
 use super::{Estate, Finding, Row, ScanReason};
 
 /// The scan result for one root.
@@ -32,11 +34,19 @@ impl Roots {
         ignore: &'a [&Ignore],
     ) -> impl Iterator<Item = Evaluated<'a>> {
         let change = baseline.map(|baseline| Change::new(baseline, self));
+        let changeable = self.iter().filter(|root| root.unknowns.may_change_objects());
+        let changeable: HashSet<_> =
+            changeable.flat_map(|root| root.facts().makers.iter()).map(|maker| maker.object.id).collect();
+
         self.iter().map(move |root| {
-            let rows = match &change {
+            let mut rows = match &change {
                 Some(change) => root.facts().rows_with(&change.base_of(root).weakly_used),
                 None => root.facts().rows(),
             };
+            for row in &mut rows {
+                row.may_be_changed = may_be_changed(root, row, &changeable);
+            }
+
             let scope =
                 Scope { facts: root.facts(), rows: &rows, root, roots: self, change: change.as_ref() };
             let graded = grade::grade(&scope, check(&root.estate, &scope), ignore);
@@ -54,6 +64,14 @@ impl Roots {
         }
         baseline
     }
+}
+
+/// Whether a skipped step may change the Secret or a reference to it. `changeable` has the ids of the makers that one may
+/// change. A step that sets only the namespace of a whole root keeps its own Secrets and their users together.
+fn may_be_changed(root: &Root, row: &Row<'_>, changeable: &HashSet<usize>) -> bool {
+    let mut borrowed = row.borrowed.iter().flat_map(|borrowed| &borrowed.makers);
+    root.unknowns.may_change_fields()
+        || borrowed.any(|maker| root.unknowns.may_change_objects() || changeable.contains(&maker.object.id))
 }
 
 fn check<'a>(estate: &Estate, scope: &Scope<'a>) -> Vec<Draft<'a>> {

@@ -4,7 +4,7 @@
 //! Within one root, the same placeholder stands for the same text. A root's objects are unknown as far as its [`Unknowns`] say.
 //!
 //! A finding that rests on something unknown is not made, and the reference counts as not evaluated. A finding between two
-//! known ends stays, as a warning if a skipped step could change it.
+//! known ends stays, as a warning if a skipped step could change it. Such a step allows no "fine" either.
 
 use std::collections::BTreeSet;
 use std::hash::Hash;
@@ -182,6 +182,11 @@ impl Unknowns {
     /// Whether an object that was read may be applied with other fields.
     pub(crate) fn may_change_objects(&self) -> bool {
         self.has(&[Unknown::Fields, Unknown::Names, Unknown::Namespaces])
+    }
+
+    /// Whether a Secret that was read may lose a key, or a reference may name another. Nothing in the root is then proven.
+    pub(crate) fn may_change_fields(&self) -> bool {
+        self.has(&[Unknown::Fields, Unknown::Names])
     }
 
     /// Whether a Secret that the root defines may get other keys or values.

@@ -22,6 +22,8 @@ pub enum ProblemKind {
     Replacements,
     /// Like `Replacements`, if they set nothing but namespaces.
     ReplacedNamespaces,
+    /// Like `Replacements`, if they set nothing but the data of ConfigMaps, which only a deployer may read.
+    ReplacedSettings,
     /// The content of a file is not available here: git-crypt has encrypted it, or it is not checked out.
     Encrypted,
     /// A patch does not apply. Kustomize would fail, but Covenant skips the patch and continues.
@@ -66,7 +68,7 @@ impl ProblemKind {
             Self::Remote => &[Unknown::Objects],
             Self::NotRendered => &[Unknown::Templates],
             Self::Dependency => &[Unknown::Dependency],
-            Self::GuessedKeys => &[],
+            Self::GuessedKeys | Self::ReplacedSettings => &[],
             Self::GuessedSecrets => &[Unknown::Secrets],
             Self::ChartInput => &[Unknown::File, Unknown::Fields],
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
@@ -101,8 +103,8 @@ impl ProblemKind {
             || self.is_of_chart()
     }
 
-    pub(super) const fn is_of_replacements(self) -> bool {
-        matches!(self, Self::Replacements | Self::ReplacedNamespaces)
+    pub(crate) const fn is_of_replacements(self) -> bool {
+        matches!(self, Self::Replacements | Self::ReplacedNamespaces | Self::ReplacedSettings)
     }
 
     /// Whether a chart of the repository is not fully rendered.

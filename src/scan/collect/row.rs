@@ -16,6 +16,7 @@ use crate::scan::{ObjectRef, SecretName, Use, User, Way};
 
 /// Everything that the scan knows about one referenced Secret. It is shown as one row of the output table.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct Row<'a> {
     /// The Secret's namespace and name.
     pub(crate) secret: &'a SecretName,
@@ -47,6 +48,8 @@ pub(crate) struct Row<'a> {
     is_literal: bool,
     /// What other roots write into the Secret.
     pub(crate) borrowed: Option<&'a Borrowed>,
+    /// Whether a build step that the scan skipped may change the Secret or a reference to it.
+    pub(in crate::scan) may_be_changed: bool,
     /// Whether `--made-elsewhere` names the Secret, whatever else makes it.
     is_declared: bool,
     /// A user that runs at an event, such as the first install, for which no maker is applied.
@@ -75,6 +78,8 @@ pub(crate) enum Evaluation {
     Compared,
     /// The Secret will be created, but only some of its keys are known. A reference needs a key that is not among them.
     KeysUnknown,
+    /// The references were checked, but a build step that the scan skipped may change them or the Secret.
+    StepSkipped,
     /// No object is known to create the Secret, but there is a likely candidate.
     MakerPresumed,
     /// Nothing in the scanned manifests creates the Secret.
@@ -188,6 +193,7 @@ impl Row<'_> {
             }
             Presence::Absent | Presence::NoMaker if self.presumed.is_some() => Evaluation::MakerPresumed,
             Presence::Absent | Presence::NoMaker if uses.all(|used| used.optional) => Evaluation::Optional,
+            Presence::Made | Presence::Stored if self.may_be_changed => Evaluation::StepSkipped,
             Presence::Made | Presence::Stored | Presence::Absent => Evaluation::Compared,
             Presence::NoMaker => Evaluation::NoMaker,
         }
@@ -395,6 +401,7 @@ impl Facts {
             is_literal: self.is_literal(),
             unserved_user,
             borrowed: if presence == Presence::Made { self.links.borrowed.get(secret) } else { None },
+            may_be_changed: false,
             is_declared: self.is_declared(secret),
         }
     }

@@ -22,6 +22,8 @@ pub(crate) struct Tally {
     pub(crate) optional: usize,
     /// References to a Secret that could not be read from the cluster.
     pub(crate) not_readable: usize,
+    /// References that a skipped build step may change, or whose Secret it may change.
+    pub(crate) step_skipped: usize,
 }
 
 impl Tally {
@@ -34,6 +36,7 @@ impl Tally {
                     Evaluation::Compared => &mut tally.evaluated,
                     Evaluation::KeysUnknown => &mut tally.keys_unknown,
                     Evaluation::MakerPresumed => &mut tally.maker_presumed,
+                    Evaluation::StepSkipped => &mut tally.step_skipped,
                     Evaluation::NoMaker => &mut tally.no_maker,
                     Evaluation::Optional => &mut tally.optional,
                     Evaluation::NotReadable => &mut tally.not_readable,
@@ -52,5 +55,6 @@ impl AddAssign for Tally {
         self.no_maker += other.no_maker;
         self.optional += other.optional;
         self.not_readable += other.not_readable;
+        self.step_skipped += other.step_skipped;
     }
 }

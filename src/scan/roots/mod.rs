@@ -51,6 +51,8 @@ pub(crate) struct Root {
     pub(crate) role: Role,
     /// If the root is a chart that nothing deploys, the chart's folder.
     pub(crate) chart: Option<String>,
+    /// Whether the root is only the defaults of a chart that has values files for its environments.
+    pub(crate) is_bare: bool,
     /// What the scan does not know about the objects, because it skipped a file or a step here or in a root that deploys
     /// this one. Empty with `--complete`.
     pub(crate) unknowns: Unknowns,

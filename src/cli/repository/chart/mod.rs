@@ -40,5 +40,5 @@ pub(crate) use capabilities::assumed_apis;
 pub(crate) use load::is_chart;
 pub(crate) use release::{DEFAULTS, Release, Values};
 pub(crate) use render::{build, prefetch};
-pub(crate) use undeployed::{has_variants, is_part, may_deploy, top_level, undeployed};
+pub(crate) use undeployed::{has_environments, has_variants, is_part, may_deploy, top_level, undeployed};
 pub(crate) use values::merged_values;

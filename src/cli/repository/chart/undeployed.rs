@@ -46,6 +46,11 @@ pub(crate) fn has_variants(loader: &mut Loader<'_>, folder: &str) -> bool {
     load::chart(loader, folder).files.keys().any(|path| is_variant(path))
 }
 
+/// Whether the chart has a `values-*.yaml`. Its bare defaults are then probably no environment.
+pub(crate) fn has_environments(loader: &mut Loader<'_>, folder: &str) -> bool {
+    load::chart(loader, folder).files.keys().any(|path| is_variant(path) && !path.contains('/'))
+}
+
 /// Returns one release with the chart's defaults, and one for each values file of an environment or a test.
 pub(crate) fn undeployed(loader: &mut Loader<'_>, folder: &str) -> Vec<Release> {
     let chart = load::chart(loader, folder);

@@ -113,6 +113,7 @@ impl<'a> MergedSecrets<'a> {
             (_, Evaluation::NotReadable) => Outcome::NotReadable,
             (_, Evaluation::KeysUnknown) => Outcome::KeysUnknown,
             (_, Evaluation::MakerPresumed) => Outcome::MakerPresumed,
+            (_, Evaluation::StepSkipped) => Outcome::StepSkipped,
             (_, Evaluation::Optional) => Outcome::Optional,
             (_, Evaluation::Compared) => Outcome::Ok,
         };

@@ -75,6 +75,7 @@ pub(super) fn in_other_root(&Case { scope, row, .. }: &Case<'_>) -> Option<Expla
 
     let is_applied_by_script = holder.role == roots::Role::Stray && is_only_for_flux(row);
     let is_doubtful = is_applied_by_script
+        || root.is_bare
         || foreign.may_be_unread && !root.inventory.is_alternative_to(&holder.inventory)
         || may_create_instead(root, holder, row.secret)
         || may_be_neighbours(root, holder, row);

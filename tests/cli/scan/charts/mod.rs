@@ -11,6 +11,7 @@ mod process;
 mod property;
 mod remote;
 mod sets;
+mod skipped_steps;
 mod undeployed;
 mod upgrades;
 mod value_changes;

@@ -7,4 +7,5 @@ mod files;
 mod generators;
 mod property;
 mod separation;
+mod skipped_steps;
 mod unknowns;

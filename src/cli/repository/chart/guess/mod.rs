@@ -28,6 +28,7 @@ use crate::cli::input::yaml::Node;
 use crate::cli::repository::loader::Loader;
 use crate::cli::repository::problem::{Problem, ProblemKind, message};
 use crate::scan::makers::STAYS_EMPTY;
+use crate::scan::unknown::UNLISTED_KEYS;
 
 /// The guess that may have made a render fail. `place` is the file and line that Helm names.
 pub(crate) fn behind_failure(
@@ -75,13 +76,13 @@ pub(crate) fn mark_unknown(
     inputs: &Inputs<'_>,
     objects: &mut BTreeMap<String, Vec<Node>>,
 ) -> Vec<Problem> {
+    let mut problems = mark_packaged_secrets(loader, chart, inputs, objects);
     let sources = LazyCell::new(|| Sources::read(loader, chart, inputs.values));
     if !inputs.may_matter_to(*chart.cluster_queries.get_or_init(|| sources.cluster_queries())) {
-        return Vec::new();
+        return problems;
     }
 
     let templates = sources.parse();
-    let mut problems = Vec::new();
     for (chart, scope) in chart.enabled_charts(inputs.values) {
         let mut tracer = Tracer::new(inputs, &templates, &chart.folder, &scope);
         for file in chart.templates() {
@@ -123,6 +124,31 @@ pub(crate) fn mark_unknown(
                 place: loader.paths.place(file, 1),
                 message: message(summary, ""),
             });
+        }
+    }
+    problems
+}
+
+/// Adds [`UNLISTED_KEYS`] to the Secrets of packaged dependencies if the deployer's `lookup` works. Their templates are not
+/// read, so they may use it to add any key.
+fn mark_packaged_secrets(
+    loader: &Loader<'_>,
+    chart: &Chart,
+    inputs: &Inputs<'_>,
+    objects: &mut BTreeMap<String, Vec<Node>>,
+) -> Vec<Problem> {
+    if !inputs.release.can_look_up || inputs.release.variant.is_some() {
+        return Vec::new();
+    }
+
+    let mut problems = Vec::new();
+    for archive in chart.archives() {
+        let secrets = objects.get_mut(archive).into_iter().flatten();
+        for secret in secrets.filter(|it| it.text_at(&["kind"]) == "Secret" && !is_empty_secret(it)) {
+            *secret = secret.with_field(&["stringData", UNLISTED_KEYS], secret.with_text(""));
+            let summary = format!("some keys of this chart may depend on {}", Guess::Lookup.describe());
+            let place = loader.paths.place(archive, 1);
+            problems.push(Problem { kind: ProblemKind::GuessedKeys, place, message: message(summary, "") });
         }
     }
     problems
