@@ -7,6 +7,7 @@ use super::checks::{self, Draft, Scope};
 use super::collect::row::row_of;
 use super::grade::{self, Graded, Ignore};
 use super::roots::{Root, Roots};
+use super::unknown::Unknown;
 use super::{Estate, Finding, Row, ScanReason};
 
 /// The scan result for one root.
@@ -71,7 +72,8 @@ impl Roots {
 fn may_be_changed(root: &Root, row: &Row<'_>, changeable: &HashSet<usize>) -> bool {
     let mut borrowed = row.borrowed.iter().flat_map(|borrowed| &borrowed.makers);
     root.unknowns.may_change_fields()
-        || borrowed.any(|maker| root.unknowns.may_change_objects() || changeable.contains(&maker.object.id))
+        || borrowed
+            .any(|maker| root.unknowns.has(&[Unknown::Namespaces]) || changeable.contains(&maker.object.id))
 }
 
 fn check<'a>(estate: &Estate, scope: &Scope<'a>) -> Vec<Draft<'a>> {

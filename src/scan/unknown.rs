@@ -97,6 +97,8 @@ pub(crate) enum Unknown {
     /// The objects of a release that failed to render, or lacks values. Like `File`, but for other roots only in the release's
     /// namespace, whose hash it holds.
     Release(u64),
+    /// Which of the objects that were read are applied, and which items of their lists. What is applied is as it was read.
+    Selection,
     /// The fields of the objects that were read.
     Fields,
     /// The fields of the objects that were read, including their names and namespaces.
@@ -118,7 +120,7 @@ impl Unknown {
     /// Whether this also holds for the roots that the root deploys. A step that can change a Flux Kustomization or an Argo
     /// CD Application changes what that object deploys. A step that only adds other objects does not.
     const fn is_inherited(self) -> bool {
-        matches!(self, Self::File | Self::Fields | Self::Names | Self::Namespaces)
+        matches!(self, Self::File | Self::Selection | Self::Fields | Self::Names | Self::Namespaces)
     }
 }
 
@@ -181,7 +183,7 @@ impl Unknowns {
 
     /// Whether an object that was read may be applied with other fields.
     pub(crate) fn may_change_objects(&self) -> bool {
-        self.has(&[Unknown::Fields, Unknown::Names, Unknown::Namespaces])
+        self.has(&[Unknown::Selection, Unknown::Fields, Unknown::Names, Unknown::Namespaces])
     }
 
     /// Whether a Secret that was read may lose a key, or a reference may name another. Nothing in the root is then proven.

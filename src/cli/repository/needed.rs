@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::lineage::children;
 use super::loader::Loader;
-use super::problem::{Problem, ProblemKind};
+use super::problem::Problem;
 use super::root::Root;
 use super::segments::{below, joined_lexically};
 

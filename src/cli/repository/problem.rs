@@ -16,8 +16,10 @@ pub enum ProblemKind {
     Remote,
     /// A Helm chart in a kustomization, which Covenant does not render.
     Chart,
-    /// A generator, transformer or custom OpenAPI schema, or a field of Flux or Argo CD, which Covenant does not follow.
+    /// A generator or a transformer, or a field of Flux or Argo CD, which Covenant does not follow.
     Plugin,
+    /// Like `Plugin`, if it only decides what is kept: the selector of a generator, or an OpenAPI schema for merging lists.
+    Selection,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,
     /// Like `Replacements`, if they set nothing but namespaces.
@@ -72,6 +74,7 @@ impl ProblemKind {
             Self::GuessedSecrets => &[Unknown::Secrets],
             Self::ChartInput => &[Unknown::File, Unknown::Fields],
             Self::Plugin => &[Unknown::Objects, Unknown::Fields],
+            Self::Selection => &[Unknown::Objects, Unknown::Selection],
             Self::Patch => &[Unknown::Fields],
             Self::Replacements => &[Unknown::Names],
             Self::ReplacedNamespaces => &[Unknown::Namespaces],
@@ -98,7 +101,7 @@ impl ProblemKind {
 
     /// Whether the step is valid, but Covenant cannot run it. The build may then lack objects that the real tools produce.
     pub(super) fn is_unsupported(self) -> bool {
-        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Encrypted)
+        matches!(self, Self::Remote | Self::Chart | Self::Plugin | Self::Selection | Self::Encrypted)
             || self.is_of_replacements()
             || self.is_of_chart()
     }

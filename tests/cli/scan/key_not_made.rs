@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::objects::{external, external_mail, found, scan, taking, tenant, web, workload};
+use super::objects::{external, external_mail, found, scan, secret, taking, tenant, web, workload};
 use super::{expected, scan_file};
 use crate::manifests::{self, deployment};
 use crate::repository::Repository;
@@ -26,7 +26,7 @@ fn references_of_workloads_ingresses_and_image_pulls_are_checked() {
 
 #[test]
 fn made_elsewhere_hides_a_missing_key_only_if_it_lists_that_key() {
-    let objects = [external("mail", "token", json!({})), web(taking("mail", &["login"]))];
+    let objects = [secret("mail", json!({"token": "CANARY"})), web(taking("mail", &["login"]))];
     for (pattern, expected) in
         [("*", "error KeyNotMade"), ("default/*", "error KeyNotMade"), ("mail:login", "")]
     {

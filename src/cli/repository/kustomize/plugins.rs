@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use super::build::{Build, Stop};
 use super::generate::add_or_merge;
+use super::replacements::INERT_KINDS;
 use super::{Builder, Kustomization, transform};
 use crate::api::Message;
 use crate::cli::input::yaml::Node;
@@ -115,6 +116,11 @@ fn run_builtin(build: &mut Build, transformer: &Node) -> Result<bool, Stop> {
         ("builtin", "ImageTagTransformer" | "ReplicaCountTransformer") => return Ok(true),
         ("builtin", "LabelTransformer") => "labels",
         ("builtin", "AnnotationsTransformer") => "annotations",
+        // It changes only the objects of this build, and all of those are known.
+        ("builtin", _) => {
+            let is_inert = |object: &Resource| INERT_KINDS.contains(&object.kind());
+            return Ok(build.problems.is_empty() && build.resources.iter().all(is_inert));
+        }
         _ => return Ok(false),
     };
     let path = format!("metadata/{field}");

@@ -12,19 +12,19 @@ const NOT_APPLIED: Message = Message::new("replacements are not applied", "");
 
 /// The kinds that neither use nor make a Secret, and deploy nothing.
 #[rustfmt::skip]
-const INERT_KINDS: [&str; 15] = [
+pub(super) const INERT_KINDS: [&str; 16] = [
     "APIService", "ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition", "HTTPRoute", "HorizontalPodAutoscaler",
     "MutatingWebhookConfiguration", "Namespace", "NetworkPolicy", "PersistentVolumeClaim", "PodDisruptionBudget", "Role",
-    "RoleBinding", "Service", "ValidatingWebhookConfiguration",
+    "RoleBinding", "Service", "ValidatingAdmissionPolicy", "ValidatingWebhookConfiguration",
 ];
 
 /// The ends of the field paths that change no Secret and no reference. `*` stands for any one field.
 #[rustfmt::skip]
-const INERT_FIELDS: [&[&str]; 21] = [
+const INERT_FIELDS: [&[&str]; 22] = [
     &["args"], &["command"], &["commonName"], &["dnsNames"], &["env", "value"], &["host"], &["hostname"], &["hostnames"],
     &["hosts"], &["image"], &["image", "repository"], &["image", "tag"], &["labels", "*"], &["limits", "*"],
     &["matchLabels", "*"], &["remoteRef", "*"], &["replicas"], &["requests", "*"], &["schedule"], &["secretStoreRef", "*"],
-    &["serviceAccountName"],
+    &["service", "name"], &["serviceAccountName"],
 ];
 
 /// The fields that hold keys or variables, which may have any name.
@@ -101,6 +101,7 @@ fn effect(kind: &str, path: &str) -> Option<ProblemKind> {
     }
 
     Some(match (kind, path) {
+        ("Ingress", "metadata.name") => return None,
         // Moving only some kinds could part a Secret from its users.
         ("" | "Application" | "HelmRelease" | "Kustomization", "metadata.namespace")
         | (_, "spec.targetNamespace" | "spec.destination.namespace") => ProblemKind::ReplacedNamespaces,

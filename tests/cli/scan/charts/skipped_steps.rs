@@ -1,7 +1,7 @@
 //! Tests what a render does not prove.
 
 use super::{Repository, external};
-use crate::manifests::MAIL_SECRET;
+use crate::manifests::{self, MAIL_SECRET};
 
 #[test]
 fn a_post_renderer_allows_no_fine_unless_it_only_sets_images() {
@@ -33,7 +33,8 @@ fn a_packaged_subchart_may_add_a_key_only_under_flux() {
 #[test]
 fn the_bare_defaults_of_a_chart_with_environments_need_no_maker() {
     let repository = Repository::with_chart("bare-defaults");
-    let maker = format!("{{{{- if .Values.makes }}}}\n{}{{{{- end }}}}\n", external("mail", "token"));
+    let maker =
+        format!("{{{{- if .Values.makes }}}}\n{}{{{{- end }}}}\n", manifests::external("mail", "token"));
     repository.file("web/templates/mail.yaml", &maker).file("web/values-live.yaml", "makes: true\n");
     assert_eq!(repository.scan_with_helm(&[]).assert(0, &[]).secrets(), ["default/mail NoMaker"]);
 

@@ -49,6 +49,18 @@ fn a_remote_base_only_adds_objects_and_leaves_a_secret_fine() {
 }
 
 #[test]
+fn a_schema_or_a_transformer_of_other_objects_leaves_a_secret_fine() {
+    let repository = Repository::new("harmless-steps");
+    assert_eq!(result(write_app(&repository, "openapi: {path: schema.json}\n", "token")), "Ok");
+
+    let transformer = "transformers: [\"apiVersion: builtin\\nkind: NamespaceTransformer\"]\n";
+    let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n";
+    repository.kustomization("app/network", transformer, &[("service.yaml", service)]);
+    assert_eq!(result(write_app(&repository, "- network\n", "token")), "Ok");
+    assert_eq!(result(write_app(&repository, transformer, "token")), "StepSkipped");
+}
+
+#[test]
 fn a_step_in_the_root_of_the_maker_counts_for_its_users() {
     let repository = Repository::new("skipped-at-maker");
     repository.kustomization("web", "", &[("web.yaml", &deployment("web", "mail", "token"))]);
