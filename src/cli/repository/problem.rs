@@ -18,7 +18,8 @@ pub enum ProblemKind {
     Chart,
     /// A generator or a transformer, or a field of Flux or Argo CD, which Covenant does not follow.
     Plugin,
-    /// Like `Plugin`, if it only decides what is kept: the selector of a generator, or an OpenAPI schema for merging lists.
+    /// Like `Plugin`, if it changes no key and no reference: the selector of a generator, an OpenAPI schema for merging
+    /// lists, or a transformer of other objects.
     Selection,
     /// A kustomization's `replacements`, which Covenant does not apply.
     Replacements,

@@ -32,6 +32,28 @@ fn each_overlay_is_checked_with_its_own_secret() {
 }
 
 #[test]
+fn a_step_that_may_change_the_secret_allows_neither_ready_nor_an_error() {
+    let replacement = |kind: &str, field: &str| {
+        format!("replacements: [{{targets: [{{select: {{kind: {kind}}}, fieldPaths: [{field}]}}]}}]\n")
+    };
+    for (step, matters) in [
+        (replacement("Secret", "stringData.token"), true),
+        ("components: ['https://git.example.com/shop//keys']\n".to_owned(), true),
+        (replacement("Deployment", "spec.template.spec.containers.0.image"), false),
+    ] {
+        for (maker, verdict) in [
+            (SECRET.to_owned(), "1 Ready"),
+            (SECRET.replace("token", "login"), "1 not Ready"),
+            (external("web", "login"), "1 not Ready"),
+        ] {
+            let repository = Repository::new("check-skipped");
+            repository.kustomization("app", &step, &[("contract.yaml", GOOD), ("secret.yaml", &maker)]);
+            repository.run(&["check", "."]).assert_prints(if matters { "1 Unknown" } else { verdict });
+        }
+    }
+}
+
+#[test]
 fn a_finding_points_into_the_patch() {
     let repository = with_contract("check-patch");
     repository.overlay("prod", "patches: [{path: patch.yaml}]\n", &[("secret.yaml", SECRET)]);

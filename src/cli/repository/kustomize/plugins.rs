@@ -45,7 +45,12 @@ impl Builder<'_> {
                     .filter_map(|tree| tree.node.origin())
                     .for_each(|it| build.mark_read(&*it.file));
             } else {
-                build.report(ProblemKind::Plugin, entry, TRANSFORMER);
+                let kind = if reaches_no_secret(build, &parsed) {
+                    ProblemKind::Selection
+                } else {
+                    ProblemKind::Plugin
+                };
+                build.report(kind, entry, TRANSFORMER);
             }
         }
         Ok(())
@@ -92,6 +97,15 @@ impl Builder<'_> {
     }
 }
 
+/// Whether the transformers are built in, and all objects that they can change neither use nor make a Secret.
+fn reaches_no_secret(build: &Build, transformers: &Parsed) -> bool {
+    let documents = &transformers.documents;
+    !documents.is_empty()
+        && documents.iter().all(|tree| tree.node.text_at(&["apiVersion"]) == "builtin")
+        && build.problems.is_empty()
+        && build.resources.iter().all(|object| INERT_KINDS.contains(&object.kind()))
+}
+
 /// Whether a SOPS-encrypted object can be added to the build without decrypting it.
 ///
 /// Its apiVersion, kind, name and namespace must be in plain text, and so must its instructions to kustomize.
@@ -116,11 +130,6 @@ fn run_builtin(build: &mut Build, transformer: &Node) -> Result<bool, Stop> {
         ("builtin", "ImageTagTransformer" | "ReplicaCountTransformer") => return Ok(true),
         ("builtin", "LabelTransformer") => "labels",
         ("builtin", "AnnotationsTransformer") => "annotations",
-        // It changes only the objects of this build, and all of those are known.
-        ("builtin", _) => {
-            let is_inert = |object: &Resource| INERT_KINDS.contains(&object.kind());
-            return Ok(build.problems.is_empty() && build.resources.iter().all(is_inert));
-        }
         _ => return Ok(false),
     };
     let path = format!("metadata/{field}");

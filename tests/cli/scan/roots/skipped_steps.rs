@@ -55,8 +55,12 @@ fn a_schema_or_a_transformer_of_other_objects_leaves_a_secret_fine() {
 
     let transformer = "transformers: [\"apiVersion: builtin\\nkind: NamespaceTransformer\"]\n";
     let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n";
-    repository.kustomization("app/network", transformer, &[("service.yaml", service)]);
-    assert_eq!(result(write_app(&repository, "- network\n", "token")), "Ok");
+    // The transformers give the two Services different namespaces.
+    for folder in ["east", "west"] {
+        repository.kustomization(folder, transformer, &[("service.yaml", service)]);
+    }
+    assert_eq!(result(write_app(&repository, "- ../east\n- ../west\n", "token")), "Ok");
+    repository.git(&["clean", "-fdq"]);
     assert_eq!(result(write_app(&repository, transformer, "token")), "StepSkipped");
 }
 

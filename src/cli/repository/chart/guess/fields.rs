@@ -2,13 +2,12 @@
 
 use std::rc::Rc;
 
-use serde_json::json;
-
 use super::flow::{Line, PRINTED, Trace};
 use super::inputs::Guess;
 use crate::cli::input::yaml::Node;
+use crate::cli::repository::unlisted_keys::with_unlisted_keys;
 use crate::scan::makers::{is_maker_kind, rows_of};
-use crate::scan::unknown::{GUESSED_KEY, UNLISTED_KEYS, is_unknown, may_be};
+use crate::scan::unknown::{GUESSED_KEY, is_unknown, may_be};
 
 /// A line such as `key: password`.
 struct Field<'a> {
@@ -123,22 +122,16 @@ impl<'a> Fields<'a> {
         kinds.map(|kind| kind.line.condition).eq([None]) && self.0.iter().any(fills)
     }
 
-    /// Adds [`UNLISTED_KEYS`] to a maker if a guess can give it a key that it lacks.
+    /// Gives a maker unlisted keys if a guess can give it a key that it lacks.
     pub(crate) fn mark_made_keys(&self, object: &mut Node) -> Option<Guess> {
         let kind = object.text_at(&["kind"]);
-        let (path, list, guess) = rows_of(kind).flat_map(|row| row.key_lists).find_map(|path| {
+        let (path, guess) = rows_of(kind).flat_map(|row| row.key_lists).find_map(|path| {
             let list = object.field(path)?;
             let mut fields = self.0.iter().filter(|field| field.kind.is_empty() || field.kind == kind);
-            Some((*path, list, fields.find_map(|field| adds_key(field, path.last()?, list))?))
+            Some((*path, fields.find_map(|field| adds_key(field, path.last()?, list))?))
         })?;
 
-        let extended = if path == ["spec", "data"] {
-            let item = list.with_value(json!({"secretKey": UNLISTED_KEYS}));
-            list.with_items(list.items().iter().cloned().chain([item]))
-        } else {
-            list.with(UNLISTED_KEYS, list.with_text(""))
-        };
-        *object = object.with_field(path, extended);
+        *object = with_unlisted_keys(object, path);
         Some(guess)
     }
 
