@@ -29,6 +29,7 @@ fn working(id: &str) -> Built {
         digest: None,
         problems: Vec::new(),
         is_scanned: true,
+        is_unrendered: false,
         files: BTreeSet::new(),
     }
 }
