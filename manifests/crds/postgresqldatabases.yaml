@@ -476,9 +476,9 @@ spec:
                 type: string
               formerPassword:
                 description: >-
-                  What became of the password that a deleted Tenant knew. Revoked: the Database
-                  has completed a revocation since the release. Inherited: it was re-opened without
-                  one, so its role gets no grant until its password is revoked.
+                  What became of the password that a deleted Tenant knew. Revoked: a revocation
+                  or a re-opening has ended it. Inherited: the Database was re-opened and still has
+                  it, so its role gets no grant until its password is revoked.
                 maxLength: 63
                 type: string
               guestRoles:

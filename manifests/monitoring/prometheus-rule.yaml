@@ -412,8 +412,8 @@ spec:
         - alert: CovenantDatabaseNotReady
           expr: >-
             max by (kind, namespace, exported_namespace, name, reason, database, instance_name, tenant_namespace, tenant)
-            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"}
-            or on (tenant_uid) covenant_problem{kind!="SecretContract",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"})
+            (covenant_problem{kind="PostgreSQLTenant",tenant_uid!="",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|FormerAccessRemains|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"}
+            or on (tenant_uid) covenant_problem{kind!="SecretContract",condition="Ready",reason=~"InvalidSpec|Conflict|ImportRefused|FormerAccessRemains|InstanceNotFound|InstanceDeleting|DatabaseDeleting|NotAvailable|SecretNameTaken|ExtensionNotAvailable|DatabaseNotAccessible|AdmissionDenied|AdmissionUnavailable|ServerNotObserved|Provisioning|Binding|BindingComplete|ExtensionPending|DeliveryPending|Releasing|Dropping"})
           for: 1h
           keep_firing_for: 5m
           labels:

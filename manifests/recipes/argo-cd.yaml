@@ -70,9 +70,9 @@ data:
     local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 300)
     local degraded = {
       DatabaseLost = true, CredentialLost = true, CredentialRefused = true, CredentialStoreFailed = true,
-      ImportRefused = true, Released = true, Conflict = true, ConflictOnDelete = true,
-      DropBlocked = true, DropBlockedBySessions = true, DeletionBlocked = true, InstanceIdentityChanged = true,
-      InvalidSpec = true
+      ImportRefused = true, Released = true, FormerAccessRemains = true, Conflict = true,
+      ConflictOnDelete = true, DropBlocked = true, DropBlockedBySessions = true, DeletionBlocked = true,
+      InstanceIdentityChanged = true, InvalidSpec = true
     }
     local ready = nil
     for _, condition in ipairs((obj.status or {}).conditions or {}) do

@@ -49,9 +49,9 @@ spec:
       failed: |-
         status.conditions.exists(c, c.type == 'Ready' && c.reason in [
           'DatabaseLost', 'CredentialLost', 'CredentialRefused', 'CredentialStoreFailed',
-          'ImportRefused', 'Released', 'Conflict', 'ConflictOnDelete',
-          'DropBlocked', 'DropBlockedBySessions', 'DeletionBlocked', 'InstanceIdentityChanged',
-          'InvalidSpec'
+          'ImportRefused', 'Released', 'FormerAccessRemains', 'Conflict',
+          'ConflictOnDelete', 'DropBlocked', 'DropBlockedBySessions', 'DeletionBlocked',
+          'InstanceIdentityChanged', 'InvalidSpec'
         ])
       current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
     - apiVersion: database.ayatori.ddupan.top/v1alpha1

@@ -4,6 +4,9 @@ apiVersion: database.ayatori.ddupan.top/v1alpha1
 kind: PostgreSQLDatabase
 metadata:
   name: billing
+  annotations:
+    # The namespace and name of the only Tenant that may bind it. Without the annotation, any Tenant may.
+    database.ayatori.ddupan.top/reserved-for: default/billing
 spec:
   instanceRef:
     name: main

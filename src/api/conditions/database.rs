@@ -182,8 +182,14 @@ ready_reasons! {
         /// Tenant. The message says whether the former password was revoked.
         Released: Degraded
             => "to give the database to a new Tenant of the same name, use covenant hand-back; for any other Tenant, use \
-                covenant reopen (both need the RBAC verb reopen). Or delete the Database: with reclaimPolicy Retain, the \
-                data and the database and role names stay on the server",
+                covenant reopen (both need the RBAC verb reopen). Or delete the Database, but revoke its password \
+                first: with reclaimPolicy Retain, the data and the password stay on the server, and no object lists them",
+        /// False: the Database was re-opened, but its former team may still reach the data: another role can connect or has a
+        /// session, or the password is an imported one. No Tenant can bind it meanwhile. It can still be revoked or dropped.
+        FormerAccessRemains: Degraded
+            => "ask an administrator of the PostgreSQL server to end the access that the message names. If it is meant to \
+                stay, or once an imported password is changed, ask a resource administrator to run the command in the \
+                message",
         /// False: it is unclear whose data this is. Either the database or its role also belongs to someone else, or the
         /// Database's link to its Tenant was changed without admission checks. A resource administrator must resolve this;
         /// the message has the details.

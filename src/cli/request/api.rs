@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use super::plan::drop::checks::Surroundings;
 use super::plan::objects::{Objects, Peer};
-use super::plan::waiting::require_alone;
 use crate::api::Kind;
 use crate::api::postgresql_database::EffectiveDatabase;
 use crate::cli::exit::Failure;
@@ -132,16 +131,6 @@ pub(super) async fn events(client: &Client, database: &Target) -> Result<Vec<Val
     let fields =
         [("involvedObject.kind", database.kind.as_str()), ("involvedObject.name", database.name.as_str())];
     objects::list(client, "/api/v1/namespaces/default/events", &fields).await
-}
-
-/// Fails unless `recipient` is still the only Tenant that waits for `database`.
-pub(super) async fn check_recipient(
-    client: &Client,
-    database: &Target,
-    recipient: &Target,
-) -> Result<(), Failure> {
-    let tenants = all_tenants(client, database).await?;
-    require_alone(database, recipient, &tenants).map_err(|why| refusal(database, &why))
 }
 
 /// The error for a request that cannot apply to `target`.

@@ -5,7 +5,10 @@ use serde_json::Value;
 use super::object::View;
 use super::target::Target;
 use super::tenant::TenantView;
-use crate::api::names::{ABANDON_ANNOTATION, DATABASE_FINALIZER, HAND_BACK_ANNOTATION};
+use crate::api::conditions::{Condition, DatabaseReason, READY};
+use crate::api::names::{
+    ABANDON_ANNOTATION, DATABASE_FINALIZER, FORMER_UID_ANNOTATION, HAND_BACK_ANNOTATION,
+};
 use crate::api::phases::DatabasePhase;
 use crate::api::postgresql_database::deletion::is_marked_for_drop;
 use crate::api::postgresql_database::effective::{EffectiveDatabase, ReclaimPolicy, Source};
@@ -60,6 +63,16 @@ impl<'a> DatabaseView<'a> {
     /// Whether a drop has marked the Database.
     pub(crate) fn is_marked(&self) -> bool {
         is_marked_for_drop(self.object)
+    }
+
+    /// Whether the controller keeps Tenants away, because the former team may still have access.
+    pub(crate) fn is_held(&self) -> bool {
+        let ready = Condition::find(&self.status.conditions, READY);
+        ready.is_some_and(|ready| ready.reason == DatabaseReason::FormerAccessRemains.as_str())
+    }
+
+    pub(crate) fn former_uid(&self) -> Option<&'a str> {
+        annotation(self.object, FORMER_UID_ANNOTATION)?.as_str()
     }
 
     pub(crate) fn has_finalizer(&self) -> bool {

@@ -93,9 +93,10 @@ fn a_login_of_the_former_team_is_named_at_each_step_to_the_next_team() {
         world.release("shop");
 
         world.until_message(DATABASE, &database, FRIEND_NOTE);
-        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database} --dry-run")), FRIEND_NOTE);
+        let reopen = format!("covenant reopen pgdb/{database} --access-checked");
+        assert_says(&lab.run_command(&format!("{reopen} --dry-run")), FRIEND_NOTE);
         assert_says(&lab.run_command(&format!("covenant revoke pgdb/{database}")), FRIEND_NOTE);
-        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), FRIEND_NOTE);
+        assert_says(&lab.run_command(&reopen), FRIEND_NOTE);
         assert_says(&message(&lab.until_reason(DATABASE, &database, "Available")), FRIEND_NOTE);
 
         world.sql("postgres", "REVOKE CONNECT ON DATABASE shop FROM friend");
@@ -105,7 +106,7 @@ fn a_login_of_the_former_team_is_named_at_each_step_to_the_next_team() {
 
 #[test]
 #[ignore = "slow"]
-fn reopen_names_a_late_login_although_a_waiting_tenant_binds_at_once() {
+fn reopen_names_a_late_login_and_keeps_the_waiting_tenant_away() {
     on_each("late-login", |world| {
         let lab = &world.lab;
         world.tenant("shop", &new_database());
@@ -115,9 +116,10 @@ fn reopen_names_a_late_login_although_a_waiting_tenant_binds_at_once() {
         world.sql("postgres", LET_FRIEND_IN);
 
         let output =
-            lab.run_command(&format!("covenant reopen pgdb/{database} --for {}/next", lab.namespace));
+            lab.run_command(&format!("! covenant reopen pgdb/{database} --for {}/next 2>&1", lab.namespace));
 
         assert_says(&output, FRIEND_NOTE);
+        assert!(lab.get(DATABASE, &database)["spec"]["tenantRef"].is_null());
     });
 }
 
@@ -182,7 +184,7 @@ fn during_an_outage_a_released_database_keeps_its_note_or_says_that_access_is_un
 
 #[test]
 #[ignore = "slow"]
-fn an_unreadable_catalog_stops_nothing_and_is_reported() {
+fn an_unreadable_catalog_stops_only_a_reopening_and_is_reported() {
     on_each("unreadable-access", |world| {
         let lab = &world.lab;
         world.sql("postgres", "REVOKE EXECUTE ON FUNCTION aclexplode FROM PUBLIC");
@@ -194,7 +196,9 @@ fn an_unreadable_catalog_stops_nothing_and_is_reported() {
         assert!(world.logs_in(&world.secret("shop")), "the new password");
         world.release("shop");
         assert_says(&check(world, &database), UNKNOWN);
-        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database}")), UNKNOWN);
+        lab.start_command(&format!("covenant reopen pgdb/{database}"));
+        assert_says(&message(&lab.until_reason(DATABASE, &database, "FormerAccessRemains")), UNKNOWN);
+        assert_says(&lab.run_command(&format!("covenant reopen pgdb/{database} --access-checked")), UNKNOWN);
     });
 }
 

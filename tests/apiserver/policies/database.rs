@@ -125,7 +125,6 @@ fn setting_tenant_ref_requires_bind() {
 #[test]
 fn removing_tenant_ref_requires_reopen() {
     bound("reopen-1");
-    bound("reopen-2");
     let repair = User::new("reopen-repair").with_cluster_role("covenant-database-repair");
     let edit = json!({"spec": {"tenantRef": null}});
     let expected = format!(
@@ -138,8 +137,43 @@ fn removing_tenant_ref_requires_reopen() {
 
     let admin = resource_admin("reopen-admin");
     patch(&admin, "reopen-1", &edit).success();
-    // The role `covenant-resource-admin` may also remove `spec.tenantRef` by omitting it from a `kubectl replace`.
-    admin.kubectl(&["replace", "-f", "-"], &database("reopen-2", None).to_string()).success();
+}
+
+#[test]
+fn neither_a_replace_nor_a_user_without_reopen_lets_tenants_in() {
+    let admin = resource_admin("replace-admin");
+    let repair = User::new("replace-repair").with_cluster_role("covenant-database-repair");
+    let finalizers = json!({"metadata": {"finalizers": [format!("{GROUP}/database-protection")]}});
+    let annotate =
+        |name: &str, value: Value| json!({"metadata": {"annotations": {format!("{GROUP}/{name}"): value}}});
+    let replace = |object: &Value| admin.kubectl(&["replace", "-f", "-"], &object.to_string());
+    let assert_irreplaceable = |name: &str| {
+        patch(&admin, name, &finalizers).success();
+        let answer = replace(&database(name, None)).failure();
+        assert_contains(&answer, &["would offer its data to any Tenant", "Replace=true"]);
+        patch(&admin, name, &json!({"metadata": {"finalizers": null}})).success();
+    };
+
+    bound("replace-bound");
+    assert_irreplaceable("replace-bound");
+    for name in ["drop-requested", "reserved-for", "former-uid"] {
+        create(&admin, &database(name, None)).success();
+        patch(&admin, name, &annotate(name, json!("shop/shop"))).success();
+        assert_irreplaceable(name);
+
+        assert_contains(&refusal(&repair, name, &annotate(name, Value::Null)), &["allowed to reopen", name]);
+        patch(&admin, name, &annotate(name, Value::Null)).success();
+    }
+
+    // Anyone who may create a Database may reserve it, and a replace may keep the reservation.
+    let creator = User::new("replace-create").with_cluster_rules(
+        &json!([{"apiGroups": [GROUP], "resources": ["postgresqldatabases"], "verbs": ["create"]}]),
+    );
+    let mut unused = database("replace-unused", None);
+    unused["metadata"]["annotations"] = json!({format!("{GROUP}/reserved-for"): "shop/shop"});
+    create(&creator, &unused).success();
+    patch(&admin, "replace-unused", &finalizers).success();
+    replace(&unused).success();
 }
 
 #[test]
@@ -148,7 +182,7 @@ fn takeover_and_abandon_require_reopen() {
     let admin = resource_admin("annotate-admin");
     create(&admin, &database("annotate-1", None)).success();
     let annotate = |name: &str, value: &str| json!({"metadata": {"annotations": {format!("database.ayatori.ddupan.top/{name}"): value}}});
-    for name in ["abandon", "former-uid"] {
+    for name in ["abandon", "former-uid", "reserved-for", "access-checked", "reopened"] {
         let answer = refusal(&repair, "annotate-1", &annotate(name, "one"));
         let expected = format!(
             "{}user \"annotate-repair\" must be allowed to reopen postgresqldatabases.{GROUP} \"annotate-1\": the annotation {GROUP}/{name} decides who gets the data on the server, or whether it is kept",

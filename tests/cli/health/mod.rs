@@ -93,6 +93,7 @@ fn cases() -> Vec<Case> {
         (Kind::PostgreSQLInstance, "CredentialNotFound", Progressing),
         (Kind::PostgreSQLInstance, "CredentialRefused", Degraded),
         (Kind::PostgreSQLDatabase, "ImportRefused", Degraded),
+        (Kind::PostgreSQLDatabase, "FormerAccessRemains", Degraded),
         (Kind::PostgreSQLTenant, "InstanceNotFound", Progressing),
         (Kind::PostgreSQLTenant, "ExtensionPending", Progressing),
         (Kind::PostgreSQLTenant, "ExtensionNotAvailable", Degraded),

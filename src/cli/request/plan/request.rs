@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::objects::{Objects, awaits_logins, current_ready, with_cause};
 use crate::api::conditions::{DatabaseReason, Health};
-use crate::cli::view::Target;
 
 /// A request that can apply to its object.
 pub(crate) trait Plan {
@@ -18,11 +17,6 @@ pub(crate) trait Plan {
 
     /// What a user who may not change the object can do instead.
     fn alternative(&self, _: &Objects) -> Option<String> {
-        None
-    }
-
-    /// The Tenant that must be the only one that waits for the Database, each time the request is written.
-    fn recipient(&self) -> Option<&Target> {
         None
     }
 

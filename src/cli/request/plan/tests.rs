@@ -202,7 +202,7 @@ fn reopen_for_sales(tenants: &[Value]) -> Result<Reopen, String> {
 }
 
 #[test]
-fn a_reopening_for_a_tenant_applies_only_if_that_tenant_alone_waits() {
+fn a_reopening_for_a_tenant_applies_only_if_that_tenant_waits() {
     let waits = |namespace| claimant(namespace, "tenant-t");
     let leaves = |namespace| {
         let mut tenant = waits(namespace);
@@ -213,8 +213,8 @@ fn a_reopening_for_a_tenant_applies_only_if_that_tenant_alone_waits() {
 
     for (tenants, parts) in [
         (vec![waits("sales"), claimant("a", "other"), leaves("b")], &["applies"][..]),
-        (vec![waits("a"), waits("sales"), waits("b")], &["a/orders, PostgreSQLTenant b/orders would"]),
-        (vec![waits("a")], &["there is no PostgreSQLTenant sales/orders", "a/orders would"]),
+        (vec![waits("a"), waits("sales"), waits("b")], &["applies"]),
+        (vec![waits("a")], &["there is no PostgreSQLTenant sales/orders"]),
         (vec![claimant("sales", "other")], &["names \"other\""]),
         (vec![provisions], &["no spec.databaseRef"]),
         (vec![leaves("sales")], &["sales/orders is being deleted"]),
@@ -241,20 +241,38 @@ fn the_question_of_a_reopening_names_the_tenants_that_wait() {
 }
 
 #[test]
-fn an_unreadable_twin_keeps_a_reopening_from_calling_the_password_revoked() {
-    for (edits, is_revoked) in [("", true), ("pgdb.status.twinRole=3", false)] {
-        let released = objects(Database, &format!("{RELEASED} pgdb.status.formerPassword=Revoked {edits}"));
+fn a_reopening_replaces_the_annotations_that_admit_tenants() {
+    let closed = "pgdb.spec.tenantRef=null pgdb.status.phase=Available";
+    let tenants = [claimant("sales", "tenant-t")];
+    for (edits, is_for_sales, is_checked, expected) in [
+        (format!("{RELEASED} pgdb.@reserved-for=a/b pgdb.@access-checked=t"), false, false, [None; 3]),
+        (RELEASED.to_owned(), true, true, [Some("sales/orders"), Some("t"), None]),
+        (format!("{RELEASED} pgdb.@former-uid=old"), false, true, [None, Some("t"), Some("old")]),
+        (format!("{closed} pgdb.@former-uid=old"), false, true, [None, Some("old"), Some("old")]),
+        (format!("{closed} pgdb.@former-uid=old"), true, false, [Some("sales/orders"), None, None]),
+        (format!("{closed} pgdb.@reserved-for=a/b"), false, true, [None; 3]),
+    ] {
+        let database = objects(Database, &edits);
+        let recipient = is_for_sales.then(|| Target::new(Tenant, "sales", "orders"));
+        let mut plan =
+            Reopen::plan(&database, recipient, Some(&tenants)).unwrap().with_access_checked(is_checked);
 
-        let effect = Reopen::plan(&released, None, None).unwrap().effect(&released);
-
-        assert_eq!(effect.contains("password is revoked"), is_revoked, "{effect}");
+        assert_eq!(format!("{:?}", plan.observe(&database)), "Missing", "{edits}");
+        let written = ["reserved-for", "access-checked", "reopened"].map(|name| {
+            plan.patch()["metadata"]["annotations"]
+                .get(format!("database.ayatori.ddupan.top/{name}"))
+                .cloned()
+        });
+        assert_eq!(written, expected.map(|value| Some(json!(value))), "{edits}");
     }
 }
 
 #[test]
 fn a_reopening_for_a_tenant_is_complete_when_that_tenant_is_bound() {
     let recorded = "pgdb.status.lastRelease.tenantRef.uid=t";
-    let free = format!("{recorded} pgdb.spec.tenantRef=null pgdb.status.phase=Available");
+    let free = format!(
+        "{recorded} pgdb.spec.tenantRef=null pgdb.status.phase=Available pgdb.@reserved-for=sales/orders"
+    );
     let taken = |namespace: &str, name: &str| {
         format!(r#"{recorded} pgdb.spec.tenantRef={{"namespace":"{namespace}","name":"{name}","uid":"new"}}"#)
     };

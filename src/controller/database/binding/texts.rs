@@ -12,12 +12,14 @@ mod duties;
 pub(super) mod instance;
 mod last_seen;
 mod released;
+mod reopened;
 
 pub(super) use self::database::*;
 pub(super) use self::deletion::*;
 pub(super) use self::duties::*;
 pub(super) use self::last_seen::*;
 pub(super) use self::released::*;
+pub(super) use self::reopened::*;
 use super::claims::{Claim, ClaimKind, ClaimState, Holder};
 use super::observation::WantedSecret;
 use crate::api::postgresql_tenant::requests::Request;

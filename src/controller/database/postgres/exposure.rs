@@ -8,6 +8,26 @@ use super::{PgError, statements};
 use crate::controller::database::server::{RelatedRole, RelatedRoles, marker};
 
 impl Session {
+    /// Lists the roles that have a session in `database`. Leaves out its `logins`, superusers, and the members of the admin
+    /// role and of `connect_role`.
+    pub(crate) async fn other_roles_with_sessions(
+        &self,
+        database: &str,
+        logins: &[&str],
+        connect_role: Option<&str>,
+    ) -> Result<Vec<String>, PgError> {
+        let client = self.client.lock().await;
+        let parameters: [(&(dyn ToSql + Sync), Type); 3] =
+            [(&database, Type::TEXT), (&logins, Type::TEXT_ARRAY), (&connect_role, Type::TEXT)];
+
+        let work = async {
+            let rows = client.query_typed(statements::OTHER_ROLES_WITH_SESSIONS, &parameters).await?;
+            Ok(rows.iter().map(|row| Lossy::text(row, "name")).collect::<Result<_, _>>()?)
+        };
+
+        self.within(SHORT, "cannot read who is connected", work).await
+    }
+
     /// Lists the roles that have CONNECT on `database` or are members of one of its `logins`, as `admitted`. For an
     /// imported database, also lists its owner and the roles that the owner is a member of, as `reached`.
     ///

@@ -16,7 +16,7 @@ withCommands:
     REVOKE CONNECT, TEMPORARY: an_import_that_is_open_to_all_roles_has_a_note
     ALTER TABLE %s OWNER: tables_of_other_roles_are_reported_with_sql_to_transfer_them
     REASSIGN OWNED BY \{twin\}: tables_of_other_roles_are_reported_with_sql_to_transfer_them
-    covenant \{\} pgdb: reopening_without_a_twin_has_a_note_until_its_command_is_run
+    covenant \{\} pgdb: an_upgrade_replaces_an_inherited_password_only_while_there_is_no_tenant
   Database/Bound: *notes
   Database/Provisioning:
     ROLLBACK PREPARED: a_new_password_names_the_prepared_transaction_that_blocks_it
@@ -45,6 +45,8 @@ withCommands:
     covenant reopen: a_database_is_repaired_released_and_abandoned_by_its_messages
     covenant \{\} pgdb: a_database_is_repaired_released_and_abandoned_by_its_messages
     delete pgdb: advice_goes_with_its_reason_and_a_taken_role_has_a_way_out
+  Database/FormerAccessRemains:
+    covenant reopen .* --access-checked: access_checked_ends_one_hold_and_keeps_the_reservation_and_the_new_password
   Database/Conflict: &conflict
     FORMER_UID: the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed
     COMMENT ON ROLE: a_role_and_database_that_were_created_again_are_ready_only_with_a_password

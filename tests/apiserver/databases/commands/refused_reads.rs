@@ -14,23 +14,15 @@ fn only_the_named_tenant_gets_a_reopened_database_when_each_read_is_refused() {
     let mut owner = "shop".to_owned();
     let database = world.provision_database(&owner);
     let holder = || lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"].clone();
+    lab.tenant_for("rival", &database);
     refuse_each_read(&proxy, |round| {
         world.release(&owner);
         let wanted = format!("wanted-{}", round.number);
         let (target, recipient) = (format!("pgdb/{database}"), format!("{}/{wanted}", lab.namespace));
         let reopen = || covenant(&proxy.kubeconfig, &["reopen", &target, "--for", &recipient, "--yes"], "");
-        for tenant in [&wanted, "rival"] {
-            lab.tenant_for(tenant, &database);
-        }
+        lab.tenant_for(&wanted, &database);
 
         round.begin();
-        let run = reopen();
-        let says_why = run.err.contains("rival would be able to take it") || names_a_refusal(&run.err);
-        assert_ne!(run.code, 0, "{round}: {}{}", run.out, run.err);
-        assert!(says_why, "{round}: {}{}", run.out, run.err);
-        assert_eq!(holder(), owner, "{round}");
-
-        world.lab.delete_and_wait(TENANT, "rival");
         let mut run = reopen();
         round.allow();
         if run.code != 0 {

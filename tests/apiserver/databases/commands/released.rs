@@ -66,36 +66,31 @@ fn reopen_waits_for_a_revocation_that_waits_for_a_login() {
 
 #[test]
 #[ignore = "slow"]
-fn a_reopening_for_a_tenant_notices_rivals_that_come_late() {
+fn a_reopening_for_a_tenant_that_cannot_bind_yet_turns_rivals_away() {
     let world = World::new("commands-rivals");
     let (lab, admin) = (&world.lab, User::new(&world, "covenant-resource-admin"));
     world.tenant("shop", &new_database());
     let database = world.release("shop");
-    // A foreign Secret keeps the wanted Tenant from binding, so that the rival wins without a race.
+    // A foreign Secret keeps the wanted Tenant from binding, so that a rival would win without a race.
     lab.cluster().create(&json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "foreign", "namespace": lab.namespace}}));
     lab.create(TENANT, "wanted", &json!({"databaseRef": {"name": database}, "secretName": "foreign"}));
     let line = format!("reopen pgdb/{database} --for {}/wanted", lab.namespace);
 
-    let question = admin.start_on_terminal(&line).until_it_says("wanted waits for it");
-    lab.tenant_for("rival", &database);
-    question.answer("y").finish(1, "rival would be able to take it");
-    assert_eq!(lab.get(DATABASE, &database)["spec"]["tenantRef"]["name"], "shop");
-    world.lab.delete_and_wait(TENANT, "rival");
-
     let command = admin.start(&format!("{line} --yes")).until_it_says("wanted to bind it");
     lab.tenant_for("rival", &database);
-    command.finish(1, "rival has taken it instead of");
+    lab.until_reason(TENANT, "rival", "NotAvailable");
+    lab.until_idle();
+    assert!(lab.get(DATABASE, &database)["spec"]["tenantRef"].is_null());
 
-    // The manual's way back.
-    lab.until_reason(TENANT, "rival", "Ready");
-    let leaked = world.secret("rival");
-    world.release("rival");
     world.patch_spec(TENANT, "wanted", &json!({"secretName": "own"}));
-    admin.run(&format!("revoke pgdb/{database} --yes"), 0, "no longer works");
-    admin.run(&format!("{line} --yes"), 0, "it is bound to");
+    command.finish(0, "it is bound to");
     assert_eq!(lab.get(DATABASE, &database)["status"]["tenant"], format!("{}/wanted", lab.namespace));
-    assert!(!world.logs_in(&leaked));
+
+    // A plain re-opening removes the reservation.
+    world.release("wanted");
+    admin.run(&format!("reopen pgdb/{database} --yes"), 0, "PostgreSQLDatabase");
+    lab.until_reason(TENANT, "rival", "Ready");
 }
 
 #[test]

@@ -115,7 +115,8 @@ fn reopen_cancels_a_drop_and_the_next_tenant_keeps_its_data() {
     world.until_message(DATABASE, &database, "is not Ready");
     world.annotate(DATABASE, &database, "drop-requested", "");
     world.until_message(DATABASE, &database, UNFINISHED);
-    admin.run(&reopen, 0, "free to be bound");
+    admin.run(&reopen, 0, "it is Available");
+    assert!(message(&lab.get(DATABASE, &database)).contains("free to be bound"));
     set_secret("main");
     lab.until_reason(INSTANCE, "main", "Ready");
 

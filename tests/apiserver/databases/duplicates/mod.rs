@@ -188,7 +188,7 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
     {
         let imported = format!("{name}-imported");
         let taken = format!("{name}-taken");
-        let (database, login) = create_original(world, name, "Retain");
+        let (database, mut login) = create_original(world, name, "Retain");
         let former = uid(&lab.get(DATABASE, &database));
         world.release(name);
         world.lab.delete_and_wait(DATABASE, &database);
@@ -199,7 +199,12 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
         spec["reclaimPolicy"] = "Delete".into();
         lab.create(DATABASE, &taken, &spec);
         world.annotate(DATABASE, &taken, "former-uid", &former);
-        lab.until_reason(DATABASE, &taken, "Available");
+        let stored = uid(&lab.until_reason(DATABASE, &taken, "Available"));
+        // The take-over has replaced the password.
+        let template = "go-template={{.data.password | base64decode}}";
+        let read = ["get", "secret", &stored, "-n", "covenant-credentials", "-o", template];
+        login["password"] = harness::Finished::success(lab.cluster().kubectl(&read)).into();
+        store_credential(world, &imported, &login);
 
         lab.delete(DATABASE, dropped);
 

@@ -67,14 +67,19 @@ fn a_grant_follows_its_guest() {
         hand_back(world, "reports", &database);
         let former = until_admitted(world, "reports");
 
-        // After a re-opening, it waits until the former team's password is revoked.
+        // A re-opening locks the former team out, so the next guest need not wait.
+        let spec = json!({"databaseRef": {"name": database}, "delivery": {"database": "orders"}});
         reopen(world, "reports");
         lab.until_reason(DATABASE, &database, "Available");
-        lab.create(
-            TENANT,
-            "reports",
-            &json!({"databaseRef": {"name": database}, "delivery": {"database": "orders"}}),
-        );
+        lab.create(TENANT, "reports", &spec);
+        assert!(!world.logs_in(&former));
+        let former = until_admitted(world, "reports");
+
+        // A guest that has inherited the former team's password waits until that is revoked.
+        delete_with_secret(world, "reports");
+        until_ended(world, "reports", &former);
+        lab.until_reason(DATABASE, &database, "Released");
+        harness::world::restores::inherit(world, &database, "reports", &spec);
         until_state(world, "reports", "Waiting", "RevocationRequired");
         let advice = world.until_message(TENANT, "reports", "former team");
         assert_locked_out(world, &world.secret("reports"));

@@ -270,20 +270,6 @@ impl Run<'_> {
         });
     }
 
-    fn reopen(&mut self, name: Name) {
-        self.until_released(name);
-        self[name].allow_lock_out();
-        // A failover can lose a twin that was delivered. With one role left, a re-opening keeps the password.
-        let is_twin = |user: &str| {
-            user != self[name].owner && self.last_catalog.roles.iter().any(|role| role.name == user)
-        };
-        if self.clients.delivered(&self[name].tenants).iter().any(|login| is_twin(&login.username)) {
-            self.owe(name, Task::Reopen);
-        }
-        let edit = json!({"spec": {"tenantRef": null}});
-        self.world.lab.patch(DATABASE, &self[name].database, &edit).unwrap();
-    }
-
     pub fn hand_back(&mut self, name: Name) {
         self.until(|_, snapshot| {
             let is_offered = message(&snapshot.of(name).database).contains("waits for a hand-back");

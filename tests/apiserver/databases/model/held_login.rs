@@ -15,7 +15,7 @@ pub fn held_ending(number: usize, step: Step, before: &State) -> Option<&'static
     if before.outage.is_some() || before.extra_fault.is_some() || before[name].damage.is_some() {
         return None;
     }
-    if action == Action::Reopen && before[name].uses_twin {
+    if action == Action::Reopen {
         return Some("a re-opening");
     }
     if !number.is_multiple_of(2) || before[name].stage == Stage::Dropping {

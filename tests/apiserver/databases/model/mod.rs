@@ -8,6 +8,7 @@
 //! - `run` executes them, with `actions`, `obstacles`, `full_server`, `reader`, `partner`, `restores`, `older_backup` and
 //!   `failover`. `faults` makes the controller's requests fail, and `administrator` follows the advice in its messages.
 //! - `held_login` keeps a login under way while access ends.
+//! - `reopening` re-opens a Database, also while its former team has a second login.
 //! - `unfinished_drop` marks a Database for a drop, and lets a rival ask for it.
 //! - `record` tracks *obligations*: effects that a step has requested and that Covenant has yet to produce.
 //! - `promises`, `readiness`, `teams`, `grants` and `withheld` check what must always hold, and `waiting` checks what must
@@ -31,6 +32,7 @@ mod promises;
 mod reader;
 mod readiness;
 mod record;
+mod reopening;
 mod restores;
 mod run;
 mod state;

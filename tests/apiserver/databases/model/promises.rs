@@ -68,6 +68,7 @@ impl Run<'_> {
                 if let Some(latest) = delivered.last() {
                     self.check_isolation(name, latest, catalog);
                 }
+                self.check_friend(name, snapshot.of(name));
                 self.check_disabled_login(name, catalog);
                 self.check_complete_rotation(name, &snapshot.of(name).tenant, &delivered, catalog);
                 self.remember_roles(name, catalog);

@@ -5,6 +5,7 @@ use serde_json::Value;
 use tokio_postgres::Client;
 
 use super::clients::{Login, Role};
+use super::reopening::Friend;
 use super::steps::Annotation;
 
 /// What a test step has asked Covenant to do.
@@ -100,6 +101,8 @@ pub struct Record {
     /// The Tenant's unfinished `rotate` and `revoke` requests, saved when it was deleted. If a later step recreates the
     /// Tenant with the same annotations, the test expects these requests to be carried out.
     pub owed_after_hand_back: Vec<Obligation>,
+    /// A second login of the former team, until the test ends its access or confirms it with `access-checked`.
+    pub friend: Option<Friend>,
     /// The requests that the Tenant's status has not echoed yet. When it does, the Secret must have a new password.
     pub undelivered: Vec<Obligation>,
     /// The login that the Secret must keep, because nothing has asked for another.

@@ -147,6 +147,9 @@ impl<'a> Run<'a> {
         }
         self.state.settle();
         self.resume_login();
+        if let Step::On(name, _) = step {
+            self.end_hold(name);
+        }
         self.wait_after(step, writes);
         self.held_login = None;
         self.check_ready_after(step);

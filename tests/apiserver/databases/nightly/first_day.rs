@@ -137,7 +137,7 @@ fn no_page_on_databases_removes_what_an_earlier_one_has_set() {
 
     let mut specs = BTreeMap::<String, Value>::new();
     for (name, page) in PAGES {
-        apply(page, shell);
+        apply(&page.replace("reserved-for: shop/", &format!("reserved-for: {}/", lab.namespace)), shell);
         for tenant in lab.all(TENANT) {
             let part = |field: &str| tenant["metadata"][field].as_str().unwrap().to_owned();
             let id = format!("{}/{}", part("namespace"), part("name"));

@@ -224,8 +224,9 @@ fn a_restored_cluster_takes_its_databases_over() {
 
         world.annotate(DATABASE, "shop", "former-uid", &former);
         world.lab.until_reason(DATABASE, "shop", "Available");
+        world.annotate(DATABASE, "shop", "reserved-for", &format!("{}/shop", world.lab.namespace));
         let again = world.tenant("shop", &json!({"databaseRef": {"name": "shop"}}));
-        assert_eq!(again["password"], secret["password"]);
+        assert!(!world.logs_in(&secret));
         assert!(world.logs_in(&again));
 
         let kept = ["get", "secrets", "-n", "covenant-credentials", "-o", "name"];

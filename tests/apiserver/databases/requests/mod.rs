@@ -120,21 +120,6 @@ fn reopening_a_database_with_a_twin_locks_the_former_team_out() {
 
 #[test]
 #[ignore = "slow"]
-fn reopening_without_a_twin_has_a_note_until_its_command_is_run() {
-    let world = World::new("reopen-note");
-    let (former, database) = (world.tenant("shop", &new_database()), world.database_of("shop"));
-    let note = "the former tenant can still log in";
-    assert!(message(&world.reopen("shop")).contains(note));
-    assert!(world.logs_in(&former));
-    world.tenant("next", &json!({"databaseRef": {"name": database}}));
-    let bound = message(&world.lab.until_reason(DATABASE, &database, "Bound"));
-    world.lab.follow(&bound, "covenant revoke");
-    assert!(!world.logs_in(&former));
-    assert!(!message(&world.lab.get(DATABASE, &database)).contains(note));
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_hand_back_repeats_no_revocation_and_its_annotation_value_can_be_used_again() {
     let world = World::new("no-replay");
     world.tenant("shop", &new_database());

@@ -159,13 +159,16 @@ fn the_advice_for_a_database_from_git_says_that_its_logins_will_be_closed() {
     backup.retain(|object| object["kind"] == "Secret" || object["kind"] == INSTANCE);
     replace_cluster(&world, &backup, Statuses::Lost);
     lab.create(DATABASE, "orders", &spec);
-    let advice = world.until_message(DATABASE, "orders", "revokes both old passwords and sets a new one");
+    let advice = world.until_message(DATABASE, "orders", "revokes the old password and sets a new one");
     assert!(world.logs_in(&before));
 
     lab.follow(&advice, "former-uid");
     lab.until_reason(DATABASE, "orders", "Available");
     assert!(!world.logs_in(&before));
-    assert_eq!(world.sql_as(&world.tenant("shop", &claim), "TABLE rows"), "shop");
+    lab.create(TENANT, "shop", &claim);
+    lab.run_command(&format!("covenant reopen pgdb/orders --for {}/shop", lab.namespace));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert_eq!(world.sql_as(&world.secret("shop"), "TABLE rows"), "shop");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use harness::lab::{DATABASE, TENANT, message};
 use harness::world::backup::back_up;
 use harness::world::fixtures::tenant_with_row;
 use harness::world::restores::{
-    Statuses, catalog, claim, delete_with_secret, hand_back, reopen, replace_cluster, until_refused,
+    Statuses, catalog, claim, delete_with_secret, hand_back, inherit, replace_cluster, until_refused,
 };
 use harness::world::{World, new_database};
 use harness::{Finished as _, wait_until};
@@ -25,11 +25,13 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
         |tenant| format!("it's 100% $$ours$$ \\ café\ncovenant-tenant:{}/{tenant}", lab.namespace);
     world.sql_as(&former, describe);
     let older = back_up(&world);
-    let database = reopen(&world);
+    let database = world.database_of("shop");
+    delete_with_secret(&world, "shop");
+    lab.until_reason(DATABASE, &database, "Released");
 
     // An open transaction locks the comment. Without the record, there is no Secret.
     let lock = world.open_session(&former, "shop", &format!("BEGIN; {describe}"));
-    lab.create(TENANT, "next", &claim(&database));
+    inherit(&world, &database, "next", &claim(&database));
     world.until_message(TENANT, "next", "cannot record");
     assert!(lab.cluster().find("secret", &lab.namespace, "main-next-postgresql").is_none());
     drop(lock);
@@ -74,8 +76,10 @@ fn a_hand_back_after_a_change_of_hands_waits_for_former_uid() {
     delete_with_secret(&world, "next");
     lab.until_reason(DATABASE, &database, "Released");
     lab.follow(&conflict, "former-uid");
-    lab.run_command(&format!("covenant revoke pgdb/{database} && covenant reopen pgdb/{database}"));
-    assert_eq!(world.sql_as(&world.tenant("shop", &claim(&database)), "TABLE rows"), "shop");
+    lab.create(TENANT, "shop", &claim(&database));
+    lab.run_command(&format!("covenant reopen pgdb/{database} --for {}/shop", lab.namespace));
+    lab.until_reason(TENANT, "shop", "Ready");
+    assert_eq!(world.sql_as(&world.secret("shop"), "TABLE rows"), "shop");
     assert!(!world.logs_in(&former));
 }
 
@@ -99,9 +103,11 @@ fn a_successor_is_warned_for_as_long_as_the_former_password_works() {
     let world = World::new("inherited");
     let note = "the former tenant can still log in";
     let former = world.tenant("shop", &new_database());
-    let mut spec = claim(&reopen(&world));
+    let database = world.release("shop");
+    let mut spec = claim(&database);
     spec["rotation"] = json!({"minOverlap": "0s"});
-    world.tenant("next", &spec);
+    inherit(&world, &database, "next", &spec);
+    world.lab.until_reason(TENANT, "next", "Ready");
     world.until_message(TENANT, "next", note);
 
     // The first and the third rotation both retire the owner, but only the first retires the former team's password.

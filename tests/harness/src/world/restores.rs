@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::backup::{back_up, lose, restore, restore_status};
 use super::fixtures::tenant_with_row;
 use super::{World, new_database};
-use crate::lab::{DATABASE, TENANT, message};
+use crate::lab::{DATABASE, TENANT, message, uid};
+use crate::{Finished as _, wait_until};
 
 /// Everything about the server's roles and databases that Covenant could change.
 pub fn catalog(world: &World) -> String {
@@ -83,6 +84,34 @@ pub fn reopen(world: &World) -> String {
     database
 }
 
+/// Leaves a Released Database as Covenant 0.1.4 did after a re-opening: Available, with its former Tenant's password. The
+/// controller must be stopped.
+pub fn reopen_with_its_password(world: &World, database: &str) {
+    let lab = &world.lab;
+    wait_until("no write is on its way", || lab.proxy.is_answered());
+    lab.patch(DATABASE, database, &json!({"spec": {"tenantRef": null}})).unwrap();
+
+    let found = lab.get(DATABASE, database);
+    let status = json!({"status": {"phase": "Available", "observedGeneration": found["metadata"]["generation"],
+        "release": null, "lastRelease": found["status"]["release"], "tenantRef": null, "tenant": null,
+        "formerPassword": "Inherited"}});
+    let arguments =
+        ["patch", "pgdb", database, "--subresource=status", "--type=merge", "-p", &status.to_string()];
+    lab.cluster().kubectl(&arguments).success();
+}
+
+/// Gives a Released Database to a new Tenant as Covenant 0.1.4 did, with its former Tenant's password.
+pub fn inherit(world: &World, database: &str, tenant: &str, spec: &Value) {
+    let lab = &world.lab;
+    world.kill();
+    reopen_with_its_password(world, database);
+
+    let heir =
+        json!({"namespace": lab.namespace, "name": tenant, "uid": uid(&lab.create(TENANT, tenant, spec))});
+    lab.patch(DATABASE, database, &json!({"spec": {"tenantRef": heir}})).unwrap();
+    world.start();
+}
+
 pub fn claim(database: &str) -> Value {
     json!({"databaseRef": {"name": database}})
 }
@@ -99,14 +128,13 @@ pub fn until_refused(world: &World, database: &str, restored: &str, recorded: &s
     conflict
 }
 
-/// The successor revokes the password. Neither the restored Tenant's requests nor its deletion may reach the server.
+/// The successor has a new password. Neither the restored Tenant's requests nor its deletion may reach the server.
 pub fn assert_successor_is_left_alone(world: &World) {
     let lab = &world.lab;
     tenant_with_row(world, "shop", &new_database(), "Retain");
     let backup = back_up(world);
     let database = reopen(world);
     world.tenant("next", &claim(&database));
-    lab.follow(&world.until_message(TENANT, "next", "can still log in"), "covenant revoke");
     let successors = world.secret("next");
     let before = catalog(world);
 

@@ -38,8 +38,9 @@ fn reopen_removes_the_mark_and_undoes_the_policy_of_a_drop() {
         let mut plan = Reopen::plan(&database, None, None).unwrap();
 
         assert_eq!(plan.observe(&database), Progress::Missing, "{stage} {edits}");
-        let patch = json!({"metadata": {"annotations": {DROP_REQUESTED_ANNOTATION: null}}, "spec": spec});
-        assert_eq!(plan.patch(), patch, "{stage} {edits}");
+        let patch = plan.patch();
+        assert_eq!(patch["metadata"]["annotations"].get(DROP_REQUESTED_ANNOTATION), Some(&Value::Null));
+        assert_eq!(&patch["spec"], spec, "{stage} {edits}");
         assert!(plan.effect(&database).contains(effect), "{}", plan.effect(&database));
     }
 }

@@ -89,7 +89,8 @@ fn require_unused(database: &DatabaseView<'_>) -> Result<(), String> {
         // The controller has not seen the re-opening yet.
         DatabasePhase::Released => status.release.is_some(),
         DatabasePhase::Pending => {
-            !is_reserved && status.tenant_ref.is_none() && status.last_release.is_some()
+            let has_had_team = status.last_release.is_some() || database.former_uid().is_some();
+            !is_reserved && status.tenant_ref.is_none() && has_had_team
         }
         DatabasePhase::Available => !is_reserved && status.tenant_ref.is_none(),
         _ => false,

@@ -80,7 +80,7 @@ pub(crate) fn state(database: &DatabaseView<'_>) -> String {
 
     let is_closed = database.is_marked() && unfinished_drop::is_reported(database.object);
     let (state, next_step) = if let Some(holder) = database.holder() {
-        let advice = "If that Tenant must not have the data, see docs/databases/move.md#if-another-tenant-got-the-database";
+        let advice = "If that Tenant must not have the data, see docs/details/deletion.md#if-another-tenant-got-the-database";
         (format!("It belongs to {holder}"), advice.to_owned())
     } else if database.is_marked() {
         let state = unfinished_drop::state(is_closed);

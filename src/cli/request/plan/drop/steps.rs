@@ -122,7 +122,10 @@ fn waiting(awaited: &str, database: &DatabaseView<'_>) -> Progress {
     }
 
     let is_passing = match DatabaseReason::from_word(&ready.reason) {
-        Some(DatabaseReason::Available | DatabaseReason::Dropping) => true,
+        // The mark ends a hold, as soon as the controller has seen it.
+        Some(DatabaseReason::Available | DatabaseReason::Dropping | DatabaseReason::FormerAccessRemains) => {
+            true
+        }
         Some(DatabaseReason::ServerNotObserved) => ready.message.starts_with(UNVERIFIED),
         _ => false,
     };

@@ -5,6 +5,7 @@ mod connect_role;
 mod drop;
 mod duplicates;
 mod exposure;
+mod former_access;
 mod grants;
 #[cfg(test)]
 mod guard_tests;

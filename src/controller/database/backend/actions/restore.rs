@@ -71,8 +71,12 @@ impl Worker<'_> {
     pub(super) async fn inherit_credential(&self, ownership: &Ownership) -> Result<Option<Stored>, Stop> {
         let Some(uid) = &ownership.inherits_from else { return Ok(None) };
         let store = &self.backend.credentials;
-        let former = store.read(uid).await?.ok_or(Stop::Outdated)?;
-        Ok(Some(store.create(&self.credential_owner(), &former.credential).await?))
+        let mut credential = store.read(uid).await?.ok_or(Stop::Outdated)?.credential;
+        // A team may have got this password since the backup, so an earlier lock-out does not make it fit for the next one.
+        if self.database.tenant_ref.is_none() {
+            credential.rotation.locked_out = None;
+        }
+        Ok(Some(store.create(&self.credential_owner(), &credential).await?))
     }
 
     /// Whether the server accepts the login. Fails if the server gives no verdict on it.

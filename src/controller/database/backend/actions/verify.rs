@@ -39,6 +39,7 @@ impl Worker<'_> {
         self.configure_roles(connection, stored, ownership).await?;
         let dismissal = self.dismiss_former_connect_role(connection).await;
         self.record_exposure(connection, &stored.credential, ownership).await;
+        let former_access = self.find_former_access(connection, ownership).await;
         let check = self.check_login(connection, &stored.credential, ownership).await?;
         let twin_note = self.twin_tables_note(connection, ownership).await;
         let verification = self.configure_database(connection, &stored.credential, ownership, check).await?;
@@ -61,6 +62,8 @@ impl Worker<'_> {
 
         Ok(Verification {
             identity,
+            former_access,
+            is_lock_out_postponed: self.database.postpones_lock_out(),
             ..verification
                 .with_note(login_advice::privileges(ownership))
                 .with_note(login_advice::expiry(ownership))

@@ -113,10 +113,13 @@ fn may_be_locking_out(planner: &Planner<'_>) -> bool {
         return false;
     }
 
-    // The Database is unbound but not Available yet, and still has the second login role from the former team's rotations.
+    // A team has used the Database, which has not been verified since it lost `spec.tenantRef`.
     let is_reopening = database.tenant_ref.is_none()
-        && database.status.twin_role.is_some()
-        && database.phase() != Some(DatabasePhase::Available);
+        && (database.status.twin_role.is_some() || database.former_holder().is_some())
+        && !matches!(
+            database.reason(),
+            Some(DatabaseReason::Available | DatabaseReason::FormerAccessRemains)
+        );
     let is_rotating = ClusterView::new(database, None, Scope::Access, now).asks_for(Duty::SetPassword)
         && !duties.is_done(Duty::SetPassword);
     is_reopening || is_rotating

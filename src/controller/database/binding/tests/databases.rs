@@ -271,7 +271,7 @@ scenarios! {
         => "ReportStatus Available/Available";
     terminating_tenant_does_not_block_available: asked_for_by(tenant().binding().deleting()) => "ReportStatus Available/Available";
     available_database_stays_available: observed(with(available(), tenant_for_legacy().binding()))
-        => "ReportStatus Available/Available";
+        => "Idle";
     restart_before_anything_was_observed: DatabaseWorld {
         observation: Observation::NotYet, ..alone(available())
     } => "Idle";

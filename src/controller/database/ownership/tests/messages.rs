@@ -35,7 +35,7 @@ fn the_longest_names_leave_room_for_the_warning_and_the_command() {
     let other = format!("{}/{}", "b".repeat(63), tenant.name);
 
     for (is_free, warning) in
-        [(false, "password stays valid until it is revoked"), (true, "revokes both old passwords")]
+        [(false, "password stays valid until it is revoked"), (true, "revokes the old password")]
     {
         for recorded in [None, Some(other.as_str())] {
             let tenant = (!is_free).then_some(&tenant);

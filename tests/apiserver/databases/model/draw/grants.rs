@@ -37,7 +37,7 @@ fn next(state: &State, side: Side, following: &[Step], random: &mut Random) -> O
     let is_healthy = state.outage.is_none() && shop.damage.is_none();
     let Some(level) = state.grant else {
         let level = if random.coin() { Level::ReadOnly } else { Level::ReadWrite };
-        // A guest on a re-opened Database may need a revocation first.
+        // `a_grant_follows_its_guest` tests a guest on a re-opened Database.
         let is_possible = is_healthy && !(side == Side::Guest && shop.was_reopened);
         return (is_possible && random.coin()).then_some(Sharing::Grant(side, level));
     };

@@ -31,8 +31,7 @@ impl SinceBackup {
                 self.is_replaced = true;
             }
             Action::Bind(_) => self.has_successor |= !self.is_replaced,
-            Action::Request(..) => self.has_new_password = true,
-            Action::Reopen => self.has_new_password |= before.uses_twin,
+            Action::Request(..) | Action::Reopen => self.has_new_password = true,
             _ => {}
         }
     }

@@ -28,6 +28,7 @@ fn a_rotated_database_with_the_policy_delete_moves_to_another_instance() {
             "subjects": [{"kind": "ServiceAccount", "name": "administrator", "namespace": lab.namespace}]}));
     }
     let import = PAGE.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let import = import.replace("shop/", &format!("{}/", orders.people.shop));
     std::fs::write(orders.people.folder.join("import.yaml"), import).unwrap();
     orders.spec = json!({"databaseRef": {"name": "orders"}, "secretName": "main-orders-postgresql"});
     orders.save();

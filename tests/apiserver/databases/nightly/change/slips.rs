@@ -49,17 +49,13 @@ impl Orders<'_> {
     }
 
     fn move_past_a_forgotten_tenant(&mut self) {
-        let [set_policy, _, reopen, _] = steps(MOVE);
+        let [_, _, reopen, _] = steps(MOVE);
         let (lab, before) = (&self.world.lab, self.login());
         let rival = format!("{}/forgotten", self.people.shop);
         lab.tenant_for(&rival, &self.world.database_of(&self.name()));
-        assert!(self.people.follow(&set_policy).contains("forgotten"), "step 1 lists it");
 
-        // The administrator overlooks it.
         let database = self.begin_move("Retain");
         let reopen = reopen.with("sales", "shop");
-        self.assert_stopped(&reopen, &before, 1, &format!("{rival} would be able to take it"));
-        self.assert_stopped(&reopen.with(" --dry-run", ""), &before, 1, &rival);
         self.assert_stopped(
             &reopen.with("shop/orders", "shop/order"),
             &before,
@@ -73,13 +69,10 @@ impl Orders<'_> {
         assert!(question.contains(&rival), "{question}");
         assert!(question.contains(&self.name()), "{question}");
 
-        // A Tenant that is being deleted is no rival.
-        lab.patch(TENANT, &rival, &json!({"metadata": {"finalizers": ["example.com/hold"]}})).unwrap();
-        lab.delete(TENANT, &rival);
         self.finish_move();
         self.assert_rows();
         assert!(lab.cluster().find("secret", &self.people.sales, "main-forgotten-postgresql").is_none());
-        lab.patch(TENANT, &rival, &json!({"metadata": {"finalizers": null}})).unwrap();
+        lab.delete_and_wait(TENANT, &rival);
     }
 
     fn rename_with_a_secret_name(&mut self) {

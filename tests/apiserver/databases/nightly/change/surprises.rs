@@ -122,8 +122,8 @@ fn an_import_is_moved_recovered_and_started_empty() {
 
     let [_, _, reopen, _] = steps(MOVE);
     orders.begin_move("Delete");
-    // Comment that command out, because Covenant cannot revoke an imported password.
-    orders.people.follow(&reopen.with("covenant revoke", "# covenant revoke").with("sales", "shop"));
+    // The page asks for this flag if the Database was imported.
+    orders.people.follow(&reopen.with("--for ", "--access-checked --for ").with("sales", "shop"));
     orders.assert_rows();
 
     let [find, abandon, create, _, _] = steps(UNDO);

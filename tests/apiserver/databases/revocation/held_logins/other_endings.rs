@@ -31,7 +31,6 @@ fn the_login_of_the_former_team_does_not_outlive_a_reopening() {
     for major in majors() {
         let world = World::builder(&format!("held-reopening-{major}")).major(major).start();
         world.tenant("shop", &rotating_database());
-        // A re-opening replaces the password only if there is a twin.
         world.switch_login("shop", "1");
         let owner = HeldLogin::start(&world.server, &world.switch_login("shop", "2"));
 

@@ -1,15 +1,105 @@
 //! A database changes hands: what the former team keeps, and what each status says on the way.
 
+mod holds;
+mod reservations;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use harness::fault::Fault;
 use harness::lab::{DATABASE, INSTANCE, Lab, TENANT, message, uid};
 use harness::world::evidence::is_ready;
+use harness::world::restores::{catalog, claim, inherit, reopen_with_its_password};
 use harness::world::team::rotating_database;
 use harness::world::wired::{controller_killer, is_credential};
 use harness::world::{World, new_database};
 use serde_json::json;
+
+/// Has the Database checked now, instead of within a minute.
+fn check_again(world: &World, database: &str) {
+    // Any change of this annotation causes a check. A value that is no OID confirms nothing.
+    let version = &world.lab.get(DATABASE, database)["metadata"]["resourceVersion"];
+    world.annotate(DATABASE, database, "confirm-database", &format!("none-{version}"));
+}
+
+/// Asserts that the Tenant has had its chance, and has learnt no more than that it has got nothing.
+#[track_caller]
+fn assert_turned_away(world: &World, tenant: &str) {
+    world.lab.until_reason(TENANT, tenant, "NotAvailable");
+    world.lab.until_idle();
+
+    let found = world.lab.get(TENANT, tenant);
+    assert!(found["status"]["databaseRef"].is_null(), "{found}");
+    assert!(message(&found).contains("it does not exist, or is not available"), "{found}");
+}
+
+#[test]
+fn a_reopening_locks_the_former_team_out_once() {
+    let world = World::new("reopen-once");
+    let lab = &world.lab;
+    let former = world.tenant("shop", &new_database());
+    let _session = world.open_session(&former, "shop", "SELECT 1");
+    let database = world.release("shop");
+    lab.until_idle();
+    assert!(world.logs_in(&former), "a Released Database keeps its password");
+
+    lab.run_command(&format!("covenant reopen pgdb/{database}"));
+
+    assert!(!world.logs_in(&former));
+    assert_eq!(world.session_count(), "0");
+    assert_eq!(lab.get(DATABASE, &database)["status"]["formerPassword"], "Revoked");
+
+    let before = catalog(&world);
+    check_again(&world, &database);
+    lab.until_idle();
+    assert!(world.logs_in(&world.tenant("next", &claim(&database))));
+    assert!(catalog(&world) == before, "the password was replaced again");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stopped_drop_keeps_the_password_until_it_is_cancelled() {
+    let world = World::new("reopen-cancelled");
+    let lab = &world.lab;
+    let former = world.tenant("shop", &new_database());
+    let database = world.release("shop");
+    let mark = json!({"database.ayatori.ddupan.top/drop-requested": "by a stopped drop"});
+    lab.patch(DATABASE, &database, &json!({"metadata": {"annotations": mark}, "spec": {"tenantRef": null}}))
+        .unwrap();
+    lab.until_reason(DATABASE, &database, "Available");
+    lab.create(TENANT, "next", &claim(&database));
+    assert_turned_away(&world, "next");
+    assert!(world.logs_in(&former));
+
+    lab.run_command(&format!("covenant reopen pgdb/{database} --access-checked"));
+
+    lab.until_reason(TENANT, "next", "Ready");
+    assert!(!world.logs_in(&former));
+    assert_eq!(lab.get(DATABASE, &database)["status"]["formerPassword"], "Revoked");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_upgrade_replaces_an_inherited_password_only_while_there_is_no_tenant() {
+    let world = World::new("reopen-upgrade");
+    let lab = &world.lab;
+    let [kept, ended] = ["shop", "blog"].map(|tenant| world.tenant(tenant, &new_database()));
+    let [bound, free] = ["shop", "blog"].map(|tenant| world.release(tenant));
+
+    world.kill();
+    reopen_with_its_password(&world, &free);
+    inherit(&world, &bound, "next", &claim(&bound));
+
+    lab.until(DATABASE, &free, "revoked", |found| found["status"]["formerPassword"] == "Revoked");
+    assert!(!world.logs_in(&ended));
+    let note = world.until_message(DATABASE, &bound, "the former tenant can still log in");
+    lab.until_reason(TENANT, "next", "Ready");
+    assert_eq!(world.secret("next")["password"], kept["password"]);
+
+    lab.follow(&note, "covenant revoke");
+    assert!(!world.logs_in(&kept));
+    assert!(!message(&lab.get(DATABASE, &bound)).contains("can still log in"));
+}
 
 #[test]
 #[ignore = "slow"]

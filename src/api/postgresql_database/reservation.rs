@@ -1,0 +1,81 @@
+//! Decides which Tenants may bind a Database that has none.
+
+use serde_json::Value;
+
+use crate::api::{names, raw};
+use crate::format::{is_dns_label, is_dns_subdomain};
+
+/// The Tenants that a Database's annotations admit.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Reservation {
+    #[default]
+    Anyone,
+    /// The Tenant in `reserved-for`.
+    Only { namespace: String, name: String },
+    /// Nobody, because `reserved-for` cannot name a Tenant.
+    Malformed,
+    /// Nobody, because the data was taken over by `former-uid`, and nobody has said who may have it.
+    TakenOver,
+}
+
+impl Reservation {
+    pub(crate) fn of_object(database: &Value) -> Self {
+        let annotation = |name| raw::text(database.pointer("/metadata/annotations"), name);
+        if let Some(value) = annotation(names::RESERVED_FOR_ANNOTATION) {
+            return match value.split_once('/') {
+                Some((namespace, name)) if is_dns_label(namespace) && is_dns_subdomain(name) => {
+                    Self::Only { namespace: namespace.to_owned(), name: name.to_owned() }
+                }
+                _ => Self::Malformed,
+            };
+        }
+
+        // A re-opening counts for one take-over. After a later one, the data may be another team's.
+        let former_uid = annotation(names::FORMER_UID_ANNOTATION);
+        if former_uid.is_some() && former_uid != annotation(names::REOPENED_ANNOTATION) {
+            return Self::TakenOver;
+        }
+        Self::Anyone
+    }
+
+    pub(crate) fn admits(&self, tenant_namespace: &str, tenant_name: &str) -> bool {
+        match self {
+            Self::Anyone => true,
+            Self::Only { namespace, name } => namespace == tenant_namespace && name == tenant_name,
+            Self::Malformed | Self::TakenOver => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::names::{
+        FORMER_UID_ANNOTATION as FORMER, REOPENED_ANNOTATION as REOPENED, RESERVED_FOR_ANNOTATION as RESERVED,
+    };
+
+    #[test]
+    fn only_the_named_tenant_is_admitted_and_a_take_over_admits_nobody_by_itself() {
+        for (annotations, expected) in [
+            (json!({}), [true, true, true]),
+            (json!({RESERVED: "shop/orders"}), [true, false, false]),
+            (json!({RESERVED: ""}), [false; 3]),
+            (json!({RESERVED: "orders"}), [false; 3]),
+            (json!({RESERVED: "shop/orders "}), [false; 3]),
+            (json!({FORMER: "a"}), [false; 3]),
+            (json!({FORMER: "a", RESERVED: "shop/orders"}), [true, false, false]),
+            (json!({FORMER: "a", REOPENED: "a"}), [true, true, true]),
+            (json!({FORMER: "b", REOPENED: "a"}), [false; 3]),
+            (json!({FORMER: "a", REOPENED: "a", RESERVED: "shop/orders"}), [true, false, false]),
+        ] {
+            let reservation = Reservation::of_object(&json!({"metadata": {"annotations": annotations}}));
+
+            let admitted = [("shop", "orders"), ("shop", "other"), ("other", "orders")]
+                .map(|(namespace, name)| reservation.admits(namespace, name));
+
+            assert_eq!(admitted, expected, "{annotations}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! Looks for the access that keeps a re-opened Database from its next Tenant.
+
+use crate::controller::database::backend::pool::Connection;
+use crate::controller::database::backend::worker::Worker;
+use crate::controller::database::binding::FormerAccess;
+use crate::controller::database::ownership::Ownership;
+
+impl Worker<'_> {
+    /// What may still let the former team in, if the Database has had one and has no Tenant now.
+    ///
+    /// Call this right after `record_exposure`. In that order, a role that connects just before it loses CONNECT shows in one
+    /// of the two readings.
+    pub(super) async fn find_former_access(
+        &self,
+        connection: &Connection<'_>,
+        ownership: &Ownership,
+    ) -> Option<FormerAccess> {
+        let database = self.database;
+        database.former_holder()?;
+
+        let exposure = self.journal.lock().exposure.clone().filter(|exposure| !exposure.is_unknown);
+        let Some((exposure, session)) = exposure.zip(connection.session()) else {
+            return Some(FormerAccess::Unknown);
+        };
+        if exposure.other_roles.is_some() || exposure.public.is_some() {
+            return Some(FormerAccess::OtherRoles);
+        }
+
+        // The new password has ended the former sessions of Covenant's own logins.
+        let logins: Vec<&str> = ownership.our_roles().map(|role| role.name.as_str()).collect();
+        let connect_role = self.instance.spec.connect_role.as_deref();
+        match session.other_roles_with_sessions(&database.database, &logins, connect_role).await {
+            Ok(roles) => (!roles.is_empty()).then_some(FormerAccess::Sessions(roles)),
+            Err(_) => Some(FormerAccess::Unknown),
+        }
+    }
+}
