@@ -105,5 +105,6 @@ withoutCommands:
     VersionNotSupported, DeletionBlocked, InvalidSpec]
   Database: [ServerNotObserved, ImportRefused, Releasing, InstanceNotFound, InvalidSpec]
   Tenant: [BindingComplete, Binding, InstanceNotFound, InstanceDeleting, DatabaseDeleting, ConnectionNotSecure, ExtensionPending,
-    DeliveryPending, InstanceIdentityChanged, AdmissionDenied, AdmissionUnavailable, InvalidSpec, Releasing]
+    DeliveryPending, InstanceIdentityChanged, AdmissionDenied, AdmissionUnavailable, InvalidSpec, Releasing,
+    ServerNotAnswering]
   Rotation: [Complete, DeliveryPending, PodsOutdated, OverlapRunning, SessionsOpen]
