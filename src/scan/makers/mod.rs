@@ -52,7 +52,7 @@ pub(crate) struct Maker {
     pub(crate) role: Role,
     /// Whether each write removes the keys that others have written. For an ExternalSecret, `role` and `type_` tell that.
     pub(crate) replaces_data: bool,
-    /// Whether Kubernetes, or an operator that an annotation asks, adds to what the manifest has.
+    /// Whether an annotation asks an operator to add to what the manifest has.
     pub(crate) is_filled_in: bool,
     /// For a Certificate, the namespace and name of its issuer. A ClusterIssuer has an empty namespace.
     pub(crate) issuer: Option<SecretName>,

@@ -53,7 +53,6 @@ pub(super) fn secret(object: &Value, name: &str) -> Vec<Maker> {
         let mut maker =
             listing(&["token", "ca.crt", "namespace"], Maker { type_: Some(type_), ..named(name) });
         maker.listed_keys.extend(keys);
-        maker.is_filled_in = true;
         return vec![maker];
     }
     // SOPS may have encrypted the type too.
