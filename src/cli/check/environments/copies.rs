@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::clusters::Clusters;
+use super::clusters::{Clusters, share_branch};
 use super::definitions::{identity, is_tenant, tenants};
 use super::pool::{Lender, Lent};
 use super::{Environments, RootKey};
@@ -81,8 +81,4 @@ impl Environments {
         }
         warnings
     }
-}
-
-pub(super) fn share_branch(root: &Root, other: &Root) -> bool {
-    root.routes.iter().any(|own| other.routes.iter().any(|it| it.branch() == own.branch()))
 }

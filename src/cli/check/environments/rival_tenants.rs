@@ -2,9 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use super::RootKey;
-use super::clusters::Placement;
-use super::copies::share_branch;
+use super::clusters::{Placement, share_branch};
 use crate::api::Kind;
 use crate::cli::check::report::{CheckReason, Entry, Finding, Report, Verdict};
 use crate::cli::input::object::Place;
@@ -39,18 +37,13 @@ impl Claim<'_> {
 }
 
 /// Adds the warnings to `report`. `namespace` is the default namespace.
-pub(super) fn warn(
-    mut report: Report,
-    roots: &[(RootKey, Root)],
-    placements: &[Placement],
-    namespace: &str,
-) -> Report {
+pub(super) fn warn(mut report: Report, roots: &[&Root], placements: &[Placement], namespace: &str) -> Report {
     let refused = report.results.iter().filter(|entry| entry.verdict == Some(Verdict::Invalid));
     let refused: HashSet<_> = refused.map(|entry| (entry.file.as_str(), entry.line)).collect();
 
     // The claims on each database, by the Tenant's namespace and name.
     let mut claims = BTreeMap::<_, BTreeMap<_, Vec<_>>>::new();
-    for ((_, root), placement) in roots.iter().zip(placements) {
+    for (&root, placement) in roots.iter().zip(placements) {
         for tenant in root.objects_of(|kind| kind == Kind::PostgreSQLTenant.as_str()) {
             let entry = Entry::of_object(&tenant, namespace, Vec::new());
             let database =
