@@ -18,6 +18,8 @@ pub(crate) struct Doubt {
     pub(crate) message: Message,
     /// The makers that are in the contract's cluster if a name and a server are the same.
     pub(crate) guessed: Option<Rc<InputFacts>>,
+    /// Whether the doubt holds only where the contract is evaluated without any maker of its Secret.
+    pub(crate) only_explains_absence: bool,
 }
 
 impl Doubt {

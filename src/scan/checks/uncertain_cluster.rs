@@ -17,7 +17,9 @@ pub(super) fn check(&Scope { root, change, .. }: &Scope<'_>, row: &Row<'_>) -> V
     }
 
     let summary = format!("{lender} makes {}, but {cause}", needed(row, user));
-    let remedy =
-        "make sure that each cluster gets the Secret with the keys in use, or look it up with --server";
-    vec![Finding::note(ScanReason::ClusterUncertain, &user.object, summary, remedy).about(row.secret, None)]
+    let remedy = format!(
+        "make sure that each cluster gets the Secret with the keys in use, {}",
+        root.way_to_certainty("scan")
+    );
+    vec![Finding::note(ScanReason::ClusterUncertain, &user.object, summary, &remedy).about(row.secret, None)]
 }

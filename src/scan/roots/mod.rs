@@ -144,6 +144,14 @@ impl Root {
         !self.environments.is_empty() && self.chart.is_none()
     }
 
+    /// Ends the advice for a Secret that may miss the root's cluster. `command` is `scan` or `check`.
+    pub(crate) fn way_to_certainty(&self, command: &str) -> String {
+        if self.environments.is_empty() {
+            return format!("and {command} one environment's folders at a time, or look it up with --server");
+        }
+        "or look it up with --server".to_owned()
+    }
+
     fn may_share_cluster_with(&self, other: &Self) -> bool {
         !std::ptr::eq(self, other)
             && self.shares_environment_with(other)

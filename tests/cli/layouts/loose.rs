@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::deployers::local;
 use super::estate::{manifest, tenant, workload};
-use super::{deploy, service, whole, without_token};
+use super::{deploy, external, service, whole, without_token};
 use crate::repository::Repository;
 
 const READY: &str = "SecretContract True";
@@ -40,10 +40,105 @@ fn one_contract_is_checked_against_each_version_of_its_secret() {
     assert_eq!(Repository::with_folders("two-secrets", &folders).checked(&["."]), [NOT_READY, READY]);
 }
 
+/// Each contract's first root and whether it is Ready, sorted.
+fn by_root(repository: &Repository, paths: &[&str]) -> Vec<String> {
+    let report = repository.report(&[&["check"], paths].concat());
+    let contracts = report["results"].as_array().unwrap().iter().filter(|it| it["ready"].is_string());
+    let mut results: Vec<_> =
+        contracts.map(|it| format!("{} {}", it["roots"][0], it["ready"]).replace('"', "")).collect();
+    results.sort();
+    results
+}
+
+#[test]
+fn a_contract_gets_the_secret_in_the_subfolder_of_its_environment() {
+    let repository = Repository::with_folders(
+        "subfolders",
+        &[
+            ("dev", &web(&[])),
+            ("dev/secrets", &[whole()]),
+            ("live", &web(&[])),
+            ("live/secrets", &[external("shop", &["password"])]),
+            ("test", &web(&[])),
+            ("test/secrets", &[external("shop", &["password", "token"])]),
+        ],
+    );
+    assert_eq!(by_root(&repository, &["."]), ["./dev True", "./live False", "./test Unknown"]);
+
+    repository.folder("dev/secrets", &[without_token()]);
+    repository.folder("live/secrets", &[external("shop", &["password", "token"])]);
+    assert_eq!(by_root(&repository, &["."]), ["./dev False", "./live Unknown", "./test Unknown"]);
+}
+
+#[test]
+fn contracts_beside_secrets_are_one_set_in_each_environment() {
+    let folders = [
+        ("live/contracts", &web(&[])[..]),
+        ("live/secrets", &[without_token()]),
+        ("test/contracts", &web(&[])),
+        ("test/secrets", &[whole()]),
+    ];
+    let repository = Repository::with_folders("siblings", &folders);
+
+    assert_eq!(by_root(&repository, &["."]), ["./live False", "./test True"]);
+    assert_eq!(by_root(&repository, &folders.map(|(name, _)| name)), ["live False", "test True"]);
+}
+
+#[test]
+fn an_environment_without_the_secret_does_not_get_that_of_another() {
+    let folders = [("live/web", &web(&[])[..]), ("test/web", &web(&[])), ("test/secrets", &[whole()])];
+    let repository = Repository::with_folders("no-secret", &folders);
+
+    assert_eq!(by_root(&repository, &["."]), ["./live/web Unknown", "./test True"]);
+    let report = repository.report(&["check", "."]).to_string();
+    assert!(report.contains("is made in ./test, but maybe not for every cluster"), "{report}");
+}
+
+#[test]
+fn versions_that_are_equally_near_decide_no_version_of_the_contract() {
+    let repository = Repository::with_folders(
+        "equally-near",
+        &[
+            ("contracts/live", &web(&[])),
+            ("contracts/test", &web(&[])),
+            ("secrets/live", &[external("shop", &["password"])]),
+            ("secrets/test", &[whole()]),
+        ],
+    );
+
+    assert_eq!(repository.checked(&["."]), [UNKNOWN, UNKNOWN]);
+    for command in ["check", "scan"] {
+        let report = repository.report(&[command, "."]).to_string();
+        assert!(report.contains(&format!("{command} one environment's folders at a time")), "{report}");
+    }
+}
+
+#[test]
+fn a_stub_and_its_maker_in_another_folder_stay_one_set() {
+    let maker = [external("shop", &["password", "token"])];
+    let folders = [("web", &web(&[])[..]), ("stubs", &[without_token()]), ("makers", &maker)];
+
+    assert_eq!(Repository::with_folders("stub", &folders).checked(&["."]), [UNKNOWN]);
+}
+
+#[test]
+fn a_secret_that_goes_only_to_another_cluster_is_not_said_to_be_missing_from_the_input() {
+    let [live, test] = ["live", "test"].map(|name| json!({"name": name}));
+    let deployers = [deploy("web", live), deploy("web", test.clone()), deploy("keys", test)];
+    let folders = [("web", &web(&[])[..]), ("keys", &[whole()]), ("argocd", &deployers)];
+
+    let report = Repository::with_folders("other-cluster", &folders).report(&["check", "."]).to_string();
+
+    assert!(report.contains("is made in ./keys, but maybe not for every cluster"), "{report}");
+}
+
 #[test]
 fn the_previous_version_comes_from_the_same_folder() {
-    let old = Repository::with_folders("loose-old", &[("live", &invalid_web()), ("test", &web(&[whole()]))]);
-    let new = Repository::with_folders("loose-new", &[("live", &invalid_web()), ("test", &invalid_web())]);
+    let old =
+        Repository::with_folders("loose-old", &[("live/web", &invalid_web()), ("test", &web(&[whole()]))]);
+    let new =
+        Repository::with_folders("loose-new", &[("live/web", &invalid_web()), ("test", &invalid_web())]);
+    new.folder("live/more", &[service("more")]);
 
     let report = new.report(&["check", ".", "--old", old.path("").to_str().unwrap()]);
 

@@ -10,9 +10,13 @@ use crate::cli::check::facts::{InputFacts, Key};
 use crate::cli::check::inventory::Inventory;
 use crate::cli::repository::Root;
 use crate::rules::Installation;
+use crate::rules::text::first_of;
 use crate::scan::SecretName;
 use crate::scan::makers::is_maker_kind;
 use crate::scan::roots::{self, Arrival, Cause, Demand, Environment, Rivals};
+
+/// The maximum number of roots that a message names.
+const MAX_NAMED: usize = 3;
 
 /// The doubts about the contracts of each root, by its index.
 #[derive(Default)]
@@ -53,9 +57,8 @@ impl Doubts {
         for (index, user, contract, secret, makers) in borrowing {
             let demand =
                 Demand { user, others: borrowers.get(secret).map(Vec::as_slice).unwrap_or_default() };
-            if let Some(doubt) = finder.doubt(&demand, secret, makers) {
-                doubts.0.entry(index).or_default().push((contract.clone(), Rc::new(doubt)));
-            }
+            let doubt = finder.doubt(&demand, secret, makers);
+            doubts.0.entry(index).or_default().push((contract.clone(), Rc::new(doubt)));
         }
         doubts
     }
@@ -64,6 +67,12 @@ impl Doubts {
     pub(super) fn add_to(&self, inventory: &mut Inventory, root: usize) {
         inventory.doubts.extend(self.0.get(&root).into_iter().flatten().cloned());
     }
+}
+
+/// `makers` names the roots that make `secret`, which `user` needs.
+fn made_elsewhere(user: &roots::Root, secret: &SecretName, makers: &str, cause: &Cause) -> Message {
+    let remedy = format!("make sure that each cluster gets the Secret, {}", user.way_to_certainty("check"));
+    Message { summary: format!("{secret} is made in {makers}, but {cause}").into(), remedy: remedy.into() }
 }
 
 struct Finder<'a> {
@@ -77,7 +86,7 @@ struct Finder<'a> {
 
 impl Finder<'_> {
     /// `creators` are the indices of the roots that create `secret`.
-    fn doubt(&mut self, demand: &Demand<'_>, secret: &SecretName, creators: &[usize]) -> Option<Doubt> {
+    fn doubt(&mut self, demand: &Demand<'_>, secret: &SecretName, creators: &[usize]) -> Doubt {
         let user = demand.user;
         let outlines = self.outlines;
         let creators = creators.iter().filter_map(|index| Some((*index, outlines.get(*index)?)));
@@ -102,21 +111,30 @@ impl Finder<'_> {
                 [only] if cluster.arrival(&first.environments) == Arrival::ByGuess => self.facts_of(*only),
                 _ => None,
             };
-            let message = Message {
-                summary: format!("{secret} is made in {}, but {cause}", first.name).into(),
-                remedy: "make sure that each cluster gets the Secret, or look it up with --server".into(),
-            };
-            return Some(Doubt { message, guessed });
+            let message = made_elsewhere(user, secret, &first.name, &cause);
+            return Doubt { message, guessed, only_explains_absence: false };
         }
 
-        let (_, example) = examples.iter().find(|(index, _)| !has_maker && *index < self.placed.len())?;
-        let message = Message {
-            summary: format!("{secret} is in {}, which nothing deploys, so it may be a sample", example.name)
+        if let Some((_, example)) =
+            examples.iter().find(|(index, _)| !has_maker && *index < self.placed.len())
+        {
+            let message = Message {
+                summary: format!(
+                    "{secret} is in {}, which nothing deploys, so it may be a sample",
+                    example.name
+                )
                 .into(),
-            remedy: "if it is the real Secret, deploy it with the contract, or look it up with --server"
-                .into(),
-        };
-        Some(Doubt { message, guessed: None })
+                remedy: "if it is the real Secret, deploy it with the contract, or look it up with --server"
+                    .into(),
+            };
+            return Doubt { message, guessed: None, only_explains_absence: false };
+        }
+
+        // A cluster may still get none of the makers, although they are in the input.
+        let makers: Vec<_> = creators.iter().chain(&examples).collect();
+        let names = first_of(makers.iter().map(|(_, it)| it.name.clone()), MAX_NAMED);
+        let message = made_elsewhere(user, secret, &names, &Cause::OtherCluster);
+        Doubt { message, guessed: None, only_explains_absence: true }
     }
 
     /// Names a root that `cluster` may get in place of `makers`, and that lacks the Secret. `indices` are those of `makers`.
