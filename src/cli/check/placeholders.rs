@@ -1,8 +1,12 @@
-//! Recognizes a Secret whose values a tool fills in before it is applied.
+//! Recognizes a Secret whose keys or values a tool fills in before it is applied.
 
 use serde_json::Value;
 
+use crate::api::Message;
 use crate::cli::input::object::Object;
+use crate::scan::SecretName;
+use crate::scan::makers::Maker;
+use crate::scan::unknown::{UNLISTED_KEYS, is_unknown};
 
 /// The annotation with which `check` marks its own copy of a Secret that Flux's `postBuild` fills in.
 pub(super) const FILLED_BY_FLUX: &str = "covenant.internal/filled-by-flux";
@@ -48,4 +52,18 @@ impl Filler {
             Self::VaultPlugin => "the Argo CD Vault Plugin",
         }
     }
+}
+
+/// Why the Secret `name` cannot be checked, if one of its `makers` has a key that is not known.
+pub(super) fn doubt_about_keys(name: &str, makers: &[&Maker]) -> Option<Message> {
+    let mut keys = makers.iter().flat_map(|maker| maker.keys.iter().flatten().chain(&maker.listed_keys));
+    let cause = if keys.find(|key| is_unknown(key))? == UNLISTED_KEYS {
+        "depends on a build step or an input that was skipped"
+    } else {
+        "has a key with a placeholder"
+    };
+    Some(Message {
+        summary: format!("{} {cause}, so it cannot be checked", SecretName::new("", name)).into(),
+        remedy: "check the rendered manifests instead".into(),
+    })
 }

@@ -9,7 +9,8 @@ use super::lineage::children;
 use super::loader::Loader;
 use super::problem::Problem;
 use super::root::Root;
-use super::segments::{below, joined_lexically};
+use super::segments::{below, join, joined_lexically};
+use crate::scan::unknown::is_unknown;
 
 /// The words in a folder's name that say that nobody applies it.
 #[rustfmt::skip]
@@ -34,10 +35,17 @@ pub(super) fn mark(roots: &mut [Root], loader: &Loader<'_>) {
 
     let mut foreign = submodules(loader);
     foreign.extend(roots.iter().flat_map(|root| included(root, location.source_root())));
-    let may_exist = |problem: &Problem| {
-        loader.paths.missing.get(&problem.place).is_some_and(|path| {
-            foreign.iter().any(|folder| below(path, folder).is_some()) || loader.paths.files.is_ignored(path)
-        })
+    let paths = &loader.paths;
+    let may_exist = |root: &Root, problem: &Problem| {
+        let Some(path) = paths.missing.get(&problem.place) else { return false };
+        // A script that applies an overlay may first write a generator's file, or fill in a path. Flux and Argo CD do not.
+        let is_up_to_script = root.deployers.is_empty()
+            && (paths.missed_by_generators.contains(&problem.place) || path.split('/').any(is_unknown));
+        is_up_to_script
+            || foreign.iter().any(|folder| below(path, folder).is_some())
+            || paths.files.is_ignored(path)
+            // Git cannot tell that a missing path is a folder, which a pattern such as `generated/` asks for.
+            || paths.files.is_ignored(&join(path, "kustomization.yaml"))
     };
 
     for (index, root) in roots.iter_mut().enumerate() {
@@ -45,7 +53,7 @@ pub(super) fn mark(roots: &mut [Root], loader: &Loader<'_>) {
         root.must_build = root.is_broken
             && needed.contains(&index)
             && root.problems.iter().any(|problem| problem.kind.fails_everywhere())
-            && !root.problems.iter().any(may_exist);
+            && !root.problems.iter().any(|problem| may_exist(root, problem));
     }
 }
 

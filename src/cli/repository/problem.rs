@@ -2,6 +2,7 @@
 //! entries may hold credentials.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 use crate::api::Message;
@@ -45,6 +46,8 @@ pub enum ProblemKind {
     Invalid,
     /// A file is a template, and is not valid YAML until it is rendered.
     Template,
+    /// Like `Template`, for `%NAME%` or `@NAME@`. Where Flux or Argo CD deploys the file, no script fills that in.
+    ScriptVariable,
     /// A file cannot be read or parsed.
     Syntax,
     /// The templates of a chart in the repository are skipped: `--helm` is not given, or nothing deploys the chart and it
@@ -79,7 +82,9 @@ impl ProblemKind {
             Self::Patch => &[Unknown::Fields],
             Self::Replacements => &[Unknown::Names],
             Self::ReplacedNamespaces => &[Unknown::Namespaces],
-            Self::Encrypted | Self::Template | Self::Syntax if is_broken => &[Unknown::File, Unknown::Names],
+            Self::Encrypted | Self::Template | Self::ScriptVariable | Self::Syntax if is_broken => {
+                &[Unknown::File, Unknown::Names]
+            }
             // In a kustomization, the file may be a patch.
             Self::Encrypted if is_kustomized => &[Unknown::File, Unknown::Fields],
             Self::Missing | Self::Cycle | Self::Outside | Self::Limit | Self::TotalSize | Self::Invalid
@@ -89,6 +94,7 @@ impl ProblemKind {
             }
             Self::Encrypted
             | Self::Template
+            | Self::ScriptVariable
             | Self::Syntax
             | Self::Render
             | Self::Missing
@@ -177,6 +183,13 @@ impl Hash for Problem {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.key().hash(state);
     }
+}
+
+/// Gives the kind `to` to those of `problems` that are of the kind `from`.
+pub(super) fn reclassify(problems: &mut BTreeSet<Problem>, from: ProblemKind, to: ProblemKind) {
+    let change =
+        |problem: Problem| if problem.kind == from { Problem { kind: to, ..problem } } else { problem };
+    *problems = std::mem::take(problems).into_iter().map(change).collect();
 }
 
 /// Builds a message whose summary is formatted at run time.

@@ -2,7 +2,9 @@
 
 use serde_json::json;
 
+use super::resource::Resource;
 use super::root::Root;
+use crate::api::Kind;
 use crate::cli::input::yaml::Node;
 use crate::scan::makers::rows_of;
 use crate::scan::unknown::UNLISTED_KEYS;
@@ -25,7 +27,12 @@ impl Root {
         if !self.unknowns.may_change_fields() {
             return;
         }
-        for object in &mut self.resources {
+
+        // A changed contract may ask for other keys, or for another Secret.
+        let is_contract = |object: &Resource| object.kind() == Kind::SecretContract.as_str();
+        let affects_all = self.may_change_any_object
+            || self.resources.iter().any(|it| it.is_replaceable && is_contract(it));
+        for object in self.resources.iter_mut().filter(|it| affects_all || it.is_replaceable) {
             if object.kind() == "Secret" {
                 object.node =
                     object.node.with_field(&["stringData", UNLISTED_KEYS], object.node.with_text(""));

@@ -3,14 +3,18 @@
 //! That a maker may be in a cluster is enough to find a missing key. To call a reference fine, the makers must *cover* the
 //! cluster.
 
-use super::{Arrival, Destination, Environment, Role, Root, Selection};
+use super::{Arrival, Destination, Environment, Rivals, Role, Root, Selection};
 use crate::scan::collect::links::Cause;
 
 /// A root that needs a Secret which it does not create.
 pub(crate) struct Demand<'a> {
     pub(crate) user: &'a Root,
-    /// The roots of which the same holds. They may include `user`.
-    pub(crate) others: &'a [&'a Root],
+    /// The index of `user` in `roots`.
+    pub(crate) index: usize,
+    /// The sorted indices of the roots of which the same holds. They may include `index`.
+    pub(crate) others: &'a [usize],
+    pub(crate) roots: &'a [Root],
+    pub(crate) rivals: &'a Rivals,
 }
 
 impl Demand<'_> {
@@ -97,12 +101,9 @@ impl Demand<'_> {
     /// The user, and its rivals that need the Secret too and are as likely to be applied.
     fn versions(&self) -> impl Iterator<Item = &Root> {
         let likelihood = |root: &Root| (root.is_placed(), root.role != Role::Stray && root.chart.is_none());
-        let is_version = move |other: &&Root| {
-            !std::ptr::eq(*other, self.user)
-                && likelihood(other) >= likelihood(self.user)
-                && other.inventory.is_rival_of(&self.user.inventory)
-        };
-        std::iter::once(self.user).chain(self.others.iter().copied().filter(is_version))
+        let rivals = self.rivals.among(self.index, self.others).filter_map(|index| self.roots.get(index));
+        std::iter::once(self.user)
+            .chain(rivals.filter(move |other| likelihood(other) >= likelihood(self.user)))
     }
 }
 

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::per_cluster::{self, Lender};
-use super::{Destination, Environment, Rivals, Root};
+use super::{Demand, Destination, Environment, Rivals, Root};
 use crate::scan::collect::links::Borrowed;
 use crate::scan::makers::Role;
 use crate::scan::{ObjectRef, SecretName};
@@ -32,8 +32,8 @@ type Index = HashMap<SecretName, BTreeSet<usize>>;
 pub(super) struct Lenders<'a> {
     pub(super) roots: &'a [Root],
     pub(super) rivals: Rivals,
-    /// For each Secret, the roots that refer to it and do not create it.
-    pub(super) borrowers: HashMap<&'a SecretName, Vec<&'a Root>>,
+    /// For each Secret, the indices of the roots that refer to it and do not create it.
+    borrowers: HashMap<&'a SecretName, Vec<usize>>,
     /// The destinations that get a source which was not read.
     unread: BTreeSet<&'a Destination>,
     creating: Index,
@@ -56,18 +56,18 @@ impl<'a> Lenders<'a> {
 
         let rivals = Rivals::new(roots.iter().map(|root| &root.inventory));
         let mut borrowers = HashMap::<_, Vec<_>>::new();
-        for root in roots {
+        for (index, root) in roots.iter().enumerate() {
             let referenced = root.facts().users.referenced().into_iter();
             for secret in referenced.filter(|secret| root.facts().own_makers(secret).is_empty()) {
-                borrowers.entry(secret).or_default().push(root);
+                borrowers.entry(secret).or_default().push(index);
             }
         }
         let unread = roots.iter().flat_map(|root| &root.unread_destinations).collect();
         Self { roots, rivals, borrowers, unread, creating, merging }
     }
 
-    /// Finds out which Secrets `root` can get from other roots. Returns two maps, both keyed by the Secrets that `root`
-    /// references:
+    /// Finds out which Secrets `root`, which has this `index`, can get from other roots. Returns two maps, both keyed by the
+    /// Secrets that `root` references:
     ///
     /// `Borrowed` lists the objects that write the Secret and can be in the same cluster as `root`.
     ///
@@ -75,6 +75,7 @@ impl<'a> Lenders<'a> {
     /// Secret.
     pub(crate) fn lend_to(
         &self,
+        index: usize,
         root: &Root,
     ) -> (BTreeMap<SecretName, Borrowed>, BTreeMap<SecretName, ForeignMaker>) {
         let mut all = BTreeMap::new();
@@ -95,7 +96,9 @@ impl<'a> Lenders<'a> {
             self.add_merging(root, secret, &mut lenders);
 
             if !lenders.is_empty() {
-                let mut borrowed = per_cluster::borrow(self, root, secret, needs.get(secret), &lenders);
+                let others = self.borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
+                let demand = Demand { user: root, index, others, roots: self.roots, rivals: &self.rivals };
+                let mut borrowed = per_cluster::borrow(self, &demand, secret, needs.get(secret), &lenders);
                 borrowed.is_partial = foreign.get(secret).is_some_and(|it| it.unserved.is_some());
                 all.insert(secret.clone(), borrowed);
             }

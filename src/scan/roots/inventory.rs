@@ -4,6 +4,7 @@
 //! are also *rivals* unless all such objects are of a kind that neighbours in one cluster often share.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::rc::Rc;
 
 use serde_json::Value;
 
@@ -103,7 +104,12 @@ impl Inventory {
 }
 
 /// Finds rivals without comparing every pair of roots.
-pub(crate) struct Rivals(HashMap<u64, Vec<usize>>);
+pub(crate) struct Rivals {
+    /// For each distinctive object, the sorted indices of the roots that define it.
+    holders: HashMap<u64, Vec<usize>>,
+    /// For each root, the different lists of `holders` in which it is not alone.
+    groups: HashMap<usize, Vec<Rc<[usize]>>>,
+}
 
 impl Rivals {
     pub(crate) fn new<'a>(roots: impl Iterator<Item = &'a Inventory>) -> Self {
@@ -113,12 +119,37 @@ impl Rivals {
                 holders.entry(*object).or_default().push(index);
             }
         }
-        Self(holders)
+
+        let mut groups = HashMap::<_, Vec<_>>::new();
+        for group in holders.values().filter(|it| it.len() > 1).collect::<BTreeSet<_>>() {
+            let group = Rc::<[usize]>::from(group.as_slice());
+            for index in group.iter() {
+                groups.entry(*index).or_default().push(Rc::clone(&group));
+            }
+        }
+        Self { holders, groups }
     }
 
     /// The indices of the roots that define a distinctive object of `root`. That includes `root` itself.
     pub(crate) fn of(&self, root: &Inventory) -> BTreeSet<usize> {
-        root.distinctive.iter().filter_map(|object| self.0.get(object)).flatten().copied().collect()
+        root.distinctive.iter().filter_map(|object| self.holders.get(object)).flatten().copied().collect()
+    }
+
+    /// Those of the sorted `candidates` that are rivals of the root with the index `root`. Either set may be huge, so this
+    /// is lazy, and walks the smaller.
+    pub(super) fn among<'a>(
+        &'a self,
+        root: usize,
+        candidates: &'a [usize],
+    ) -> impl Iterator<Item = usize> + 'a {
+        let common = move |group: &'a Rc<[usize]>| {
+            let (few, many) =
+                if group.len() < candidates.len() { (&**group, candidates) } else { (candidates, &**group) };
+            few.iter().copied().filter(move |index| many.binary_search(index).is_ok())
+        };
+        let mut seen = HashSet::new();
+        let all = self.groups.get(&root).into_iter().flatten().flat_map(common);
+        all.filter(move |index| *index != root && seen.insert(*index))
     }
 }
 

@@ -221,7 +221,8 @@ impl Roots {
         issuers::pass_to_listener_sets(&mut roots);
 
         let lenders = Lenders::new(&roots);
-        let (borrowed, foreign): (Vec<_>, Vec<_>) = roots.iter().map(|root| lenders.lend_to(root)).unzip();
+        let (borrowed, foreign): (Vec<_>, Vec<_>) =
+            roots.iter().enumerate().map(|(index, root)| lenders.lend_to(index, root)).unzip();
         let makers = borrowed.iter().flat_map(BTreeMap::values).flat_map(|borrowed| &borrowed.makers);
         let mut lent: HashSet<_> = makers.map(|maker| (maker.object.id, maker.secret.clone())).collect();
         for ((root, borrowed), foreign) in roots.iter_mut().zip(borrowed).zip(foreign) {

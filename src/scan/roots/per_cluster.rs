@@ -88,14 +88,15 @@ pub(super) fn needs(root: &Root) -> HashMap<&SecretName, Need<'_>> {
     needs
 }
 
-/// Combines what `lenders` write into `secret`, as far as that holds in every cluster of `root`.
+/// Combines what `lenders` write into `secret`, as far as that holds in every cluster of its user.
 pub(super) fn borrow(
     all: &Lenders<'_>,
-    root: &Root,
+    demand: &Demand<'_>,
     secret: &SecretName,
     need: Option<&Need<'_>>,
     lenders: &[Lender<'_>],
 ) -> Borrowed {
+    let root = demand.user;
     let mut borrowed = Borrowed { keys: keys_of(lenders), ..Borrowed::default() };
     let Some(need) = need else { return with_makers(borrowed, lenders.iter()) };
 
@@ -107,11 +108,9 @@ pub(super) fn borrow(
     let keys: Vec<_> = need.keys.difference(&own_keys).copied().collect();
     let anywhere = [Environment::default()];
     let environments = if root.environments.is_empty() { &anywhere } else { root.environments_of_users() };
-    let demand =
-        Demand { user: root, others: all.borrowers.get(secret).map(Vec::as_slice).unwrap_or_default() };
     let mut lacking = Vec::new();
     for environment in environments {
-        let cluster = Cluster::new(all, &demand, environment, lenders);
+        let cluster = Cluster::new(all, demand, environment, lenders);
         let makers = cluster.lenders.iter().flat_map(|lender| &lender.makers);
         borrowed.by_cluster.insert(makers.map(|maker| maker.object.id).collect());
         if cluster.lacks_any(&keys, &mut borrowed) {
@@ -136,7 +135,7 @@ pub(super) fn borrow(
         lacking.iter().all(|cluster| is_by_guess(cluster.environment))
     };
     if lacking.is_empty() || borrowed.rests_on_guess {
-        require_cover(&demand, &clusters, lenders, &keys, &mut borrowed);
+        require_cover(demand, &clusters, lenders, &keys, &mut borrowed);
     }
 
     let short: BTreeSet<_> = lacking.iter().flat_map(|it| &it.lenders).map(|lender| lender.index).collect();

@@ -37,9 +37,11 @@ fn a_step_that_may_change_the_secret_allows_neither_ready_nor_an_error() {
         format!("replacements: [{{targets: [{{select: {{kind: {kind}}}, fieldPaths: [{field}]}}]}}]\n")
     };
     for (step, matters) in [
-        (replacement("Secret", "stringData.token"), true),
+        (replacement("'.*Secret'", "stringData.token"), true),
         ("components: ['https://git.example.com/shop//keys']\n".to_owned(), true),
+        (replacement("SecretContract", "spec.requiredKeys.0.name"), true),
         (replacement("Deployment", "spec.template.spec.containers.0.image"), false),
+        (replacement("Ingress", "metadata.annotations.zone"), false),
     ] {
         for (maker, verdict) in [
             (SECRET.to_owned(), "1 Ready"),
@@ -48,7 +50,9 @@ fn a_step_that_may_change_the_secret_allows_neither_ready_nor_an_error() {
         ] {
             let repository = Repository::new("check-skipped");
             repository.kustomization("app", &step, &[("contract.yaml", GOOD), ("secret.yaml", &maker)]);
-            repository.run(&["check", "."]).assert_prints(if matters { "1 Unknown" } else { verdict });
+            let run = repository.run(&["check", "."]);
+            run.assert_prints(if matters { "1 Unknown" } else { verdict });
+            assert_eq!(run.out.contains("depends on a build step"), matters, "{}", run.out);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use harness::program::Run;
 
-use crate::manifests::{flux, with_target};
+use crate::manifests::{FROM_SETTINGS, SETTINGS, flux, in_namespace, with_target};
 use crate::repository::Repository;
 
 const CONTRACT: &str = "apiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {name: mail}\n\
@@ -51,5 +51,40 @@ fn the_advice_for_a_key_that_an_encrypted_secret_lacks_is_to_use_sops_edit() {
     for key in ["host", "tokne"] {
         let run = check(&secret(&format!("stringData: {{{key}: 'ENC[x]'}}\nsops: {{mac: a}}")));
         run.assert_code(1).assert_prints("only with sops edit");
+    }
+}
+
+#[test]
+fn a_variable_is_not_undefined_if_its_source_may_get_further_keys() {
+    let writer = |name: &str| {
+        let merging = with_target(&format!("{{name: {name}, creationPolicy: Merge}}"));
+        in_namespace("flux-system", &merging)
+    };
+    let generated = "annotations: {secret-generator.v1.mittwald.de/autogenerate: TOKEN}, name: site";
+    let generator = "resources: [app.yaml]\nsecretGenerator: [{name: site, namespace: flux-system, literals: [A=b], \
+                     envs: [site.env], options: {disableNameSuffixHash: true}}]\n";
+
+    for (file, content, is_undefined) in [
+        ("cluster/more.yaml", writer("other"), true),
+        ("cluster/more.yaml", writer("site"), false),
+        ("keys/more.yaml", writer("site"), false),
+        ("cluster/site.yaml", SETTINGS.replace("name: site", generated), false),
+        ("cluster/kustomization.yaml", generator.to_owned(), false),
+    ] {
+        let repository = Repository::new("further-keys");
+        let app = flux("app", "app", FROM_SETTINGS);
+        repository.kustomization(
+            "cluster",
+            "",
+            &[("app.yaml", &app), ("site.yaml", SETTINGS), ("more.yaml", "")],
+        );
+        repository.file("app/contract.yaml", CONTRACT).file(".gitignore", "*.env\n").file(file, &content);
+        repository.file("app/mail.yaml", &secret("stringData: {token: '${TOKEN}'}"));
+
+        for command in ["scan", "check"] {
+            let out = repository.run(&[command, "."]).out;
+            assert_eq!(out.contains("[VariableNotDefined]"), is_undefined, "{content}\n{out}");
+            assert!(is_undefined || !out.contains("is empty"), "{content}\n{out}");
+        }
     }
 }

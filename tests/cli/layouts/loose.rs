@@ -210,3 +210,17 @@ fn an_instance_is_lent_even_from_a_folder_that_is_checked_by_itself() {
 
     assert!(results.contains(&"PostgreSQLTenant FieldValueInvalid".to_owned()), "{results:?}");
 }
+
+#[test]
+fn a_copy_among_the_examples_fails_nothing_unless_it_is_named_or_the_only_one() {
+    let repository = Repository::with_folders("example", &[("docs/examples", &web(&[without_token()]))]);
+    assert_eq!(repository.checked(&["."]), [NOT_READY]);
+
+    repository.folder("contracts", &web(&[])).folder("secrets", &[whole()]);
+    assert_eq!(repository.checked(&["."]), [READY]);
+    repository.run(&["check", "."]).assert_code(0).assert_prints("taken for a sample");
+    assert_eq!(repository.checked(&["docs/examples"]), [NOT_READY]);
+
+    repository.folder("docs/examples", &web(&[whole()])).folder("secrets", &[without_token()]);
+    assert_eq!(repository.checked(&["."]), [NOT_READY], "a sample hides no fault");
+}

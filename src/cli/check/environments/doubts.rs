@@ -39,24 +39,24 @@ impl Doubts {
         }
 
         let mut borrowing = Vec::new();
-        let mut borrowers = HashMap::<_, Vec<&roots::Root>>::new();
+        let mut borrowers = HashMap::<_, Vec<usize>>::new();
         for (index, (user, stakes)) in outlines.iter().zip(stakes).enumerate().take(placed.len()) {
             for (contract, secret) in &stakes.contracts {
                 let Some(makers) = creators.get(secret).filter(|it| it.binary_search(&index).is_err()) else {
                     continue;
                 };
                 let users = borrowers.entry(secret).or_default();
-                users.extend(users.last().is_none_or(|it| !std::ptr::eq(*it, user)).then_some(user));
+                users.extend((users.last() != Some(&index)).then_some(index));
                 borrowing.push((index, user, contract, secret, makers));
             }
         }
 
         let rivals = Rivals::new(outlines.iter().map(|it| &it.inventory));
-        let mut finder = Finder { outlines, placed, rivals, namespace, facts: HashMap::new() };
+        let mut finder = Finder { outlines, placed, namespace, facts: HashMap::new() };
         let mut doubts = Self::default();
         for (index, user, contract, secret, makers) in borrowing {
-            let demand =
-                Demand { user, others: borrowers.get(secret).map(Vec::as_slice).unwrap_or_default() };
+            let others = borrowers.get(secret).map(Vec::as_slice).unwrap_or_default();
+            let demand = Demand { user, index, others, roots: outlines, rivals: &rivals };
             let doubt = finder.doubt(&demand, secret, makers);
             doubts.0.entry(index).or_default().push((contract.clone(), Rc::new(doubt)));
         }
@@ -78,7 +78,6 @@ fn made_elsewhere(user: &roots::Root, secret: &SecretName, makers: &str, cause: 
 struct Finder<'a> {
     outlines: &'a [roots::Root],
     placed: &'a [&'a Root],
-    rivals: Rivals,
     namespace: &'a str,
     /// The makers of the roots that were read for a guess.
     facts: HashMap<usize, Rc<InputFacts>>,
@@ -146,7 +145,7 @@ impl Finder<'_> {
         indices: &[usize],
     ) -> Option<Cause> {
         let rival_of = |maker: &&roots::Root| {
-            let rivals = self.rivals.of(&maker.inventory).into_iter();
+            let rivals = demand.rivals.of(&maker.inventory).into_iter();
             let rivals = rivals.filter(|index| indices.binary_search(index).is_err());
             rivals
                 .filter_map(|it| self.outlines.get(it))

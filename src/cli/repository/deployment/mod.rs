@@ -15,6 +15,7 @@ mod output;
 mod reader;
 mod source;
 mod variables;
+mod written;
 
 pub(crate) use directory::Directory;
 pub(crate) use lookup::{describe, sibling, stated};
@@ -23,3 +24,4 @@ pub(crate) use output::Output;
 pub(crate) use reader::Reader;
 pub(crate) use source::{Deployment, Method, Source};
 pub(crate) use variables::Variables;
+pub(crate) use written::Written;

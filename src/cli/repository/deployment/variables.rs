@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use super::envsubst::{self, Variable};
 use super::lookup::sibling;
+use super::written::Written;
 use crate::api::Kind;
 use crate::cli::input::yaml::{self, Node};
 use crate::cli::repository::kustomize::{Build, MAX_OBJECT_WEIGHT, OBJECT_TOO_LARGE, Stop, check_size};
@@ -28,36 +29,35 @@ impl Variables {
     /// if Flux substitutes nothing.
     ///
     /// The values of Secrets are never read. One could become part of an object's name, and would then be printed in the report.
-    pub(crate) fn new(post_build: &Node, owner: &Resource, siblings: &[Resource]) -> Option<Self> {
+    pub(crate) fn new(
+        post_build: &Node,
+        owner: &Resource,
+        siblings: &[Resource],
+        written: &Written,
+    ) -> Option<Self> {
         let mut variables = Self { values: BTreeMap::new(), sources: Rc::default() };
         let mut sources = Sources::default();
         for reference in post_build.items_at(&["substituteFrom"]) {
-            match sibling(reference, owner, siblings) {
-                Some(source) if source.kind() == "ConfigMap" && source.node.get("sops").is_none() => {
-                    variables.set(source.node.entries_at(&["data"]));
-                }
-                Some(source) => {
-                    let entries =
-                        ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
-                    if source.kind() == "Secret" {
-                        let secret = SecretName::new(source.namespace(), source.name());
-                        sources
-                            .secret_keys
-                            .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
-                    }
-
-                    // A controller fills in an empty Secret, for example with a copy of another.
-                    if entries.clone().next().is_none() {
-                        sources.unread.insert(source.name().to_owned());
-                    }
-                    variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
-                }
-                None => {
-                    // This source may override any variable of the sources before it.
-                    variables.values.values_mut().for_each(|value| *value = None);
-                    sources.unread.insert(reference.text_at(&["name"]).to_owned());
-                }
+            let source = sibling(reference, owner, siblings);
+            if source.is_none_or(|source| written.may_add_keys(source)) {
+                // This source may override any variable of the sources before it.
+                variables.values.values_mut().for_each(|value| *value = None);
+                sources.unread.insert(reference.text_at(&["name"]).to_owned());
             }
+
+            let Some(source) = source else { continue };
+            if source.kind() == "ConfigMap" && source.node.get("sops").is_none() {
+                variables.set(source.node.entries_at(&["data"]));
+                continue;
+            }
+            let entries = ["data", "stringData"].iter().flat_map(|map| source.node.entries_at(&[map]));
+            if source.kind() == "Secret" {
+                let secret = SecretName::new(source.namespace(), source.name());
+                sources
+                    .secret_keys
+                    .extend(entries.clone().map(|(name, _)| (name.to_string(), secret.clone())));
+            }
+            variables.values.extend(entries.map(|(name, _)| (name.to_string(), None)));
         }
         variables.set(post_build.entries_at(&["substitute"]));
         variables.sources = Rc::new(sources);

@@ -121,9 +121,9 @@ fn read_kustomization(reader: &mut Reader<'_, '_>, object: &Resource, settings: 
 
     let method = Method::Flux {
         edits: reader.edits(settings, &EDITS, &folder),
-        variables: settings
-            .get("postBuild")
-            .and_then(|post_build| Variables::new(post_build, object, &reader.holder.resources)),
+        variables: settings.get("postBuild").and_then(|post_build| {
+            Variables::new(post_build, object, &reader.holder.resources, reader.written)
+        }),
         ignore: settings.get("sourceRef").and_then(|reference| reader.origins.ignore_of(reference)),
     };
 

@@ -115,11 +115,17 @@ fn fields_of(mut path: &str) -> Vec<&str> {
     let mut fields = Vec::new();
     while !path.is_empty() {
         let bracketed = path.strip_prefix('[').and_then(|rest| rest.split_once(']'));
-        let (field, rest) = bracketed.or_else(|| path.split_once('.')).unwrap_or((path, ""));
+        let (field, rest) = bracketed.or_else(|| split_at_dot(path)).unwrap_or((path, ""));
         if !field.contains('=') && field != "*" && field.parse::<usize>().is_err() {
             fields.push(field);
         }
         path = rest.trim_start_matches('.');
     }
     fields
+}
+
+/// Splits before the first dot that no backslash escapes.
+fn split_at_dot(path: &str) -> Option<(&str, &str)> {
+    let mut splits = path.match_indices('.').filter_map(|(index, _)| path.split_at_checked(index));
+    splits.find(|(field, _)| !field.ends_with('\\'))
 }

@@ -82,11 +82,16 @@ pub(crate) fn no_pod_template(is_complete: bool, is_cluster: bool) -> Finding {
 }
 
 /// The error for a repository in which nothing was checked, because its charts were not rendered.
-pub(crate) fn only_charts() -> Finding {
+pub(crate) fn only_charts(has_helm: bool) -> Finding {
+    let remedy = if has_helm {
+        "correct the chart or its values. The note ChartNotRendered gives the cause"
+    } else {
+        "pass --helm, and give each chart the values and dependencies that it needs"
+    };
     Finding::new(
         Severity::Error,
         ScanReason::NoPodTemplate.as_str(),
         "nothing is checked, because no Pod template was found and a chart is not rendered",
-        "pass --helm, and give each chart the values and dependencies that it needs",
+        remedy,
     )
 }

@@ -132,3 +132,14 @@ fn a_syntax_error_in_the_defaults_breaks_the_chart() {
     repository.scan_with_helm(&["--base", "HEAD"]).assert(1, &["error RootBroken web/values.yaml:3"]);
     repository.scan_with_helm(&["--complete"]).assert(2, &["error InputUnreadable web/values.yaml:3"]);
 }
+
+#[test]
+fn a_chart_that_only_lacks_its_users_values_passes_with_helm() {
+    let repository = Repository::with_chart("required-value");
+    repository.file("web/templates/pod.yaml", &pod("{{ required \"name\" .Values.name }}", "token"));
+    repository.scan_without_helm(&[]).assert(2, &[NOTHING_CHECKED]);
+    repository.scan_with_helm(&[]).assert(0, &[]).assert_note("put example values");
+
+    let deployed = repository.deploy("{}").scan_with_helm(&[]);
+    assert!(!deployed.assert(2, &[NOTHING_CHECKED]).json.to_string().contains("pass --helm"));
+}

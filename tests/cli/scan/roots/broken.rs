@@ -127,3 +127,33 @@ fn flux_reads_a_plain_folder_with_the_encodings_of_kustomize() {
         assert_eq!(codes(), [2, 2]);
     }
 }
+
+#[test]
+fn a_path_that_a_pipeline_may_supply_gives_no_2() {
+    for (more, code_under_flux) in [
+        ("- generated\n", 0),
+        ("- ${REGION}.yaml\n", 2),
+        ("secretGenerator: [{name: mail, envs: [mail.env]}]\n", 2),
+    ] {
+        let repository = Repository::with_overlays("supplied-path", &["test"]);
+        repository.file(".gitignore", "generated/\n").overlay("live", more, &[]);
+        assert_eq!(repository.scan(&[]), expected(0, "note RootBroken"), "{more}");
+
+        let deployer = flux("live", "live", "");
+        assert_eq!(repository.file("cluster/live.yaml", &deployer).scan(&[]).code, code_under_flux, "{more}");
+        repository.file("cluster/live.yaml", &deployer.replace("GitRepository", "OCIRepository"));
+        assert_eq!(repository.scan(&[]).code, 0, "{more}");
+    }
+}
+
+#[test]
+fn a_value_like_a_scripts_variable_is_a_syntax_error_where_flux_deploys_it() {
+    let secret = MAIL_SECRET.replace("CANARY", "@canary@2024");
+    let repository = Repository::new("deployed-variable");
+    assert_eq!(repository.file("app/mail.yaml", &secret).scan(&[]).code, 0);
+
+    repository.file("cluster/app.yaml", &flux("app", "app", ""));
+    let run = repository.run(&["scan", "."]);
+    run.assert_code(2).assert_prints("put the value in quotes").assert_stdout_lacks("canary");
+    assert_eq!(repository.kustomization("app", "", &[("mail.yaml", &secret)]).scan(&[]).code, 2);
+}

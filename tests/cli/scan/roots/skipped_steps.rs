@@ -29,6 +29,7 @@ fn only_a_step_that_may_change_a_secret_or_a_reference_lifts_the_verdict() {
         (replacement("Deployment", "metadata.namespace"), true),
         (replacement("ExternalSecret", "spec.data.0.secretKey"), true),
         (replacement("Secret", "stringData.host"), true),
+        (replacement("Secret", r"stringData.db\.host"), true),
         ("components: ['https://git.example.com/shop//mail']\n".to_owned(), true),
         (replacement("Deployment", &format!("{container}.image")), false),
         (replacement("Deployment", "metadata.labels.[app.kubernetes.io/version]"), false),
