@@ -29,6 +29,9 @@ pub(crate) const DROP_PENDING: &str = "The data will be dropped; if the deletion
 /// Is in the Ready message of a Database that a drop has marked. Controllers before 0.1.2 ignore the mark, so only this phrase
 /// shows that the data is closed. The manual's drop with `kubectl` looks for it too.
 pub(crate) const DROP_UNFINISHED: &str = "No tenant can bind the database, because its drop is unfinished.";
+/// Opens the message of an Available Database whose annotations admit no Tenant. Changing them changes no generation, so only
+/// this phrase shows that the controller has not seen the change.
+pub(crate) const ADMITS_NOBODY: &str = "The database was verified. No tenant can bind it, because";
 /// Opens the message of an unbound Database that only waits for its first check. Other messages of that reason name an obstacle.
 pub(crate) const UNVERIFIED: &str = "The database has not been verified and cannot be bound: its server has not been \
     contacted yet. Covenant connects automatically.";
@@ -88,6 +91,7 @@ mod tests {
              docs/postgresql-change.md#undo-a-deletion at once."
         );
         assert_eq!(DROP_UNFINISHED, "No tenant can bind the database, because its drop is unfinished.");
+        assert_eq!(ADMITS_NOBODY, "The database was verified. No tenant can bind it, because");
         assert_eq!(
             UNVERIFIED,
             "The database has not been verified and cannot be bound: its server has not been contacted yet. Covenant \

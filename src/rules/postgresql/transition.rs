@@ -245,27 +245,17 @@ fn check_reopening(object: &Value, old: &Value, world: &dyn World) -> Option<Fin
     Some(refused_binding(text))
 }
 
-/// Warns that the former Tenant's password still works after `spec.tenantRef` is removed.
-///
-/// The warning is skipped in two cases:
-///
-/// - The Database has a second login role. The controller then revokes the password.
-///
-/// - An administrator kept the password on purpose, with the `hand-back` annotation.
+/// Warns that an imported password still works after `spec.tenantRef` is removed. The controller revokes any other, and a
+/// hand-back keeps the password on purpose.
 fn old_password_warning(old: &Value) -> Option<Finding> {
-    let has = |field| raw::field(stored::status(old), field).is_some();
-    if has("twinRole") || has("handBackPending") {
+    raw::field(stored::spec(old), "credentialRef")?;
+    if raw::field(stored::status(old), "handBackPending").is_some() {
         return None;
     }
 
-    let remedy = if raw::field(stored::spec(old), "credentialRef").is_some() {
-        "before another tenant binds, change the password on the server and in the secret that spec.credentialRef names"
-    } else {
-        "before another tenant binds, use covenant revoke to replace the password, unless you already have"
-    };
     let text = Message::new(
-        "removing this field is allowed, but keeps the password, so the former tenant may still log in",
-        remedy,
+        "the former tenant can still log in with the imported password, so no tenant can bind it yet",
+        "change it on the server and where spec.credentialRef points, then use covenant reopen --access-checked",
     );
 
     let finding = Finding::invalid(

@@ -84,7 +84,7 @@ fn reopening_requires_a_recorded_release_and_a_deleted_tenant() {
     let reopened = eventually("the database is re-opened", || {
         Some(reopen()).filter(covenant::controlplane::Output::is_success)
     });
-    assert!(reopened.stderr.contains("the former tenant may still log in"), "{}", reopened.stderr);
+    assert!(!reopened.stderr.contains("password"), "{}", reopened.stderr);
 }
 
 /// Simulates a `spec.tenantRef` that was moved to another Tenant while the webhook was down. The webhook must allow the

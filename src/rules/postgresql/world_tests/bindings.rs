@@ -78,25 +78,21 @@ fn reopening_needs_a_release_and_no_other_change() {
     };
     let objects = [instance("postgres")];
 
-    let kept_access = [
-        "warning spec.tenantRef: removing this field is allowed, but keeps the password, so the former \
-        tenant may still log in; before another tenant binds, use covenant revoke to replace the password, unless you \
-        already have",
-    ];
-    assert_eq!(found(DATABASE, &open(&old), Some(&old), &objects), kept_access);
+    assert!(found(DATABASE, &open(&old), Some(&old), &objects).is_empty());
 
-    for status in [json!({"twinRole": "_a"}), json!({"handBackPending": true})] {
-        let old = with(old.clone(), json!({"status": status}));
-        assert!(found(DATABASE, &open(&old), Some(&old), &objects).is_empty());
-    }
+    let source = json!({"source": "Import", "credentialRef": {"mount": "kv", "path": "legacy"}});
+    let imported = with(old.clone(), json!({"spec": source}));
+    let kept_password = [
+        "warning spec.tenantRef: the former tenant can still log in with the imported password, so no tenant can bind it \
+         yet; change it on the server and where spec.credentialRef points, then use covenant reopen --access-checked",
+    ];
+    assert_eq!(found(DATABASE, &open(&imported), Some(&imported), &objects), kept_password);
+    let handed_back = with(imported, json!({"status": {"handBackPending": true}}));
+    assert!(found(DATABASE, &open(&handed_back), Some(&handed_back), &objects).is_empty());
 
     let names = json!({"provision": {"instanceRef": {"name": "main"}, "database": "a", "loginRole": "a"}});
     let waiting = [instance("postgres"), old.clone(), tenant("next", names)];
-    assert_eq!(
-        found(DATABASE, &open(&old), Some(&old), &waiting),
-        kept_access,
-        "it keeps the name that it had"
-    );
+    assert!(found(DATABASE, &open(&old), Some(&old), &waiting).is_empty(), "it keeps the name that it had");
 
     let forbidden = ["error spec.tenantRef: Forbidden"];
     let unreleased = with(old.clone(), json!({"status": {"release": null}}));

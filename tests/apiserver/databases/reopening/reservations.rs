@@ -64,7 +64,8 @@ fn data_that_was_taken_over_stays_closed_until_it_is_reopened_or_dropped() {
     world.sql("postgres", "CREATE ROLE friend LOGIN; GRANT CONNECT ON DATABASE shop TO friend");
     super::check_again(world, "shop");
     world.until_message(DATABASE, "shop", "\"friend\"");
-    lab.start_command("covenant reopen pgdb/shop");
+    lab.run_covenant(&["reopen", "pgdb/shop", "--yes"]).assert_code(1).assert_stderr_has("--access-checked");
+
     let advice = message(&lab.until_reason(DATABASE, "shop", "FormerAccessRemains"));
     assert_turned_away(world, "next");
     lab.follow(&advice, "covenant reopen");

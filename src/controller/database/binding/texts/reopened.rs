@@ -2,6 +2,7 @@
 
 use super::{AVAILABLE, NAMES};
 use crate::api::postgresql_database::reservation::Reservation;
+use crate::api::stored_phrases::ADMITS_NOBODY;
 use crate::controller::database::binding::observation::FormerAccess;
 use crate::controller::database::objects::Database;
 use crate::rules::text;
@@ -13,16 +14,13 @@ pub(crate) fn available(database: &Database) -> String {
         Reservation::Only { namespace, name } => {
             format!("The database was verified, and is reserved for PostgreSQLTenant {namespace}/{name}.")
         }
-        Reservation::Malformed => {
-            "The database was verified, but no tenant can bind it, because the annotation \
-            reserved-for is not NAMESPACE/NAME. Ask a resource administrator to correct it."
-                .to_owned()
-        }
-        Reservation::TakenOver => {
-            "The database was verified. No tenant can bind it, because its data was taken over by \
-            former-uid. To give it to a tenant, a resource administrator must use covenant reopen --for."
-                .to_owned()
-        }
+        Reservation::Malformed => format!(
+            "{ADMITS_NOBODY} the annotation reserved-for is not NAMESPACE/NAME. Ask a resource administrator to correct it."
+        ),
+        Reservation::TakenOver => format!(
+            "{ADMITS_NOBODY} its data was taken over by former-uid. To give it to a tenant, a resource administrator must \
+             use covenant reopen --for."
+        ),
     }
 }
 
