@@ -86,7 +86,9 @@ impl<'a> Round<'a> {
         let namespace = namespace_of(object);
         let written = written.unwrap_or(Timestamp::MAX);
         // The controller keeps no record for a contract that lists only Jobs.
-        let time = stored::<SecretContractStatus>(object).content.map_or(Some(written), |it| it.changed_time);
+        let content = stored::<SecretContractStatus>(object).content;
+        // An ignored key restarts nothing, but still has to reach the Pods that mount it.
+        let time = content.map_or(Some(written), |it| it.changed_time.max(it.ignored_changed_time));
         let change = Change { secret: contract.secret_name.unwrap_or_default(), time, written };
 
         for (workload, kind, name) in with_pods(&contract) {
@@ -94,8 +96,8 @@ impl<'a> Round<'a> {
                 continue;
             }
             let awaited = match (kind, read(self.server, namespace, workload)?) {
-                // A finished Job is often deleted.
-                (WorkloadKind::Job, None) => None,
+                // A finished Job is often deleted, and a chart may leave a CronJob out.
+                (WorkloadKind::Job | WorkloadKind::CronJob, None) => None,
                 (_, None) => Some("does not exist".to_owned()),
                 (WorkloadKind::Job, Some(job)) => {
                     of_job(self.server, namespace, &job.rollout.selector, change)?

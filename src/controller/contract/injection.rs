@@ -25,7 +25,8 @@ impl Contracts {
         // contract.
         self.references.add(key, [Referent::new(WEBHOOK_CONFIGURATION, names::WEBHOOK_CONFIGURATION)]);
         self.references.add(key, others.iter().map(|name| Referent::new(CONTRACT, name)));
-        facts.injection.coverage = injection::coverage(&self.client, &key.namespace).await;
+        facts.injection.coverage =
+            injection::coverage(&self.client, &self.own_namespace, &key.namespace).await;
         for name in others {
             let other = injection::contract(&self.client, &key.namespace, &name, &self.installation).await;
             facts.injection.contracts.insert(name, other);

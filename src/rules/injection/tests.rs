@@ -238,3 +238,11 @@ fn workload_facts_include_injected_variables() {
     let counts: Vec<_> = workload.pod.containers.iter().map(|container| container.env.len()).collect();
     assert_eq!(counts, [0, 3]);
 }
+
+#[test]
+fn the_exempt_namespace_is_the_one_that_covenant_runs_in() {
+    let coverage = |namespace| Coverage::if_installed_in("platform", namespace);
+
+    assert_eq!(["kube-system", "platform"].map(coverage), [Coverage::Excluded; 2]);
+    assert_eq!(coverage("covenant-system"), Coverage::Covered);
+}

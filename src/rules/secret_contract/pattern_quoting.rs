@@ -6,7 +6,7 @@ use crate::api::Message;
 const BACKSPACE: char = '\u{8}';
 
 /// Describes a character that the author of `pattern` has probably not meant.
-pub(super) fn mistake(pattern: &str) -> Option<Message> {
+pub(crate) fn mistake(pattern: &str) -> Option<Message> {
     if pattern.contains('\n') && has_stray_line_break(pattern) {
         return Some(Message::new(
             "has a line break, so it matches only values that also have one",

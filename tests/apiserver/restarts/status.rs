@@ -3,7 +3,7 @@
 use harness::controller::Controller;
 use harness::program::covenant;
 use harness::{Finished as _, eventually};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::unwell::next_second;
 use super::{Application, FUTURE, LONG_AGO};
@@ -57,7 +57,14 @@ fn the_wait_ends_only_when_a_new_pod_has_stayed_ready() {
 #[test]
 #[ignore = "slow"]
 fn the_wait_gives_the_kubelet_time_to_refresh_mounted_files() {
+    for contract in [json!({}), json!({"rotation": {"ignoreKeys": ["password"]}})] {
+        assert_waits_for_mounted_files(&contract);
+    }
+}
+
+fn assert_waits_for_mounted_files(contract: &Value) {
     let app = Application::without_restart_on_change();
+    app.change_contract(contract);
     let container =
         json!({"name": "web", "image": "web", "volumeMounts": [{"name": "web", "mountPath": "/etc/web"}]});
     let volume = json!({"name": "web", "secret": {"secretName": "web"}});
@@ -69,19 +76,23 @@ fn the_wait_gives_the_kubelet_time_to_refresh_mounted_files() {
     app.status(&["--wait=2m"]).assert_code(0);
 
     app.write(&json!({"stringData": {"password": "second"}}));
-    app.until_pods_current("True", "AllPodsCurrent");
-    app.assert_waits_for("may have the old files until 2 minutes after the change");
+    eventually("the wait is for the files", || {
+        let run = app.status(&["--wait=0s"]);
+        run.assert_code(1);
+        run.err.contains("may have the old files until 2 minutes after the change").then_some(())
+    });
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_wait_for_a_cron_job_ends_with_its_last_old_run() {
     let app = Application::without_restart_on_change();
-    app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
     app.change_contract(
         &json!({"workloadRefs": [{"apiVersion": "batch/v1", "kind": "CronJob", "name": "web"}]}),
     );
     let _controller = Controller::start(&app.namespace, &app.flags());
+    app.status(&["--wait=2m"]).assert_code(0);
+    app.kubectl("create cronjob web --image=web --schedule=@yearly").success();
     app.status(&["--wait=2m"]).assert_code(0);
 
     app.kubectl("create job by-hand --from=cronjob/web").success();

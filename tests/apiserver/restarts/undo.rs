@@ -36,6 +36,17 @@ fn after_an_undo_the_next_workload_waits_until_the_correction_has_reached_the_fi
 
 #[test]
 #[ignore = "slow"]
+fn a_correction_ends_the_wait_for_a_workload_that_was_undone_and_paused() {
+    let (app, _controller) = undone();
+    app.kubectl("rollout pause deployment/web").success();
+
+    app.set_key("password", "corrected");
+
+    app.until_ledger_restarts();
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_undo_without_an_old_pod_to_return_to_holds_the_next_workload_too() {
     let app = Application::with_ledger();
     app.use_recreate();

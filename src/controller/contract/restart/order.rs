@@ -192,7 +192,10 @@ impl<'a> Order<'a> {
         }
         let undone = workload.restart.filter(|restart| restart.state == RestartState::Reverted);
         let undone = undone.map(|restart| restart.for_change);
-        if workload.count.as_ref().is_ok_and(|count| count.lacks(undone)) {
+        // A correction replaces the undone restart, unless the workload cannot be restarted, as when it is paused.
+        let is_passed_over = undone != self.content.changed_time
+            && workload.rollout.is_some_and(|rollout| rollout.obstacle.is_some());
+        if !is_passed_over && workload.count.as_ref().is_ok_and(|count| count.lacks(undone)) {
             return Some(Hold::Undone);
         }
 
