@@ -265,8 +265,8 @@ ready_reasons! {
         Conflict: Degraded
             => "give the message to the platform team, who can hand a deleted Tenant's database back to you or resolve the \
                 conflict; or choose another database",
-        /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, or is
-        /// not free.
+        /// False: the Database that the Tenant asks for cannot be bound now: it does not exist, has not been verified, is
+        /// not free, or is reserved for another Tenant.
         NotAvailable: Progressing
             => "ask the platform team to hand this Database back if it belonged to an earlier Tenant of the same name, \
                 or to make it Available; or choose another Database",

@@ -12,7 +12,7 @@ pub(crate) enum Reservation {
     Anyone,
     /// The Tenant in `reserved-for`.
     Only { namespace: String, name: String },
-    /// Nobody, because `reserved-for` cannot name a Tenant.
+    /// Nobody, because `reserved-for` is misspelt, or cannot name a Tenant.
     Malformed,
     /// Nobody, because the data was taken over by `former-uid`, and nobody has said who may have it.
     TakenOver,
@@ -29,6 +29,10 @@ impl Reservation {
                 _ => Self::Malformed,
             };
         }
+        let keys = database.pointer("/metadata/annotations").and_then(Value::as_object);
+        if keys.is_some_and(|keys| keys.keys().any(|key| is_misspelt(key))) {
+            return Self::Malformed;
+        }
 
         // A re-opening counts for one take-over. After a later one, the data may be another team's.
         let former_uid = annotation(names::FORMER_UID_ANNOTATION);
@@ -44,6 +48,17 @@ impl Reservation {
             Self::Only { namespace, name } => namespace == tenant_namespace && name == tenant_name,
             Self::Malformed | Self::TakenOver => false,
         }
+    }
+}
+
+/// Whether `key` was probably meant as `reserved-for`. A key with an unrelated prefix may belong to another tool.
+fn is_misspelt(key: &str) -> bool {
+    match key.split_once('/') {
+        None | Some((names::DATABASE_GROUP | names::SECRETS_GROUP, _)) => {
+            let word = key.rsplit('/').next().unwrap_or(key);
+            strsim::osa_distance(&word.to_lowercase(), "reserved-for") <= 2
+        }
+        Some(_) => strsim::osa_distance(key, names::RESERVED_FOR_ANNOTATION) <= 2,
     }
 }
 
@@ -64,6 +79,10 @@ mod tests {
             (json!({RESERVED: ""}), [false; 3]),
             (json!({RESERVED: "orders"}), [false; 3]),
             (json!({RESERVED: "shop/orders "}), [false; 3]),
+            (json!({"reserved-for": "shop/orders"}), [false; 3]),
+            (json!({"database.ayatori.ddupan.top/reservedFor": "shop/orders"}), [false; 3]),
+            (json!({"databases.ayatori.ddupan.top/reserved-for": "shop/orders"}), [false; 3]),
+            (json!({"example.com/reserved-for": "billing"}), [true, true, true]),
             (json!({FORMER: "a"}), [false; 3]),
             (json!({FORMER: "a", RESERVED: "shop/orders"}), [true, false, false]),
             (json!({FORMER: "a", REOPENED: "a"}), [true, true, true]),

@@ -1,5 +1,7 @@
 //! Adds notes to `covenant status` about what the conditions do not show: misspelled or misplaced annotations, pending
-//! requests, and how to drop a Released Database. A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
+//! requests, reservations, and how to drop a Released Database.
+//!
+//! A *request* is a `rotate` or `revoke` annotation, which asks for a new password.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +10,7 @@ use serde_json::Value;
 use super::subject::Subject;
 use super::{revocation, unfinished_drop};
 use crate::api::phases::DatabasePhase;
+use crate::api::postgresql_database::reservation::Reservation;
 use crate::api::postgresql_tenant::requests::Request;
 use crate::api::{Kind, names};
 use crate::cli::json::{annotation, is_deleting, name_of, namespace_of};
@@ -107,7 +110,9 @@ pub(super) fn add(server: &Server, subjects: &mut [Subject]) {
 fn add_to(Subject { kind, object, report, .. }: &mut Subject, database: Option<&Value>) {
     let notes = match kind {
         Kind::PostgreSQLTenant => of_tenant(object, database),
-        Kind::PostgreSQLDatabase => of_database(object).into_iter().chain(how_to_drop(object)).collect(),
+        Kind::PostgreSQLDatabase => {
+            of_database(object).into_iter().chain(reservation(object)).chain(how_to_drop(object)).collect()
+        }
         Kind::SecretContract | Kind::PostgreSQLInstance => return,
     };
     report.notes.extend(notes.iter().map(|note| format!("Note: {note}.")));
@@ -168,6 +173,27 @@ fn of_database(database: &Value) -> Vec<String> {
         ));
     }
     notes
+}
+
+/// Which Tenants an unbound Database admits, unless it admits all. Those that it turns away are not told why.
+fn reservation(database: &Value) -> Option<String> {
+    let view = DatabaseView::of(database);
+    if view.holder().is_some() || view.is_marked() {
+        return None;
+    }
+    match Reservation::of_object(database) {
+        Reservation::Anyone => None,
+        Reservation::Only { namespace, name } => {
+            Some(format!("it is reserved for PostgreSQLTenant {namespace}/{name}"))
+        }
+        Reservation::Malformed => Some(format!(
+            "no Tenant can bind it: correct the annotation, whose key must be {}, and whose value NAMESPACE/NAME",
+            names::RESERVED_FOR_ANNOTATION
+        )),
+        Reservation::TakenOver => Some(
+            "no Tenant can bind it, because its data was taken over: use covenant reopen --for".to_owned(),
+        ),
+    }
 }
 
 /// The command that drops a Released Database. Deleting it is not enough, because its policy is frozen until it is re-opened.

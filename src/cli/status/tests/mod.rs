@@ -30,6 +30,8 @@ fn a_target_is_written_as_for_kubectl() {
     for wrong in [&["secret/web"][..], &["sctr/"], &["sctr", "pgt/web"]] {
         assert!(read(wrong).is_err(), "{wrong:?}");
     }
+    let error = read(&["postgres://web:hunter2@db/web"]).unwrap_err();
+    assert!(!error.contains("hunter2"), "{error}");
     let error = read(&["web"]).unwrap_err();
     assert!(
         error.starts_with("web: write KIND or KIND/NAME; KIND must be one of SecretContract, "),

@@ -26,6 +26,9 @@ fn a_reserved_import_goes_to_its_tenant_alone_and_no_rival_learns_its_name() {
 
     world.until_message(DATABASE, "old", &format!("is reserved for PostgreSQLTenant {recipient}"));
     assert_turned_away(world, "rivals/rival");
+    world
+        .run_covenant(&["status", "pgdb/old"])
+        .assert_prints(&format!("reserved for PostgreSQLTenant {recipient}"));
     let seen = json!([lab.get(TENANT, "rivals/rival"), lab.events_in("rivals")]).to_string();
     assert!(!seen.contains("intended"), "{seen}");
     assert!(lab.get(DATABASE, "old")["spec"]["tenantRef"].is_null(), "the annotation has bound it");
@@ -64,7 +67,10 @@ fn data_that_was_taken_over_stays_closed_until_it_is_reopened_or_dropped() {
     world.sql("postgres", "CREATE ROLE friend LOGIN; GRANT CONNECT ON DATABASE shop TO friend");
     super::check_again(world, "shop");
     world.until_message(DATABASE, "shop", "\"friend\"");
-    lab.run_covenant(&["reopen", "pgdb/shop", "--yes"]).assert_code(1).assert_stderr_has("--access-checked");
+    world
+        .run_covenant(&["reopen", "pgdb/shop", "--yes"])
+        .assert_code(1)
+        .assert_stderr_has("--access-checked");
 
     let advice = message(&lab.until_reason(DATABASE, "shop", "FormerAccessRemains"));
     assert_turned_away(world, "next");

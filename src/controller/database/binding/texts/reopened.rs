@@ -15,7 +15,8 @@ pub(crate) fn available(database: &Database) -> String {
             format!("The database was verified, and is reserved for PostgreSQLTenant {namespace}/{name}.")
         }
         Reservation::Malformed => format!(
-            "{ADMITS_NOBODY} the annotation reserved-for is not NAMESPACE/NAME. Ask a resource administrator to correct it."
+            "{ADMITS_NOBODY} the annotation reserved-for has a misspelt key, or its value is not NAMESPACE/NAME. Ask a \
+             resource administrator to correct it."
         ),
         Reservation::TakenOver => format!(
             "{ADMITS_NOBODY} its data was taken over by former-uid. To give it to a tenant, a resource administrator must \
