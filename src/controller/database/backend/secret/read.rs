@@ -127,7 +127,7 @@ impl Worker<'_> {
 
         let mut readers = Vec::new();
         let mut each = |kind: &'static str, object| {
-            readers.extend(PasswordReader::of(kind, object, &secret, &tenant.delivery))
+            readers.extend(PasswordReader::of(kind, object, &secret, &tenant.delivery));
         };
         let listed = workloads::for_each_workload(client, namespace, &mut each).await;
         listed.map_err(|failure| not_listed("workloads", failure))?;
