@@ -10,9 +10,9 @@ use crate::controller::database::duties::LoginDigest;
 use crate::controller::database::ownership::Ownership;
 use crate::controller::database::postgres::{Login, PgErrorKind};
 
-/// A revoked login that the server has refused.
+/// A revoked login that was tried on a server.
 #[derive(PartialEq, Eq)]
-pub(in super::super) struct RefusedLogin {
+pub(in super::super) struct TriedLogin {
     login: LoginDigest,
     /// After a failover or a restore, the server has another start time, and may give another answer.
     server_start: String,
@@ -35,11 +35,19 @@ impl Worker<'_> {
 
         let Ok(session) = connection.admin_session().await else { return false };
         let Ok(start) = session.server_start().await else { return false };
-        let attempt = RefusedLogin {
+        let attempt = TriedLogin {
             login: LoginDigest::of(username, password.expose()),
             server_start: start.started_at,
         };
         if self.memory().refused_login.as_ref() == Some(&attempt) {
+            return false;
+        }
+
+        // If a repetition has not helped, logins reach another server than the admin's session does, as behind a proxy. Each
+        // further one would only change the Secret again.
+        let stored = LoginDigest::of(&credential.username, credential.password.expose());
+        let is_in_vain = |(tried, before): &(TriedLogin, LoginDigest)| *tried == attempt && *before != stored;
+        if self.memory().accepted_login.as_ref().is_some_and(is_in_vain) {
             return false;
         }
 
@@ -54,7 +62,10 @@ impl Worker<'_> {
                 | PgErrorKind::NotPermitted
                 | PgErrorKind::DatabaseClosed
                 | PgErrorKind::NotAvailable,
-            ) => true,
+            ) => {
+                self.memory().accepted_login = Some((attempt, stored));
+                true
+            }
             Some(PgErrorKind::PasswordRefused | PgErrorKind::LoginNotAllowed) => {
                 self.memory().refused_login = Some(attempt);
                 false
