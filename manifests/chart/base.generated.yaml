@@ -908,7 +908,7 @@ crds/postgresqldatabases.yaml: |
               cannot be changed once the Tenant is deleted, until the database is re-opened;
               to drop the data of a Released database, use covenant drop pgdb/NAME. To stop a
               drop, set the annotation abandon, which keeps everything if set before the
-              condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+              condition DropStarted is True; see docs/databases/undo-a-deletion.md
             reason: FieldValueForbidden
             rule: >-
               (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)
@@ -4212,13 +4212,13 @@ policies/database-policy.yaml: |
       - expression: "!oldObject.metadata.?deletionTimestamp.hasValue()"
         message: >-
           spec.reclaimPolicy is frozen, the database is being deleted; to stop a drop, set the annotation abandon, which keeps
-          everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+          everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
         reason: Forbidden
       - expression: "!oldObject.?status.?release.hasValue()"
         message: >-
           spec.reclaimPolicy cannot be changed once the Tenant is deleted, until the database is re-opened; to drop the data of
           a Released database, use covenant drop pgdb/NAME. To stop a drop, set the annotation abandon, which keeps
-          everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+          everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
         reason: Forbidden
 policies/database-reopen-binding.yaml: |
   apiVersion: admissionregistration.k8s.io/v1
@@ -4307,7 +4307,7 @@ policies/database-reopen.yaml: |
       - expression: "!variables.removesTenantRef || !oldObject.metadata.?deletionTimestamp.hasValue()"
         message: >-
           spec.tenantRef cannot be removed from a database that is being deleted; to stop a drop, set the annotation abandon,
-          which keeps everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+          which keeps everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
         reason: Forbidden
       - expression: "!variables.removesTenantRef || oldObject.?status.?phase.orValue('') != 'Releasing'"
         message: spec.tenantRef cannot be removed while the database is being released, wait until its phase is Released

@@ -757,7 +757,7 @@ spec:
             cannot be changed once the Tenant is deleted, until the database is re-opened;
             to drop the data of a Released database, use covenant drop pgdb/NAME. To stop a
             drop, set the annotation abandon, which keeps everything if set before the
-            condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+            condition DropStarted is True; see docs/databases/undo-a-deletion.md
           reason: FieldValueForbidden
           rule: >-
             (!oldSelf.?status.?release.hasValue()) || !has(self.spec) || !has(oldSelf.spec)

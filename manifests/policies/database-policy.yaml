@@ -25,11 +25,11 @@ spec:
     - expression: "!oldObject.metadata.?deletionTimestamp.hasValue()"
       message: >-
         spec.reclaimPolicy is frozen, the database is being deleted; to stop a drop, set the annotation abandon, which keeps
-        everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+        everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
       reason: Forbidden
     - expression: "!oldObject.?status.?release.hasValue()"
       message: >-
         spec.reclaimPolicy cannot be changed once the Tenant is deleted, until the database is re-opened; to drop the data of
         a Released database, use covenant drop pgdb/NAME. To stop a drop, set the annotation abandon, which keeps
-        everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+        everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
       reason: Forbidden

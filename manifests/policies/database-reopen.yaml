@@ -74,7 +74,7 @@ spec:
     - expression: "!variables.removesTenantRef || !oldObject.metadata.?deletionTimestamp.hasValue()"
       message: >-
         spec.tenantRef cannot be removed from a database that is being deleted; to stop a drop, set the annotation abandon,
-        which keeps everything if set before the condition DropStarted is True; see docs/postgresql-change.md#undo-a-deletion
+        which keeps everything if set before the condition DropStarted is True; see docs/databases/undo-a-deletion.md
       reason: Forbidden
     - expression: "!variables.removesTenantRef || oldObject.?status.?phase.orValue('') != 'Releasing'"
       message: spec.tenantRef cannot be removed while the database is being released, wait until its phase is Released

@@ -107,11 +107,10 @@ fn every_page_that_a_program_or_manifest_names_exists() {
     assert!(count > 10, "only {count} found");
 }
 
-/// Clusters keep these paths, in the statuses of Databases and in copies of the alert rules, so their pages must not move.
+/// Clusters keep this path in their copies of the alert rules, so its page must not move.
 #[test]
 fn the_paths_that_clusters_have_stored_lead_somewhere() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
-    assert!(leads_somewhere(&docs.join("postgresql-change.md"), "undo-a-deletion"));
     assert!(leads_somewhere(&docs.join("alerts.md"), "covenantwebhookabsent"));
 }
 

@@ -54,7 +54,7 @@ const NOT_AVAILABLE: &[Case] = &[
     (
         "You have deleted a Tenant with the policy Delete, and need its data.",
         "tell the platform team at once. Until the database is dropped, they can follow \
-         docs/postgresql-change.md#undo-a-deletion",
+         docs/databases/undo-a-deletion.md",
     ),
     (
         "No PostgreSQLDatabase has the name in spec.databaseRef.",

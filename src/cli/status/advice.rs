@@ -9,7 +9,7 @@ use crate::api::conditions::{
 use crate::api::postgresql_database::deletion::Effect;
 use crate::api::postgresql_database::effective::ReclaimPolicy;
 use crate::api::secret_contract::WorkloadStatus;
-use crate::api::stored_phrases::{DROP_PENDING, LAST_SEEN, NEVER_READY};
+use crate::api::stored_phrases::{DROP_PENDING, LAST_SEEN, NEVER_READY, has_drop_warning};
 use crate::api::{Kind, names, raw};
 use crate::cli::json::conditions;
 use crate::format::shell::quote;
@@ -71,9 +71,9 @@ pub(super) fn check_controller() -> Remedy {
 
 /// The step for a message of `object` whose reason alone would suggest a harmful or useless one.
 pub(super) fn step_of_message(object: &Value, message: &str) -> Option<&'static str> {
-    if message.starts_with(DROP_PENDING) {
+    if has_drop_warning(message) {
         Some(
-            "to keep the data, follow docs/postgresql-change.md#undo-a-deletion at once; otherwise, as soon as nothing \
+            "to keep the data, follow docs/databases/undo-a-deletion.md at once; otherwise, as soon as nothing \
              delays the drop, the database is dropped for good",
         )
     } else if message.starts_with(LAST_SEEN) {

@@ -7,7 +7,7 @@ use super::revocation::{self, Stage};
 use crate::api::Kind;
 use crate::api::conditions::{Condition, DatabaseCondition};
 use crate::api::postgresql_tenant::grants::GrantState;
-use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::stored_phrases::has_drop_warning;
 use crate::cli::json::conditions;
 use crate::cli::view::TenantView;
 
@@ -53,7 +53,7 @@ impl Alarm {
     /// The alarm for a problem that warns of a drop.
     pub(super) fn of_drop(problem: &Problem) -> Option<Self> {
         let opens_with = |phrase: &str| problem.faults.iter().any(|fault| fault.starts_with(phrase));
-        if opens_with(DROP_PENDING) {
+        if problem.faults.iter().any(|fault| has_drop_warning(fault)) {
             Some(Self::Drop)
         } else if opens_with(MAY_BE_DROPPED) || opens_with(UNCONFIRMED_POLICY) {
             Some(Self::PossibleDrop)

@@ -11,7 +11,7 @@ use super::advice::{self, MAY_BE_DROPPED, Problem, UNCONFIRMED_POLICY};
 use super::subject::Subject;
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition};
-use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::stored_phrases::{DROP_PENDING, after_drop_warning, has_drop_warning};
 use crate::cli::json::{conditions, is_deleting, uid};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
@@ -92,7 +92,7 @@ fn has_warning(subject: &Subject) -> bool {
 }
 
 fn warns_of_drop(problem: &Problem) -> bool {
-    problem.faults.iter().any(|fault| fault.starts_with(DROP_PENDING))
+    problem.faults.iter().any(|fault| has_drop_warning(fault))
 }
 
 /// Removes the warning from `problem`, and returns whether anything is left to report.
@@ -101,7 +101,7 @@ fn withdraw(problem: &mut Problem) -> bool {
         return true;
     }
     for fault in &mut problem.faults {
-        *fault = fault.trim_start_matches(DROP_PENDING).trim_start().to_owned();
+        *fault = after_drop_warning(fault).unwrap_or(fault).trim_start().to_owned();
     }
     problem.faults.retain(|fault| !fault.is_empty());
     // The remedy was to stop the drop.

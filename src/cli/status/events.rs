@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::resolved::{self, Outcome};
 use crate::api::Kind;
-use crate::api::stored_phrases::{DROP_PENDING, NOTE_SEPARATOR, PASSWORD_WARNINGS};
+use crate::api::stored_phrases::{NOTE_SEPARATOR, PASSWORD_WARNINGS, after_drop_warning, has_drop_warning};
 use crate::cli::exit::printable;
 use crate::cli::json::{conditions, text_at, uid};
 use crate::cli::layout::{Style, fault};
@@ -111,8 +111,11 @@ fn line(event: &Value, outcome: Outcome, condition_messages: &[&str], now: Times
         return summary;
     }
 
-    let has_drop_warning = condition_messages.iter().any(|other| other.starts_with(DROP_PENDING));
-    let message = if has_drop_warning { message.trim_start_matches(DROP_PENDING) } else { &message };
+    let is_warned = condition_messages.iter().any(|other| has_drop_warning(other));
+    let message = match after_drop_warning(&message) {
+        Some(rest) if is_warned => rest,
+        _ => message.as_str(),
+    };
     format!("{summary}: {}", message.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 

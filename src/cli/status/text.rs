@@ -6,7 +6,7 @@ use super::advice::{Remedy, check_controller};
 use super::headline;
 use super::report::Report;
 use crate::api::conditions::{ConditionStatus, DatabaseCondition, READY};
-use crate::api::stored_phrases::{DROP_PENDING, NOTE_SEPARATOR};
+use crate::api::stored_phrases::{NOTE_SEPARATOR, after_drop_warning};
 use crate::cli::exit::printable;
 use crate::cli::layout::{Style, fault, remedy};
 use crate::rules::secret_contract::state::has_note;
@@ -67,7 +67,7 @@ fn problem_lines(report: &Report, style: Style) -> String {
             let mut found =
                 if problem.condition == READY { without_pending_note(found, report) } else { found };
             // Ready and DropStarted both open with this warning.
-            if let Some(rest) = found.strip_prefix(DROP_PENDING) {
+            if let Some(rest) = after_drop_warning(found) {
                 if has_warned_of_drop {
                     found = rest.trim_start();
                 }

@@ -227,7 +227,7 @@ fn nobody_reopens_a_database_that_is_being_released_or_deleted() {
     let answer = patch(&admin, "reopen-deleting", &edit).failure();
     assert_contains(
         &answer,
-        &["spec.tenantRef cannot be removed from a database that is being deleted", "#undo-a-deletion"],
+        &["spec.tenantRef cannot be removed from a database that is being deleted", "undo-a-deletion.md"],
     );
     patch(&admin, "reopen-deleting", &json!({"metadata": {"finalizers": null}})).success();
 }
@@ -264,7 +264,7 @@ fn the_reclaim_policy_is_frozen_from_the_release_or_the_deletion_on() {
     let answer = patch(&admin, "policy-2", &to_delete).failure();
     assert_contains(
         &answer,
-        &["spec.reclaimPolicy is frozen, the database is being deleted", "#undo-a-deletion"],
+        &["spec.reclaimPolicy is frozen, the database is being deleted", "undo-a-deletion.md"],
     );
     patch(&admin, "policy-2", &json!({"metadata": {"finalizers": null}})).success();
 }

@@ -155,7 +155,7 @@ fn only_a_released_database_is_handed_on() {
         ("pgdb.@hand-back=", "being handed back", "applies", "chosen"),
         ("pgdb.status.release.completed=true pgdb.status.attempt=3", "applies", "applies", "chosen"),
         ("pgdb.spec.tenantRef=null", "not reserved", "not reserved", "unconcerned"),
-        ("pgdb.metadata.deletionTimestamp=now", "#undo-a-deletion", "annotation abandon", "unconcerned"),
+        ("pgdb.metadata.deletionTimestamp=now", "undo-a-deletion.md", "annotation abandon", "unconcerned"),
     ] {
         let objects = objects(Database, &format!("{RELEASED} {edits}"));
 

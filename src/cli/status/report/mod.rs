@@ -13,7 +13,7 @@ use crate::api::conditions::{
     InstanceReason, PodsCondition, READY, TenantReason, WorkloadFindingReason,
 };
 use crate::api::secret_contract::{EffectiveContract, SecretContractStatus, WorkloadFinding};
-use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::stored_phrases::has_drop_warning;
 use crate::api::{Kind, raw};
 use crate::cli::json::{conditions, generation, is_deleting, name_of};
 use crate::cli::view::{DatabaseView, TenantView, status_of};
@@ -73,7 +73,7 @@ impl Report {
         let is_outdated = ready.is_some_and(|ready| generation(object) > ready.observed_generation);
 
         let mut problems = ready.map_or_else(Vec::new, |ready| problems(kind, object, &conditions, ready));
-        let is_warned = ready.is_some_and(|ready| ready.message.starts_with(DROP_PENDING));
+        let is_warned = ready.is_some_and(|ready| has_drop_warning(&ready.message));
         if (ready.is_none() || is_outdated) && !is_warned {
             problems = advice::unreported_drop(kind, object).into_iter().chain(problems).collect();
         }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::api::conditions::{DatabaseReason, InstanceReason};
+use crate::api::stored_phrases::DROP_PENDING;
 
 #[test]
 fn every_reason_that_is_not_true_has_a_next_step() {
@@ -53,8 +54,8 @@ fn a_refused_password_is_not_to_be_revoked_if_it_is_imported() {
 #[test]
 fn no_remedy_contradicts_the_opening_of_a_message() {
     for (kind, reason, message, part) in [
-        (Kind::PostgreSQLDatabase, "ServerUnreachable", DROP_PENDING, "#undo-a-deletion"),
-        (Kind::PostgreSQLTenant, "Conflict", DROP_PENDING, "#undo-a-deletion"),
+        (Kind::PostgreSQLDatabase, "ServerUnreachable", DROP_PENDING, "undo-a-deletion.md"),
+        (Kind::PostgreSQLTenant, "Conflict", DROP_PENDING, "undo-a-deletion.md"),
         (
             Kind::PostgreSQLTenant,
             "ExtensionPending",

@@ -147,7 +147,7 @@ fn a_blocked_drop_has_its_warning_once_and_twice_for_programs() {
         database().failing("DropBlocked", &blocked).with("DropStarted", "True", "Dropping", &started);
 
     let text = object.output(Some(&[event("orders", 10, "Normal", "RenamedForDrop", &renamed)]));
-    assert_eq!(text.matches("#undo-a-deletion").count(), 1, "{text}");
+    assert_eq!(text.matches("undo-a-deletion.md").count(), 1, "{text}");
     assert!(text.contains("\n    It has started.\n"), "{text}");
     assert!(text.ends_with("ago: It was renamed.\n"), "{text}");
     assert_eq!(json!(object.subject().report).to_string().matches(DROP_PENDING).count(), 2);

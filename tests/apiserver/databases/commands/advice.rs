@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::user::User;
 
-const UNDO: &str = "docs/postgresql-change.md#undo-a-deletion";
+const UNDO: &str = "docs/databases/undo-a-deletion.md";
 
 #[test]
 #[ignore = "slow"]

@@ -98,7 +98,7 @@ fn status_warns_of_a_drop_by_the_database_while_the_controller_is_down() {
     assert!(!database_warns());
     assert!(warns(&team), "without the Database, the warning must stay");
 
-    // The controller may have stored the warning before it went down.
+    // A controller, here of an earlier release, may have stored the warning before it went down.
     let generation = lab.get(TENANT, "shop")["metadata"]["generation"].clone();
     let condition = |type_: &str, status: &str, reason: &str| {
         json!({"type": type_, "status": status, "reason": reason, "observedGeneration": generation,

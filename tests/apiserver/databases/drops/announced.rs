@@ -36,7 +36,7 @@ fn the_team_is_warned_at_once_of_a_drop_that_waits_for_its_server() {
         let mut events = world.lab.events().into_iter();
         events.find(|event| event["type"] == "Warning" && event["reason"] == "ServerUnreachable")
     });
-    assert!(warning["note"].as_str().unwrap().contains("#undo-a-deletion"), "{warning}");
+    assert!(warning["note"].as_str().unwrap().contains("undo-a-deletion.md"), "{warning}");
     world.server.restart().unwrap();
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(world.databases_and_roles("shop"), (0, 0));

@@ -49,8 +49,8 @@ fn a_blocked_drop_closes_both_logins_and_says_what_is_left() {
     let blocked = message(&world.lab.until_reason(DATABASE, &database, "DropBlocked"));
     assert!(blocked.contains("the database \"shop\" is gone"), "{blocked}");
     assert!(blocked.contains("abandon"), "{blocked}");
-    assert!(waiting.contains("#undo-a-deletion"), "{blocked}");
-    assert!(!blocked.contains("#undo-a-deletion"), "{blocked}");
+    assert!(waiting.contains("undo-a-deletion.md"), "{blocked}");
+    assert!(!blocked.contains("undo-a-deletion.md"), "{blocked}");
     world.sql("other", &statements(&blocked).concat());
     world.lab.until_gone(DATABASE, &database);
     assert_eq!(

@@ -6,7 +6,7 @@
 use super::{Conflict, NAMES, database, from_server, sanitize, tenant};
 use crate::api::names;
 use crate::api::refs::TenantRef;
-use crate::api::stored_phrases::DROP_PENDING;
+use crate::api::stored_phrases::{DROP_PENDING, after_drop_warning, has_drop_warning};
 use crate::controller::database::duties::Spared;
 use crate::controller::database::objects::Database;
 use crate::format::sql::identifier;
@@ -185,8 +185,7 @@ pub(crate) fn former_is_being_deleted(former: &Database) -> String {
         database(&former.metadata.name)
     );
     let stored = former.message().unwrap_or_default();
-    // `DROP_PENDING` is the warning that the data will be dropped. The Database's own message may start with it.
-    from_server(&match stored.strip_prefix(DROP_PENDING) {
+    from_server(&match after_drop_warning(stored) {
         Some(progress) if former.awaits_drop() => {
             format!("{DROP_PENDING} {waits}, and starts empty. Tell the platform team:{progress}")
         }
@@ -209,6 +208,6 @@ pub(crate) fn former_is_dropped(former: &Database) -> String {
     );
     // Once the drop has started, the data may be gone already. Then say that it "will be dropped" only if the Database's
     // own message still does.
-    let is_warned = former.message().is_some_and(|stored| stored.starts_with(DROP_PENDING));
+    let is_warned = former.message().is_some_and(has_drop_warning);
     with_drop_warning(is_warned || !former.has_started_drop(), &text)
 }

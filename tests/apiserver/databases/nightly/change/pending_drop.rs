@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 
 use super::{Orders, UNDO, world_with_policy};
 
-const REPAIR: &str = include_str!("../../../../../docs/postgresql-change.md");
+const REPAIR: &str = include_str!("../../../../../docs/databases/undo-a-deletion.md");
 const WARNING: &str = "The data will be dropped; if the deletion was a mistake, follow \
-    docs/postgresql-change.md#undo-a-deletion at once.";
+    docs/databases/undo-a-deletion.md at once.";
 
 /// The code block in this `language` from the section about a drop that had started.
 fn repair(language: &str) -> &'static str {
@@ -61,7 +61,7 @@ impl Orders<'_> {
         assert!(text.contains(WARNING), "{text}");
         assert!(!text.contains('→'), "{text}");
         let report = status("-o json");
-        assert!(report.contains("to keep the data, follow docs/postgresql-change.md#undo"), "{report}");
+        assert!(report.contains("to keep the data, follow docs/databases/undo-a-deletion.md"), "{report}");
     }
 
     /// The team applies the Tenant again while another role's session blocks the drop.
