@@ -435,7 +435,7 @@ fn an_implausible_value_restarts_nothing_and_a_cron_job_is_never_restarted() {
         assert_eq!(status["violations"][0]["rule"], "plausibility", "{status}");
     }
     assert_eq!(app.generation(), 1);
-    // The upgrade notes advise this check.
+    // The changelog advises this check.
     let contracts = app.kubectl("get sctr -o yaml").success();
     let checked = covenant(cluster().kubeconfig(), &["check", "--server", "-"], &contracts);
     assert_contains(&unwrapped(&checked.out), &["\"password\" contains the error that a Go template prints"]);
