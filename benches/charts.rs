@@ -169,10 +169,11 @@ fn scan(top: &Path, flags: &[&str], renders: usize) -> (Cost, f64) {
     let output = top.with_extension("txt");
     let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
     command.args(["scan", ".", "--helm", "--complete", "--quiet"]).args(flags).current_dir(top);
-    let measured = measure(command.stdout(File::create(&output).expect("a file")));
+    let (cost, memory, status) = measure(command.stdout(File::create(&output).expect("a file")));
+    assert!(status.success(), "{command:?}");
     // A scan that skipped some releases would be fast too.
     let summary = std::fs::read_to_string(output).expect("a summary");
     let pods = format!("{} Pod templates", renders * SERVICES.len());
     assert!(summary.replace(',', "").contains(&pods), "{command:?}: {summary}");
-    measured
+    (cost, memory)
 }

@@ -4,9 +4,6 @@
 //! `cargo bench --profile bar --bench check` prints one line for each result, and fails if memory exceeds its limit. Only
 //! the ratio of the two run times is meaningful. Memory is measured for three inputs: contracts like the shipped sample,
 //! minimal contracts, and the sample contracts wrapped in one `List`.
-//!
-//! It also fails if CPU time grows faster than the number of missing Secrets, of broken documents or of folders with Tenants.
-//! To run only that part, which needs no optimised build: `cargo test --bench check -- --bench growth`.
 
 #![allow(
     clippy::expect_used,
@@ -15,20 +12,14 @@
     reason = "a program for people who measure"
 )]
 
-#[expect(dead_code, reason = "the benchmarks of the scan use the rest")]
-mod support;
-
 use std::fmt::Write as _;
 use std::io::{Read as _, Write as _};
-use std::path::Path;
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use covenant::api::Kind;
 use covenant::cli::input::yaml;
 use covenant::rules::schema;
-use support::repository::{new_folder, run as run_program, write};
-use support::usage::cost_of;
 
 /// The number of contracts to generate. Each gets its own Secret.
 const CONTRACTS: usize = 10_000;
@@ -39,102 +30,13 @@ const ROUNDS: usize = 5;
 const UNREAD_BYTES: u64 = 256 << 10;
 /// The benchmark fails if peak memory exceeds this multiple of the input size.
 const MAX_MEMORY_RATIO: f64 = 40.0;
-/// The benchmark fails if ten times the input take more than this multiple of the CPU time.
-const MAX_GROWTH: f64 = 12.0;
 
 fn main() -> ExitCode {
     // Skip the benchmark under `cargo test --all-targets`, which runs this program without `--bench`.
     if !std::env::args().any(|argument| argument == "--bench") {
         return ExitCode::SUCCESS;
     }
-    let mut within_limit =
-        grows_linearly("missing Secrets", 100, |top, count| in_one_file(top, count, missing_secret), 0);
-    within_limit &=
-        grows_linearly("broken documents", 300, |top, count| in_one_file(top, count, broken_document), 2);
-    within_limit &= grows_linearly("folders with Tenants for two clusters", 40, folders_of_two_clusters, 0);
-    if !std::env::args().any(|argument| argument == "growth") {
-        within_limit &= measure_speed_and_memory();
-    }
-    if within_limit { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-/// Compares the CPU time for the input that `generate` writes for `count` with that for ten times as much. `check` must exit
-/// with `code`.
-fn grows_linearly(what: &str, count: usize, generate: fn(&Path, usize), code: i32) -> bool {
-    let seconds = |count: usize| {
-        let folder = new_folder("check-growth");
-        generate(&folder, count);
-        cpu_time(&folder, code)
-    };
-    let mut few = f64::MAX;
-    let mut many = f64::MAX;
-    for _ in 0..ROUNDS {
-        few = few.min(seconds(count));
-        many = many.min(seconds(10 * count));
-    }
-    let growth = many / few;
-    println!(
-        "growth\t{count} and {} {what}: {few:.3} and {many:.3} s of CPU time, {growth:.1} times\tat most {MAX_GROWTH} times",
-        10 * count
-    );
-    growth <= MAX_GROWTH
-}
-
-fn in_one_file(top: &Path, count: usize, fault: fn(usize) -> String) {
-    write(top, "all.yaml", &(0..count).map(fault).collect::<String>());
-}
-
-/// Writes `count` folders with a Tenant and a contract for its Secret. Argo CD deploys each application to two clusters, from
-/// a folder for each.
-fn folders_of_two_clusters(top: &Path, count: usize) {
-    for number in 0..count {
-        let name = format!("app{}", number / 2);
-        let cluster = if number % 2 == 0 { "dev" } else { "prod" };
-        let objects = format!(
-            "apiVersion: database.ayatori.ddupan.top/v1alpha1\nkind: PostgreSQLTenant\nmetadata: {{name: {name}}}\n\
-             spec: {{provision: {{instanceRef: {{name: main}}}}}}\n---\napiVersion: secrets.codepop.tech/v1alpha1\n\
-             kind: SecretContract\nmetadata: {{name: {name}}}\nspec: {{secretRef: {{name: main-{name}-postgresql}}}}\n"
-        );
-        let application = format!(
-            "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {{name: {name}-{cluster}}}\nspec:\n  \
-             source: {{repoURL: https://git.example.com/shop, path: {cluster}/{name}}}\n  \
-             destination: {{name: {cluster}, namespace: {name}}}\n"
-        );
-        write(top, &format!("{cluster}/{name}/all.yaml"), &objects);
-        write(top, &format!("argocd/{name}-{cluster}.yaml"), &application);
-    }
-    run_program(top, "git", &["init", "-q"]);
-}
-
-/// A contract without its Secret, and another Secret that it might have meant.
-fn missing_secret(number: usize) -> String {
-    format!(
-        "---\napiVersion: secrets.codepop.tech/v1alpha1\nkind: SecretContract\nmetadata: {{name: web-{number}}}\n\
-         spec: {{secretRef: {{name: web-{number}}}}}\n---\napiVersion: v1\nkind: Secret\nmetadata: {{name: other-{number}}}\n"
-    )
-}
-
-/// The errors differ in how they are explained, and in whether a correction is tried.
-fn broken_document(number: usize) -> String {
-    let error = match number % 3 {
-        0 => "type: \"\\q\"",
-        1 => "type: a\n\tdata: {}",
-        _ => "data: {a: b",
-    };
-    format!("---\napiVersion: v1\nkind: Secret\nmetadata: {{name: web-{number}}}\n{error}\n")
-}
-
-/// The CPU time that `check` takes for `folder`, in seconds. The clock is coarse, so short runs are repeated.
-fn cpu_time(folder: &Path, code: i32) -> f64 {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
-    command.arg("check").arg(folder).stdout(Stdio::null());
-    let mut seconds = 0.0;
-    let mut runs = 0.0;
-    while seconds < 0.5 {
-        seconds += cost_of(|| assert_eq!(command.status().expect("it runs").code(), Some(code))).cpu;
-        runs += 1.0;
-    }
-    seconds / runs
+    if measure_speed_and_memory() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// Returns whether memory stays within its limit.

@@ -24,8 +24,6 @@ use support::usage::{cost_of, measure};
 /// The default number of applications. With six overlays each, the total matches the largest public repositories.
 const APPLICATIONS: usize = 106;
 const ENVIRONMENTS: [&str; 6] = ["dev", "test", "stage", "prod-eu", "prod-us", "prod-asia"];
-/// The number of roots in the smaller repository in which every root lacks a Secret.
-const LACKING: usize = 160;
 /// The number of times each scan is repeated. The fastest run is reported.
 const ROUNDS: usize = 3;
 
@@ -40,8 +38,6 @@ fn main() -> ExitCode {
     let ((once, peak), (tenfold, peak_tenfold)) =
         (scan(&small, &["--complete"]), scan(&large, &["--complete"]));
     let (compared, peak_compared) = scan(&small, &["--complete", "--base", "HEAD"]);
-    let ((few, peak_few), (many, peak_many)) =
-        (short_scan(&lacking(LACKING)), short_scan(&lacking(10 * LACKING)));
     let roots = applications * ENVIRONMENTS.len();
     let figures = [
         (
@@ -51,12 +47,6 @@ fn main() -> ExitCode {
         ),
         (format!("speed\twith --base: {compared:.2} s"), compared / kustomize, 0.1),
         (format!("time\tten times the roots: {tenfold:.2} s, {peak_tenfold:.0} MiB"), tenfold / once, 12.0),
-        (format!("time\tten times the roots that lack a Secret: {many:.2} s"), many / few, 12.0),
-        (
-            format!("memory\tten times the roots that lack a Secret: {peak_many:.0} MiB"),
-            peak_many / peak_few,
-            12.0,
-        ),
         ("memory\tMiB".to_owned(), peak, 256.0),
         ("memory\tMiB with --base".to_owned(), peak_compared, 512.0),
     ];
@@ -89,23 +79,6 @@ fn repository(applications: usize) -> PathBuf {
     write(&top, "platform/kustomization.yaml", "resources: [all.yaml]\n");
     write(&top, "platform/all.yaml", &platform);
     commit(&top);
-    top
-}
-
-/// Generates folders that share one namespace. Each uses a Secret that nothing makes, and makes one that nothing uses. So
-/// every Secret is a candidate for every suggestion.
-fn lacking(roots: usize) -> PathBuf {
-    let top = new_folder(&format!("bench-lacking-{roots}"));
-    for number in 0..roots {
-        let container = format!("{{name: app, envFrom: [{{secretRef: {{name: outside-{number}}}}}]}}");
-        let objects = format!(
-            "apiVersion: v1\nkind: Pod\nmetadata: {{name: web-{number}}}\nspec: {{containers: [{container}]}}\n---\n\
-             apiVersion: v1\nkind: Secret\nmetadata: {{name: unused-login-{number}}}\n"
-        );
-        write(&top, &format!("app-{number}/all.yaml"), &objects);
-        write(&top, &format!("app-{number}/kustomization.yaml"), "namespace: shop\nresources: [all.yaml]\n");
-    }
-    run(&top, "git", &["init", "-q"]);
     top
 }
 
@@ -160,17 +133,6 @@ fn build_each_overlay(top: &Path, applications: usize) {
     }
 }
 
-/// Like [`scan`], for a scan that is too short for the clock of the CPU time. Returns the mean of many runs.
-fn short_scan(folder: &Path) -> (f64, f64) {
-    const RUNS: u32 = 30;
-    let cost = cost_of(|| {
-        for _ in 0..RUNS {
-            run(folder, env!("CARGO_BIN_EXE_covenant"), &["scan", "."]);
-        }
-    });
-    (cost.cpu / f64::from(RUNS), scan(folder, &[]).1)
-}
-
 /// Runs `covenant scan` several times. Returns the lowest CPU time in seconds, including `git` subprocesses, and the peak
 /// memory in MiB.
 fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
@@ -178,7 +140,8 @@ fn scan(folder: &Path, flags: &[&str]) -> (f64, f64) {
     for _ in 0..ROUNDS {
         let mut command = Command::new(env!("CARGO_BIN_EXE_covenant"));
         command.args(["scan", "."]).args(flags).current_dir(folder).stdout(Stdio::null());
-        let (cost, memory) = measure(&mut command);
+        let (cost, memory, status) = measure(&mut command);
+        assert!(status.success(), "{command:?}");
         least = least.min(cost.cpu);
         peak = peak.max(memory);
     }

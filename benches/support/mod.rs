@@ -1,4 +1,4 @@
-//! What the benchmarks of repositories and charts share.
+//! What the benchmarks of the tool share.
 
 pub mod repository;
 pub mod usage;

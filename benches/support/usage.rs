@@ -1,6 +1,6 @@
 //! Measures child processes, with the help of `/proc`.
 
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
 /// What a piece of work cost.
@@ -17,18 +17,19 @@ pub fn cost_of(work: impl FnOnce()) -> Cost {
     Cost { cpu: seconds_of_children() - before, elapsed: started.elapsed().as_secs_f64() }
 }
 
-/// Runs `command`, which must succeed. Returns its cost, and its peak memory in MiB without that of its children.
-pub fn measure(command: &mut Command) -> (Cost, f64) {
+/// Runs `command`. Returns its cost, its peak memory in MiB without that of its children, and how it ended.
+pub fn measure(command: &mut Command) -> (Cost, f64, ExitStatus) {
     let mut peak: f64 = 0.0;
+    let mut status = ExitStatus::default();
     let cost = cost_of(|| {
         let mut child = command.spawn().expect("it starts");
         while child.try_wait().expect("it runs").is_none() {
             peak = peak.max(peak_of(child.id()).unwrap_or_default());
             std::thread::sleep(Duration::from_millis(2));
         }
-        assert!(child.wait().expect("it ends").success(), "{command:?}");
+        status = child.wait().expect("it ends");
     });
-    (cost, peak)
+    (cost, peak, status)
 }
 
 /// Returns the peak memory of a running process, in MiB.

@@ -1,0 +1,53 @@
+//! The shapes of `covenant status`. Each input is a local API server, and its folder has only the kubeconfig.
+
+use std::cell::RefCell;
+use std::path::Path;
+
+use harness::ClusterGuard;
+use serde_json::json;
+
+use super::Shape;
+use crate::support::repository::write;
+
+pub const SHAPES: &[Shape] = &[Shape {
+    name: "broken contracts with ExternalSecrets",
+    command: &["status", "--kubeconfig", "kubeconfig", "--namespace", "shop", "-o", "json"],
+    count: 50,
+    generate: broken_contracts,
+    code: 1,
+    prints: |count| format!("describe externalsecret app-{}\"", count - 1),
+}];
+
+thread_local!(static SERVERS: RefCell<Vec<ClusterGuard>> = const { RefCell::new(Vec::new()) });
+
+/// Stops the API servers that the generators have started.
+pub fn stop_servers() {
+    SERVERS.take();
+}
+
+/// No ExternalSecret has made its Secret. No controller runs, so this writes the statuses too.
+fn broken_contracts(top: &Path, count: usize) {
+    let cluster = ClusterGuard::take().disposable();
+    cluster.apply(&harness::operator::definition([true, true]));
+    cluster.wait_for_definitions();
+    cluster.create_namespace("shop");
+
+    let condition = |type_| {
+        json!({"type": type_, "status": "False", "reason": "SecretNotFound", "message": "The Secret does not exist.",
+            "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z"})
+    };
+    let status = json!({"status": {"observedGeneration": 1, "conditions": (["Ready", "SecretExists"].map(condition))}});
+    for name in (0..count).map(|number| format!("app-{number}")) {
+        let metadata = json!({"name": name, "namespace": "shop"});
+        cluster.create(
+            &json!({"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": metadata,
+            "spec": {"data": [{"secretKey": "password", "remoteRef": {"key": name}}]}}),
+        );
+        cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": metadata, "spec": {"secretRef": {"name": name}}}));
+        cluster.patch("SecretContract", "shop", &format!("{name}/status"), &status);
+    }
+
+    write(top, "kubeconfig", &std::fs::read_to_string(cluster.kubeconfig()).expect("a kubeconfig"));
+    SERVERS.with_borrow_mut(|servers| servers.push(cluster));
+}
