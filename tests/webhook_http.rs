@@ -210,6 +210,71 @@ async fn unprocessable_review_is_an_http_error_not_a_refusal() {
     assert_eq!(post(&app, "/validate", good).await.response()["allowed"], json!(true));
 }
 
+/// Gives `object` more finalizers than the webhook reads.
+fn too_large(mut object: Value) -> Value {
+    object["metadata"]["finalizers"] = json!(vec!["a"; 200_000]);
+    object
+}
+
+#[tokio::test]
+async fn a_spec_is_not_admitted_unread() {
+    let app = app(Limits::default());
+    let changed = json!({"secretRef": {"name": "other"}});
+
+    for asked in [
+        review("CREATE", too_large(contract(good())), Value::Null),
+        review("UPDATE", too_large(contract(changed.clone())), contract(good())),
+        review("UPDATE", contract(changed), too_large(contract(good()))),
+    ] {
+        let response = post(&app, "/validate", asked.to_string()).await.response();
+
+        let message = response["status"]["message"].as_str().unwrap();
+        assert!(message.contains("limit of 24 MiB of memory; remove labels"), "{message}");
+    }
+}
+
+/// These are verdicts and not HTTP errors, so they hold under either `failurePolicy`.
+#[tokio::test]
+async fn an_object_that_is_too_large_can_be_repaired_and_deleted() {
+    let app = app(Limits::default());
+    let large = too_large(contract(good()));
+    let mut status = review("UPDATE", large.clone(), contract(invalid()));
+    status["request"]["subResource"] = json!("status");
+    let mut foreign = review("CREATE", large.clone(), Value::Null);
+    foreign["request"]["kind"]["group"] = json!("hostk8s.io");
+
+    for asked in [review("UPDATE", contract(good()), large.clone()), status, foreign] {
+        assert_eq!(post(&app, "/validate", asked.to_string()).await.response()["allowed"], true);
+    }
+
+    let deletion = of_kind("PostgreSQLDatabase", "DELETE", Value::Null, large);
+    let response = post(&app, "/protect", deletion).await.response();
+    assert_eq!(response["allowed"], true);
+    assert!(response["warnings"][0].as_str().unwrap().contains("its deletion was not checked"), "{response}");
+}
+
+#[tokio::test]
+async fn a_pod_that_is_too_large_is_refused_only_if_it_asks_for_injection() {
+    let app = app(Limits::default());
+    let label = "secrets.codepop.tech/inject";
+
+    for (labels, is_allowed) in [
+        (json!({label: "true"}), false),
+        (json!({label: "false"}), true),
+        (json!({}), true),
+        (json!({label: "true", "velero.io/restore-name": "monday"}), true),
+    ] {
+        // The labels come after the finalizers, and so beyond the limit.
+        let pod = too_large(json!({"kind": "Pod", "metadata": {"labels": labels}}));
+        let mut asked = review("CREATE", pod, Value::Null);
+        asked["request"]["kind"] = json!({"group": "", "kind": "Pod"});
+
+        let response = post(&app, "/inject", asked.to_string()).await.response();
+
+        assert_eq!(response["allowed"], is_allowed, "{labels}");
+    }
+}
+
 #[tokio::test]
 async fn overload_is_shed_with_retry_after() {
     let limits = Limits { queued_bytes: 100, ..Limits::default() };

@@ -3,8 +3,6 @@
 
 use std::collections::HashSet;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
 use super::admit::Decision;
@@ -49,7 +47,7 @@ struct Response<'a> {
     patch_type: Option<&'static str>,
     /// The JSON patch, base64-encoded.
     #[serde(skip_serializing_if = "Option::is_none")]
-    patch: Option<String>,
+    patch: Option<&'a str>,
 }
 
 /// Annotations for the API server's audit event. They hold no user data.
@@ -120,14 +118,10 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
         None
     };
 
-    let patch = if decision.patch.is_empty() {
-        None
-    } else {
-        Some(STANDARD.encode(serde_json::to_vec(&decision.patch).unwrap_or_default()))
-    };
+    let patch = decision.patch.as_deref();
     let is_decided = decision.kind.is_some() || decision.refusal.is_some();
     let response = Response {
-        patch_type: patch.as_ref().map(|_| "JSONPatch"),
+        patch_type: patch.map(|_| "JSONPatch"),
         patch,
         uid: &review.uid,
         allowed: decision.is_allowed(),
@@ -141,7 +135,7 @@ pub fn answer(review: &Review, decision: &Decision) -> Vec<u8> {
     };
 
     let envelope = Envelope { api_version: "admission.k8s.io/v1", kind: "AdmissionReview", response };
-    let mut json = Vec::with_capacity(CAPACITY);
+    let mut json = Vec::with_capacity(CAPACITY + patch.map_or(0, str::len));
     // Ignoring the result is safe: these plain structs always serialise, and writing to a `Vec` cannot fail.
     let _ = serde_json::to_writer(&mut json, &envelope);
     json

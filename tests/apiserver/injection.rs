@@ -130,6 +130,31 @@ fn cli(covenant: &Installation, arguments: &[&str], input: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
+fn a_large_pod_is_injected_and_a_huge_one_is_told_the_limit() {
+    let covenant = &start_with_injection();
+    let namespace = &namespace(covenant, "large");
+    covenant.apply(&contract(namespace, "db", "URL", "api", "app"));
+    let with_variables = |variables: Value| {
+        let mut pod = pod(namespace, "db");
+        pod["spec"]["containers"][1]["env"] = variables;
+        pod
+    };
+    let large = with_variables((0..5_000).map(|number| reference(&format!("V{number}"))).collect());
+    let huge = with_variables((0..35_000).map(|number| json!({"name": format!("V{number}")})).collect());
+
+    let admitted = eventually("the webhook knows the contract", || dry_run(covenant, &large).ok());
+    // On a busy machine, the API server may give up before the webhook has answered.
+    let refusal = eventually("the webhook answers", || {
+        Some(dry_run(covenant, &huge).map(drop).unwrap_err())
+            .filter(|error| !error.contains("failed calling"))
+    });
+
+    assert_eq!(admitted["spec"]["containers"][1]["env"][0], reference("URL"));
+    assert!(refusal.contains("limit of 24 MiB of memory fits about 8,000 variables; move"), "{refusal}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn bad_input_is_refused_with_the_contract_and_what_to_change() {
     let covenant = &start_with_injection();
     let namespace = &namespace(covenant, "bad-input");

@@ -118,6 +118,18 @@ fn the_annotation_may_have_spaces_line_breaks_and_repetitions() {
 }
 
 #[test]
+fn the_variables_of_all_containers_together_are_limited() {
+    let keys: Vec<_> = (0..250).map(|number| json!({"name": format!("SETTING_NUMBER_{number}")})).collect();
+    let names: Vec<_> = (0..32).map(|number| format!("c{number}")).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    let pod = with(pod("a"), "/spec/containers", names.iter().map(|name| json!({"name": name})).collect());
+    let into = |count| injected(&pod, &[contract(json!(keys), &[("Deployment", "api", &names[..count])])]);
+
+    assert_eq!(into(20).unwrap().split(' ').count(), 5_000);
+    assert_eq!(into(32), Err(vec![Error::TooManyVariables]));
+}
+
+#[test]
 fn a_missing_annotation_is_refused_with_the_contracts_that_list_the_workload() {
     let other = contract(json!([{"name": "A"}]), &[("Deployment", "web", &["app"])]);
     assert_eq!(injected(&pod(""), &[other.clone(), payments()]), Err(vec![Error::NoAnnotation("b".into())]));

@@ -99,16 +99,22 @@ fn cpu_times(rig: &Rig, webhook: &Webhook) -> [f64; 2] {
     totals.map(|(time, count)| (time / count).as_secs_f64() * 1e6)
 }
 
-fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
+/// Creates contracts in the namespace `shop`, and starts a webhook that knows them.
+pub(super) fn start_with_contracts(rig: &Rig, cluster: &Cluster, names: &[&str], spec: &Value) -> Webhook {
     cluster.namespace("shop");
     let kubeconfig =
         cluster.covenant.cluster.kubeconfig_for_service_account("covenant-system", "covenant-webhook");
     std::fs::copy(kubeconfig.unwrap(), rig.path("kubeconfig")).unwrap();
+    cluster.block_on(create(cluster, names.iter().map(ToString::to_string), spec));
+    start(rig)
+}
+
+fn measure(rig: &Rig, cluster: &Cluster) -> Outcome {
     let plain = four_kib()["spec"].take();
     let mut injecting = plain.clone();
     injecting["injection"] = json!({"mode": "EnvVars"});
-    cluster.block_on(create(cluster, ["payments".to_owned()].into_iter(), &injecting));
-    let [validation, injection] = cpu_times(rig, &start(rig));
+    let [validation, injection] =
+        cpu_times(rig, &start_with_contracts(rig, cluster, &["payments"], &injecting));
 
     // Measure how much memory the contracts cost the webhook. Take the larger of two values: from a webhook that runs while
     // the contracts are created, and from a webhook that starts afterwards.

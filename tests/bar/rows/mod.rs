@@ -25,6 +25,7 @@ mod revocation;
 mod rights;
 mod rotation;
 mod security;
+mod shapes;
 mod sharing;
 mod silence;
 mod size;
@@ -38,6 +39,7 @@ pub(crate) fn all() -> Vec<Row> {
     let parts = [
         load::rows(),
         size::rows(),
+        shapes::rows(),
         faults::rows(),
         life::rows(),
         panics::rows(),
