@@ -43,7 +43,9 @@ pub async fn run(arguments: Arguments) -> Result<(), StartError> {
 
     let view = Arc::<View>::default();
     let _watches = view.watch(&client, &readiness);
-    let spans = arguments.otlp_endpoint.clone().map(|endpoint| Spans::start(endpoint, metrics.clone()));
+    let spans = arguments.otlp_endpoint.as_ref().map(|endpoint| Spans::start(endpoint, metrics.clone()));
+    let spans =
+        spans.transpose().map_err(|error| StartError::Stopped(format!("cannot export spans: {error}")))?;
     let limits = arguments.limits();
     let timeouts = arguments.timeouts();
     let installation = arguments.shared.rules.installation();

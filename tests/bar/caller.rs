@@ -117,7 +117,18 @@ pub(crate) struct Connection {
 impl Connection {
     /// Posts `body` and reads the complete response.
     pub(crate) async fn post(&mut self, body: Bytes) -> Result<Answer, Failure> {
-        let request = Request::post(self.path)
+        self.post_with(&[], body).await
+    }
+
+    /// Like [`Self::post`], with further headers.
+    pub(crate) async fn post_with(
+        &mut self,
+        headers: &[(&str, &str)],
+        body: Bytes,
+    ) -> Result<Answer, Failure> {
+        let request = headers
+            .iter()
+            .fold(Request::post(self.path), |request, (name, value)| request.header(*name, *value))
             .header("host", self.host)
             .header("content-type", "application/json")
             .header("accept", "application/json, */*")

@@ -31,6 +31,7 @@ mod silence;
 mod size;
 mod supply;
 mod texts;
+mod traces;
 
 use crate::row::Row;
 
@@ -67,6 +68,7 @@ pub(crate) fn all() -> Vec<Row> {
         sharing::rows(),
         silence::rows(),
         supply::rows(),
+        traces::rows(),
     ];
     let mut rows: Vec<Row> = parts.into_iter().flatten().collect();
     rows.sort_by_key(|row| {
