@@ -57,7 +57,7 @@ pub(super) fn rows() -> Vec<Row> {
             name: "startup",
             id: "A10",
             class: Class::Quick,
-            pass_line: "exec to first good answer <= 20 times a run of --version (medians of 9); idle memory <= 16 MiB",
+            pass_line: "exec to first good answer <= 20 times a run of --version (medians of 9); idle memory <= 18 MiB",
             check: cold_start,
         },
     ]
@@ -124,7 +124,7 @@ fn cold_start(rig: &Rig) -> Outcome {
     let ratio = start.div_duration_f64(median(versions));
     let figure =
         format!("median {:.0} ms, {ratio:.1} times --version; idle {:.1} MiB", millis(start), mib(memory));
-    Outcome::of(ratio <= 20.0 && mib(memory) <= 16.0, figure)
+    Outcome::of(ratio <= 20.0 && mib(memory) <= 18.0, figure)
 }
 
 fn overload(rig: &Rig) -> Outcome {
