@@ -11,7 +11,7 @@ fn mutated_yaml_is_read_or_refused_with_a_line() {
     let first = yaml::documents(str::from_utf8(&files[0]).unwrap()).next().unwrap().root.unwrap().value;
     files.push(format!("{first:#}\n{first}").into_bytes());
     let is_read = |bytes: &[u8]| {
-        let Ok(text) = source::text(Ok(bytes.to_vec())) else { return false };
+        let Ok((text, _)) = source::text(Ok(bytes.to_vec())) else { return false };
         assert_next_document_is_read(&text);
         [Dialect::Kubectl, Dialect::Kustomize].map(|dialect| read(&text, dialect)) == [true, true]
     };
