@@ -306,10 +306,14 @@ fn files_can_be_passed_with_the_filename_flag() {
 #[test]
 fn an_error_in_a_kubeconfig_does_not_quote_a_misplaced_token() {
     let folder = Folder::new("misplaced-token");
-    for user in ["exec:\n      interactiveMode: Never\n        CANARY", "{CANARY, CANARY, exec: 1}"] {
+    for (user, cause) in [
+        ("exec:\n      interactiveMode: Never\n        CANARY", "a field is not one of `Never`"),
+        ("{CANARY, CANARY, exec: 1}", "a field is not "),
+        ("{token: [CANARY}", ": line "),
+    ] {
         folder.file("config", format!("users:\n- name: dev\n  user:\n    {user}\n"));
         let run = folder.check(&["--server", "--kubeconfig", "config", "-"]);
-        run.assert_stderr_has(": line ");
+        run.assert_stderr_has(cause);
         assert!(!run.err.contains("CANARY"), "{}", run.err);
     }
 }
