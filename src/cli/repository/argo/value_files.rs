@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use crate::cli::repository::chart::Values;
 use crate::cli::repository::files::FileKind;
-use crate::cli::repository::glob::Pattern;
+use crate::cli::repository::glob;
 use crate::cli::repository::paths::{Paths, Unresolved};
 use crate::cli::repository::segments::{join, joined_lexically};
 
@@ -65,10 +65,10 @@ fn matches(paths: &mut Paths<'_>, folder: &str, pattern: &str) -> Option<Vec<Str
         if step == "**" {
             next = with_subfolders(paths, folder, found)?;
         } else if is_pattern(step) {
-            let pattern = Pattern::glob(step)?;
+            let pattern = glob::compile(step)?;
             for parent in &found {
                 let names = list(paths, folder, parent)?.into_iter().map(|(name, _)| name);
-                next.extend(names.filter(|name| pattern.matches(name)).map(|name| join(parent, &name)));
+                next.extend(names.filter(|name| pattern.is_match(name)).map(|name| join(parent, &name)));
             }
         } else {
             next.extend(found.iter().map(|parent| join(parent, step)));
