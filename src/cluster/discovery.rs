@@ -4,6 +4,9 @@
 use std::collections::{BTreeMap, HashSet};
 
 use kube::Client;
+use kube::core::discovery::v2::{
+    ACCEPT_AGGREGATED_DISCOVERY_V2, APIGroupDiscoveryList, APIResourceDiscovery,
+};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -36,75 +39,44 @@ pub(crate) struct Discovery {
     pub(crate) unavailable: Vec<String>,
 }
 
-#[derive(Deserialize)]
-struct Groups {
-    items: Vec<Group>,
-}
-
-#[derive(Deserialize)]
-struct Group {
-    metadata: Name,
-    #[serde(default)]
-    versions: Vec<Version>,
-}
-
-#[derive(Deserialize)]
-struct Name {
-    name: String,
-}
-
-#[derive(Deserialize)]
-struct Version {
-    #[serde(rename = "version")]
-    name: String,
-    #[serde(default)]
-    resources: Vec<Served>,
-    #[serde(default)]
-    freshness: String,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Served {
-    resource: String,
-    response_kind: Option<ResponseKind>,
-    scope: String,
-    #[serde(default)]
-    verbs: Vec<String>,
-}
-
-#[derive(Deserialize)]
-struct ResponseKind {
-    kind: String,
-}
-
-/// Reads the aggregated discovery document, which has all groups and lists their versions by preference.
+/// Reads the aggregated discovery document, which has all groups and lists their versions by preference. kube's own
+/// `Discovery` does not report stale groups.
 pub(crate) async fn discover(client: &Client) -> Result<Discovery, ReadFailure> {
-    const ACCEPT: &str = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,\
-                          application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList";
+    summarize(get(client, "/apis", ACCEPT_AGGREGATED_DISCOVERY_V2).await?)
+}
+
+fn summarize(groups: APIGroupDiscoveryList) -> Result<Discovery, ReadFailure> {
+    // Any other answer, such as the unaggregated list of groups, parses as an empty list.
+    if groups.items.is_empty() {
+        return Err(ReadFailure::Malformed);
+    }
 
     let mut discovery = Discovery::default();
-    for Group { metadata, versions } in get::<Groups>(client, "/apis", ACCEPT).await?.items {
-        let (stale, current): (Vec<_>, Vec<_>) = versions.into_iter().partition(|it| it.freshness == "Stale");
+    for group in groups.items {
+        let name = group.metadata.and_then(|metadata| metadata.name).unwrap_or_default();
+        let (stale, current): (Vec<_>, Vec<_>) =
+            group.versions.into_iter().partition(|it| it.freshness.as_deref() == Some("Stale"));
         let mut seen = HashSet::new();
         for version in current {
-            let listable =
-                version.resources.into_iter().filter(|it| it.verbs.iter().any(|verb| verb == "list"));
-            for served in listable.filter(|it| seen.insert(it.resource.clone())) {
-                discovery.resources.extend(served.response_kind.map(|response| Resource {
-                    api_version: format!("{}/{}", metadata.name, version.name),
-                    kind: response.kind,
-                    plural: served.resource,
-                    is_namespaced: served.scope == "Namespaced",
-                }));
-            }
+            let api_version = format!("{name}/{}", version.version.unwrap_or_default());
+            let resources = version.resources.into_iter().filter_map(|it| listable(it, &api_version));
+            discovery.resources.extend(resources.filter(|it| seen.insert(it.plural.clone())));
         }
 
         if !stale.is_empty() {
-            discovery.unavailable.push(metadata.name);
+            discovery.unavailable.push(name);
         }
     }
     Ok(discovery)
+}
+
+fn listable(served: APIResourceDiscovery, api_version: &str) -> Option<Resource> {
+    served.verbs.iter().any(|verb| verb == "list").then_some(Resource {
+        api_version: api_version.to_owned(),
+        kind: served.response_kind?.kind?,
+        plural: served.resource?,
+        is_namespaced: served.scope? == "Namespaced",
+    })
 }
 
 /// Reads the OpenAPI v3 schemas of one API group and version, by name.
@@ -122,4 +94,16 @@ pub(crate) async fn schemas<T: DeserializeOwned>(
     }
     let document: Document<T> = get(client, &format!("/openapi/v3/apis/{api_version}"), OBJECT).await?;
     Ok(document.components.schemas)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unaggregated_answer_is_not_a_cluster_without_kinds() {
+        let answer =
+            serde_json::from_str(r#"{"kind": "APIGroupList", "groups": [{"name": "apps"}]}"#).unwrap();
+        assert!(matches!(summarize(answer), Err(ReadFailure::Malformed)));
+    }
 }
