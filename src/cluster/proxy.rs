@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use http::Uri;
+use ipnet::IpNet;
 
 use crate::process::exit::StartError;
 
@@ -60,7 +61,7 @@ fn matches(entry: &str, host: &str, port: u16) -> bool {
         _ => entry,
     };
     if let Some(host) = address(host) {
-        return address(entry) == Some(host) || is_in_network(host, entry);
+        return address(entry) == Some(host) || entry.parse().is_ok_and(|range: IpNet| range.contains(&host));
     }
     match entry.strip_prefix("*.").or_else(|| entry.strip_prefix('.')) {
         Some(domain) => is_below(host, domain),
@@ -70,17 +71,6 @@ fn matches(entry: &str, host: &str, port: u16) -> bool {
 
 fn is_below(host: &str, domain: &str) -> bool {
     !domain.is_empty() && host.ends_with(&format!(".{domain}"))
-}
-
-/// Whether `network` is a range in CIDR notation that contains `host`.
-fn is_in_network(host: IpAddr, network: &str) -> bool {
-    let Some((first, length)) = network.split_once('/') else { return false };
-    let common_bits = match (host, address(first)) {
-        (IpAddr::V4(host), Some(IpAddr::V4(first))) => (host.to_bits() ^ first.to_bits()).leading_zeros(),
-        (IpAddr::V6(host), Some(IpAddr::V6(first))) => (host.to_bits() ^ first.to_bits()).leading_zeros(),
-        _ => return false,
-    };
-    length.parse().is_ok_and(|length: u32| common_bits >= length)
 }
 
 fn address(host: &str) -> Option<IpAddr> {

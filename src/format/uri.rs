@@ -1,8 +1,7 @@
 //! Checks URI syntax (RFC 3986). It does not use the network or DNS, and accepts any scheme and any port number.
 
-use std::fmt::Write as _;
-
 use fluent_uri::{Uri, UriRef};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use zeroize::Zeroizing;
 
 /// Whether `value` is a URI with a scheme. A fragment is allowed. Surrounding whitespace is not.
@@ -26,16 +25,10 @@ pub fn is_valid(value: &[u8]) -> bool {
 
 /// Percent-encodes everything except letters, digits and `-._~`, so that `text` is safe in any part of a URI.
 pub fn escape(text: &str) -> Zeroizing<String> {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     // Allocate for the worst case. `text` may be a password, and a reallocation would leave a copy that is never zeroized.
     let mut escaped = Zeroizing::new(String::with_capacity(text.len() * 3));
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            escaped.push(char::from(byte));
-        } else {
-            // Writing to a String cannot fail.
-            let _ = write!(*escaped, "%{byte:02X}");
-        }
-    }
+    escaped.extend(utf8_percent_encode(text, ESCAPED));
     escaped
 }
 
@@ -84,6 +77,12 @@ fn has_host_list(scheme: &str, rest: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn escaping_never_outgrows_its_first_buffer() {
+        let escaped = escape("ü/ü");
+        assert_eq!((escaped.as_str(), escaped.capacity()), ("%C3%BC%2F%C3%BC", 15));
+    }
     use proptest::prelude::*;
 
     #[test]

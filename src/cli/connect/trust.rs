@@ -6,6 +6,7 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::{env, process};
 
+use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 use super::login::{Login, verifies};
@@ -68,9 +69,7 @@ fn users_bundle() -> Result<PathBuf, Failure> {
 /// Writes the certificates to the cache, or else to the temporary folder. Nobody is left to delete the file after the
 /// program, so it is named by its content, and the next call takes the same name.
 fn store(certificates: &str) -> Result<PathBuf, Failure> {
-    let digest = Sha256::digest(certificates);
-    let hash = digest.iter().take(16).fold(0_u128, |hash, byte| (hash << 8) | u128::from(*byte));
-    let name = format!("ca-{hash:032x}.crt");
+    let name = format!("ca-{:.32}.crt", HEXLOWER.encode(&Sha256::digest(certificates)));
 
     if let Some(folder) = cache::folder()
         && let Ok(path) = replace(&folder, &name, certificates)
