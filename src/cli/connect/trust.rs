@@ -1,10 +1,10 @@
 //! Chooses the file of CAs against which the program verifies the server. libpq reads them only from a file.
 
-use std::fs::{self, DirBuilder, File};
+use std::env;
+use std::fs::{DirBuilder, Permissions};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
-use std::{env, process};
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
@@ -13,7 +13,6 @@ use super::login::{Login, verifies};
 use crate::api::postgresql_instance::effective::SslMode;
 use crate::cli::exit::Failure;
 use crate::process::cache;
-use crate::process::clock::now;
 
 /// Where operating systems keep their CAs: Debian and Arch; Fedora; openSUSE; macOS and Alpine. libpq's own word for them,
 /// `system`, needs version 16.
@@ -94,13 +93,9 @@ fn replace(folder: &Path, name: &str, content: &str) -> io::Result<PathBuf> {
     let folder = std::path::absolute(folder)?;
     DirBuilder::new().recursive(true).mode(0o755).create(&folder)?;
 
-    let draft = folder.join(format!(".{name}.{}.{}", process::id(), now().as_nanosecond()));
-    let mut file = File::options().write(true).create_new(true).mode(0o644).open(&draft)?;
-
-    let path = folder.join(name);
-    let written = file.write_all(content.as_bytes()).and_then(|()| fs::rename(&draft, &path));
-    if written.is_err() {
-        let _ = fs::remove_file(&draft);
-    }
-    written.map(|()| path)
+    let mut draft =
+        tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(&folder)?;
+    draft.write_all(content.as_bytes())?;
+    draft.persist(folder.join(name))?;
+    Ok(folder.join(name))
 }
