@@ -43,6 +43,27 @@ fn a_missing_or_old_helm_is_exit_code_2() {
     assert!(repository.temporary_files().is_empty());
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_terminal_shows_a_counter_at_once_except_in_ci() {
+    let repository = Repository::with_chart("counter");
+    let shown = |variables: &[(&str, &str)]| {
+        let covenant = repository.command(&super::HELMS[0], &[]);
+        let line = format!("stty rows 40 cols 80; '{}' scan . --helm", covenant.get_program().display());
+        // `script`, from util-linux, provides a pseudo-terminal.
+        let mut script = harness::environment::Command::new("script");
+        script.args(["-qec", &line, "/dev/null"]).current_dir(repository.path("."));
+        script.envs(covenant.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        script.env("TERM", "xterm").envs(variables.iter().copied());
+        String::from_utf8(script.output().unwrap().stdout).unwrap()
+    };
+
+    let (by_hand, in_ci) = (shown(&[]), shown(&[("CI", "true")]));
+    assert!(by_hand.contains("rendering charts: 0 of 1"), "{by_hand}");
+    assert!(in_ci.contains("Pod template"), "{in_ci}");
+    assert!(!in_ci.contains("rendering charts"), "{in_ci}");
+}
+
 /// Scans a chart with `template`, next to a chart that has a real error.
 fn assert_limit(name: &str, template: &str, limit: &str) {
     let repository = Repository::with_chart(name);
