@@ -64,7 +64,7 @@ pub(crate) fn show(plane: &ControlPlane, folder: &Path, exports: &str) -> Result
         shell.env("PSQLRC", "/dev/null").env("LC_ALL", "C");
         // Set a dummy password, so that `psql` fails instead of prompting if a Secret is missing.
         shell.env("PGPASSWORD", "none").env("PAGER", "cat");
-        shell.env(DEMO_COLUMNS, text::width().to_string());
+        shell.env(DEMO_COLUMNS, text::width().to_string()).env_remove("CLICOLOR_FORCE");
 
         let output = plane.processes().output_within("the last command", shell, COMMAND_LIMIT)?;
         text::output(&output.stdout);

@@ -65,3 +65,16 @@ fn redirected_output_has_one_line_for_each_finding() {
         assert!(out.lines().any(is_finding), "{out}");
     }
 }
+
+#[test]
+fn redirected_output_has_colours_only_if_they_are_forced() {
+    let has_colours = |variables: &[(&str, &str)]| {
+        let mut covenant = Command::new(env!("CARGO_BIN_EXE_covenant"));
+        covenant.args(["scan", "short-names.yaml"]).current_dir(folder().join("input"));
+        covenant.env_remove("NO_COLOR").envs(variables.iter().copied());
+        covenant.output().unwrap().stdout.contains(&0x1b)
+    };
+    assert!(!has_colours(&[]));
+    assert!(has_colours(&[("CLICOLOR_FORCE", "1")]));
+    assert!(!has_colours(&[("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")]));
+}

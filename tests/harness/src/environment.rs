@@ -60,6 +60,7 @@ fn is_foreign(name: &str) -> bool {
     // `PG_PREFIXES` is a setting of the tests, and tells them where PostgreSQL is.
     let is_of_postgresql = name.starts_with("PSQL") || name.starts_with("PG") && name != "PG_PREFIXES";
     is_of_postgresql
+        || name.starts_with("CLICOLOR")
         || CI_NAMES.contains(&name)
         || CI_PREFIXES
             .iter()
