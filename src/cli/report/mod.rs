@@ -53,7 +53,7 @@ pub(crate) fn print_sarif(entries: &[Entry]) -> Result<Code, Failure> {
 
 /// Prints the entries as the JUnit report of `command`.
 pub(crate) fn print_junit(command: &str, entries: &[Entry]) -> Result<Code, Failure> {
-    print(&junit::render(command, entries))
+    print(&junit::render(command, entries).map_err(Failure::internal)?)
 }
 
 /// The JSON Schema of a report, generated from its types.

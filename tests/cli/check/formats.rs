@@ -251,7 +251,8 @@ fn annotations_are_the_default_in_github_actions() {
 /// Uses names full of characters that are special in XML, GitHub workflow commands, Markdown and terminals.
 #[test]
 fn names_are_escaped_in_every_format() {
-    let hostile = "x\n::error::owned%0A]]>\"'<b/>&amp;\u{1b}[31m\u{202e}\u{200b}\u{9b}, a:b {0} [t](u)";
+    let hostile =
+        "x\n::error::owned%0A]]>\"'<b/>&amp;\u{1b}[31m\u{202e}\u{200b}\u{9b}\u{ffff}, a:b {0} [t](u)";
     let name = json!(hostile);
     let contract = json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
         "metadata": {"name": name, "namespace": name, "labels": {hostile: hostile}},
@@ -282,7 +283,7 @@ fn names_are_escaped_in_every_format() {
             "junit" => {
                 let root = xml(&run.out);
                 assert_eq!(root.children.len(), 1);
-                assert!(root.children[0].attributes["name"].contains(file));
+                assert!(root.children[0].attributes["name"].contains(&file.replace('\n', "\\n")));
             }
             "github" => {
                 let commands = run.out.lines().rev().skip(1);
@@ -369,6 +370,7 @@ fn unescaped(text: &str) -> String {
             "lt" => '<',
             "gt" => '>',
             "quot" => '"',
+            "apos" => '\'',
             number => char::from_u32(number.strip_prefix('#').unwrap().parse().unwrap()).unwrap(),
         });
         rest = after;
