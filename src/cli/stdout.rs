@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::exit::{Code, Failure};
+use super::exit::{Code, Failure, without_log_commands};
 use crate::go::quote::visible_json;
 
 pub(crate) fn print(text: &str) -> Result<Code, Failure> {
@@ -30,14 +30,14 @@ fn write_stdout(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<
     }
 }
 
-/// A writer that escapes unprintable characters, so that JSON output is safe to show on a terminal. Each write must be
-/// complete UTF-8, which is true of serde_json's writes.
+/// A writer that escapes unprintable characters and the commands of CI systems, so that JSON output is safe to show on a
+/// terminal or in a log. No write may end within a character or a command, which is true of serde_json's writes.
 struct Escaping<'a>(&'a mut dyn Write);
 
 impl Write for Escaping<'_> {
     fn write(&mut self, part: &[u8]) -> io::Result<usize> {
         let text = std::str::from_utf8(part).map_err(io::Error::other)?;
-        self.0.write_all(visible_json(text).as_bytes())?;
+        self.0.write_all(without_log_commands(&visible_json(text), r"\u0023").as_bytes())?;
         Ok(part.len())
     }
 

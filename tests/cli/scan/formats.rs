@@ -118,3 +118,20 @@ fn github_and_sarif_place_a_new_finding_in_the_changed_file() {
         assert_eq!(run("json").json()["findings"][0]["file"], "./app/web.yaml");
     }
 }
+
+#[test]
+fn no_format_prints_a_command_of_a_ci_system() {
+    let name = "a##[error]b###vso[task.complete]";
+    let objects =
+        [secret(name, json!({"token": "CANARY"})), workload("Deployment", name, taking(name, &[name]))];
+    for format in ["text", "json", "markdown", "sarif", "junit", "github"] {
+        let out = scan(&["--all", "-o", format], &objects).out;
+        assert!(out.contains("[error]b"), "{format}: {out}");
+        assert!(!out.contains("##["), "{format}: {out}");
+        assert!(!out.contains("##vso["), "{format}: {out}");
+    }
+
+    // A program still reads the name as it is written.
+    assert_eq!(scan(&["-o", "json"], &objects).json()["secrets"][0]["usedBy"][0]["name"], name);
+    assert!(scan(&["-o", "junit"], &objects).out.contains("a#&#35;[error]b##&#35;vso[task.complete]"));
+}
