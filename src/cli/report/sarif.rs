@@ -197,8 +197,12 @@ fn fingerprint(
 
 /// A SARIF message, with placeholders (braces), links (`[…](…)`) and unprintable characters escaped.
 fn message(text: &str) -> Value {
-    let text = text.split('\n').map(printable).collect::<Vec<_>>().join("\n");
-    json!({"text": text.replace('{', "{{").replace('}', "}}").replace("](", "\\](")})
+    let mut text = text.split('\n').map(printable).collect::<Vec<_>>().join("\n");
+    if text.contains("](") {
+        // A backslash of the text would cancel the one that breaks the link.
+        text = text.replace('\\', r"\\").replace("](", r"\](");
+    }
+    json!({"text": text.replace('{', "{{").replace('}', "}}")})
 }
 
 #[cfg(test)]
@@ -209,6 +213,8 @@ mod tests {
     fn texts_hold_neither_placeholders_nor_links() {
         assert_eq!(message("must match {0,62}")["text"], "must match {{0,62}}");
         assert_eq!(message("[here](https://example.com)")["text"], "[here\\](https://example.com)");
+        assert_eq!(message(r"[text\](target)")["text"], r"[text\\\](target)");
+        assert_eq!(message(r"must match \d")["text"], r"must match \d");
     }
 
     #[test]
