@@ -1,6 +1,7 @@
 //! Upgrade tests. Each loads an etcd dump from an earlier Covenant version, and checks that the current manifests and
 //! controller work with those objects. A *row* is one key and value of such a dump.
 
+mod messages;
 mod nightly;
 mod restarts;
 mod store;
