@@ -21,6 +21,7 @@ use tokio::process::Command;
 use tokio::sync::Mutex;
 use tower::BoxError;
 
+use super::bounded;
 use crate::process::clock::now;
 use crate::process::exit::one_line;
 
@@ -183,7 +184,9 @@ impl Source {
 }
 
 async fn read_file(path: &str) -> Result<Credential, String> {
-    let token = tokio::fs::read_to_string(path).await;
+    let bytes = async { bounded::read(tokio::fs::File::open(path).await?).await }.await;
+    let token =
+        bytes.and_then(|bytes| String::from_utf8(bytes).map_err(|_| io::Error::other("invalid UTF-8")));
     Ok(Credential {
         token: Some(token.map_err(|error| format!("cannot be read: {error}; correct tokenFile"))?),
         expiration_timestamp: now().checked_add(FILE_LIFETIME).ok(),
@@ -218,9 +221,16 @@ async fn run(plugin: &ExecConfig) -> Result<Credential, String> {
 
     let hint = plugin.install_hint.as_deref().unwrap_or("install it, or correct its command");
     let cannot_run = |error: io::Error| format!("cannot be run: {error}; {hint}");
-    let output = child.map_err(cannot_run)?.wait_with_output().await.map_err(cannot_run)?;
-    match output.status.code() {
-        Some(0) => serde_saphyr::from_slice::<PluginOutput>(&output.stdout)
+    let mut child = child.map_err(cannot_run)?;
+    let printed = match child.stdout.take() {
+        Some(stdout) => bounded::read(stdout).await,
+        None => Ok(Vec::new()),
+    };
+    let printed = printed
+        .map_err(|error| format!("prints output that cannot be read: {error}; check its arguments"))?;
+
+    match child.wait().await.map_err(cannot_run)?.code() {
+        Some(0) => serde_saphyr::from_slice::<PluginOutput>(&printed)
             .map(|output| output.status)
             .map_err(|_| "did not print an ExecCredential; check its arguments".to_owned()),
         Some(code) => Err(format!("failed with exit code {code}; log in again")),

@@ -11,6 +11,7 @@ mod docs;
 mod health;
 #[cfg(feature = "demo")]
 mod layouts;
+mod limits;
 mod manifests;
 mod prerequisites;
 #[cfg(feature = "demo")]

@@ -64,8 +64,7 @@ fn is_example(folder: &Path) -> bool {
 
 /// Whether something other than the repository's own Flux or Argo CD applies the root, as far as its place can tell.
 fn is_applied_by_hand(root: &Root) -> bool {
-    let is_left_behind = root.is_stray && root.is_kustomized;
-    root.deployers.is_empty() && root.variant_of.is_none() && !root.is_example && !is_left_behind
+    root.deployers.is_empty() && root.is_in_use()
 }
 
 /// The indices of the roots that Flux or Argo CD reaches through literal paths alone.

@@ -22,15 +22,21 @@ const OBJECT_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 /// Like [`read`], but for a file that nothing includes. Errors in such a file count only if it is meant as a manifest. Test
 /// data and the files of other tools can have an `apiVersion` or a `kind` too.
 pub(crate) fn read_loose(loader: &mut Loader<'_>, file: &str) -> Plain {
-    match read(loader, file) {
-        Plain::Manifest { objects, problems }
-            if objects.is_empty()
-                && problems.iter().all(|problem| problem.kind == ProblemKind::Syntax)
-                && !loader.text(file).is_ok_and(|text| is_meant_as_manifest(&text)) =>
-        {
-            Plain::Unreadable(problems)
-        }
-        plain => plain,
+    let plain = read(loader, file);
+    let Plain::Manifest { objects, problems } = &plain else { return plain };
+    let is_unread = |problem: &Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Limit);
+    if !objects.is_empty() || !problems.iter().all(is_unread) {
+        return plain;
+    }
+
+    let is_manifest = match loader.text(file) {
+        Ok(text) => is_meant_as_manifest(&text),
+        Err(_) => loader.parse_found(file).is_some_and(|parsed| parsed.is_manifest),
+    };
+    if is_manifest {
+        plain
+    } else {
+        Plain::Unreadable(problems.iter().cloned().map(Problem::of_unused_file).collect())
     }
 }
 

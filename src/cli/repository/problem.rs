@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 use crate::api::Message;
+use crate::cli::input::limits::is_limit;
 use crate::cli::input::object::Place;
 use crate::cli::input::yaml::Node;
 use crate::scan::unknown::Unknown;
@@ -38,7 +39,7 @@ pub enum ProblemKind {
     Cycle,
     /// A path leaves the repository.
     Outside,
-    /// A build exceeds a limit on its size or work.
+    /// A file or a build exceeds a limit on its size or work, so input is dropped.
     Limit,
     /// All manifests together exceed the limit on their size.
     TotalSize,
@@ -67,6 +68,11 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
+    /// The kind for input that the parser refuses with `message`.
+    pub(super) fn or_limit(self, message: &Message) -> Self {
+        if is_limit(message) { Self::Limit } else { self }
+    }
+
     /// What a problem of this kind leaves unknown about the objects of a root.
     pub(super) const fn unknown(self, is_kustomized: bool, is_broken: bool) -> &'static [Unknown] {
         match self {
@@ -113,6 +119,10 @@ impl ProblemKind {
             || self.is_of_chart()
     }
 
+    pub(crate) const fn is_limit(self) -> bool {
+        matches!(self, Self::Limit | Self::TotalSize)
+    }
+
     pub(crate) const fn is_of_replacements(self) -> bool {
         matches!(self, Self::Replacements | Self::ReplacedNamespaces | Self::ReplacedSettings)
     }
@@ -155,6 +165,16 @@ pub struct Problem {
 impl Problem {
     pub(super) fn at(kind: ProblemKind, node: &Node, message: Message) -> Self {
         Self { kind, place: Place::of(node), message }
+    }
+
+    /// Changes the kind, unless the problem is a limit, which must fail the run wherever it occurs.
+    pub(super) fn into_kind(self, kind: ProblemKind) -> Self {
+        if self.kind.is_limit() { self } else { Self { kind, ..self } }
+    }
+
+    /// A limit fails the run. For a file that nothing deploys, it only means that the file cannot be read.
+    pub(super) fn of_unused_file(self) -> Self {
+        if self.kind == ProblemKind::Limit { Self { kind: ProblemKind::Syntax, ..self } } else { self }
     }
 
     /// Identifies the problem across Git revisions, in which its line may move.

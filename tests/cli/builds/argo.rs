@@ -189,13 +189,3 @@ fn a_cluster_that_may_not_exist_needs_no_folder() {
         ["apps/base: shop/p", "apps/eu: shop/p", "Plugin at argo/all.yaml:2"]
     );
 }
-
-#[test]
-fn a_matrix_that_is_too_large_reaches_a_limit() {
-    let list = format!(
-        "{{list: {{elements: [{}]}}}}",
-        vec![format!("{{a: {}}}", "x".repeat(1_000)); 100].join(", ")
-    );
-    let generator = format!("{{matrix: {{generators: [{}]}}}}", vec![list; 4].join(", "));
-    assert_eq!(deployed(&set("", &generator, "web", "{{a}}"), &["web"], ""), ["Limit at argo/all.yaml:2"]);
-}

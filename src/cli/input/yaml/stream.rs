@@ -10,6 +10,7 @@ use super::node::{Node, Origin};
 use super::problem::{self, Unreadable, line_breaks};
 use super::resolve::Dialect;
 use super::{lenient, strict};
+use crate::cli::budget;
 
 /// Reads the sections of one text, in order.
 pub(super) struct Reader {
@@ -77,7 +78,7 @@ impl Reader {
         let read =
             Composer::new(parser, text, line, self.dialect, origin.clone(), &mut self.texts).document();
         read.unwrap_or(Err(Unreadable { line, problem: problem::SYNTAX })).or_else(|error| {
-            if error.problem == problem::DEPTH {
+            if error.problem == problem::DEPTH || budget::is_exhausted() {
                 return Err(error);
             }
             let value = serde_json::from_str(text).map_err(|_| error)?;

@@ -1,6 +1,7 @@
 //! Describes a failed render in Covenant's own words, and decides whether the deployer would fail too.
 
 use std::fmt::Write as _;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use super::guess::{self, Guess, Inputs};
@@ -25,12 +26,13 @@ impl Prepared<'_> {
             RenderError { cause: Cause::TemplateSyntax, .. } => self.failure(loader, error.clone()),
             RenderError { cause: Cause::Other, template: None } => {
                 let mut files = self.chart.with_subcharts().into_iter().filter_map(|it| it.files.get(VALUES));
-                let is_syntax = |problem: &&Problem| problem.kind == ProblemKind::Syntax;
+                let is_syntax =
+                    |problem: &&Problem| matches!(problem.kind, ProblemKind::Syntax | ProblemKind::Limit);
                 files.find_map(|file| loader.parse(file).problems.iter().find(is_syntax).cloned())?
             }
             _ => return None,
         };
-        Some(Problem { kind: ProblemKind::Render, ..problem })
+        Some(problem.into_kind(ProblemKind::Render))
     }
 
     /// The problem is of kind `ChartInput` if something that only Covenant lacks may be the cause.
@@ -59,8 +61,16 @@ impl Prepared<'_> {
 
         let lacks_input =
             guess.is_some() || !self.overrides.problems.is_empty() || matches!(cause, Cause::NotRun(_));
+        let kind = match cause {
+            Cause::TooSlow
+            | Cause::TooMuchMemory
+            | Cause::TooMuchOutput
+            | Cause::NotRun(ErrorKind::FileTooLarge) => ProblemKind::Limit,
+            _ if lacks_input => ProblemKind::ChartInput,
+            _ => ProblemKind::Render,
+        };
         Problem {
-            kind: if lacks_input { ProblemKind::ChartInput } else { ProblemKind::Render },
+            kind,
             place: place
                 .map_or_else(|| Place::of(&self.release.at), |(file, line)| loader.paths.place(file, line)),
             message: Message { summary: summary.into(), remedy: self.remedy(loader, cause, guess).into() },

@@ -39,9 +39,13 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
         return Rc::clone(known);
     }
     let place = loader.paths.place(&join(folder, "Chart.yaml"), 1);
-    let problem = |message| Some(Problem { kind: ProblemKind::Render, place: place.clone(), message });
+    let problem = |kind, message| Some(Problem { kind, place: place.clone(), message });
     // A chart that depends on itself finds this entry.
-    let cyclic = Rc::new(Chart { folder: folder.to_owned(), problem: problem(CYCLE), ..Chart::default() });
+    let cyclic = Rc::new(Chart {
+        folder: folder.to_owned(),
+        problem: problem(ProblemKind::Render, CYCLE),
+        ..Chart::default()
+    });
     if depth > MAX_NESTING {
         return cyclic;
     }
@@ -61,7 +65,7 @@ fn nested_chart(loader: &mut Loader<'_>, folder: &str, depth: usize) -> Rc<Chart
     chart.defaults = merge(&chart.defaults_of_subcharts(), &document(loader, &chart, VALUES));
 
     if chart.size > MAX_FILES {
-        chart.problem = problem(TOO_LARGE);
+        chart.problem = problem(ProblemKind::Limit, TOO_LARGE);
     }
     if chart.problem.is_some() {
         // Nothing may walk a tree of dependencies that is beyond the limits.

@@ -1,6 +1,6 @@
 //! Substitutes the variables of a Flux Kustomization's `spec.postBuild` into the objects of a build.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -130,8 +130,15 @@ impl Variables {
                 growth += result.len().saturating_sub(text.len());
                 Some(result)
             };
-            let changed = object.node.with_strings(&mut substitute, &parsed_again);
-            if growth > MAX_OBJECT_WEIGHT {
+            // A short value with aliases can be large once it is parsed.
+            let added = Cell::new(0);
+            let convert = |old: &Node, text: &str| {
+                let new = if added.get() > MAX_OBJECT_WEIGHT { old.clone() } else { parsed_again(old, text) };
+                added.set(added.get() + new.weight().saturating_sub(old.weight()));
+                new
+            };
+            let changed = object.node.with_strings(&mut substitute, &convert);
+            if growth.max(added.get()) > MAX_OBJECT_WEIGHT {
                 return Err(Stop::at(cause, OBJECT_TOO_LARGE));
             }
 

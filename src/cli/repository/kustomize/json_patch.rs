@@ -5,6 +5,7 @@
 
 use super::build::{Steps, Stop, check_size};
 use crate::api::Message;
+use crate::cli::budget;
 use crate::cli::input::yaml::Node;
 
 const NO_PATH: Message =
@@ -80,6 +81,9 @@ impl Editor {
             name @ ("copy" | "move") => {
                 let from = pointer(operation.text_at(&["from"]))?;
                 let value = lookup(object, &from).ok_or(NO_PATH)?.clone();
+                if name == "copy" {
+                    budget::spend_on_excess(value.weight())?;
+                }
                 let object =
                     if name == "move" { self.edit(object, &from, Change::Remove)? } else { object.clone() };
                 self.edit(&object, &path, Change::Add(value))

@@ -86,6 +86,21 @@ fn memory_is_limited() {
     assert_limit("memory", "{{ len (repeat 3000000000 \"x\") }}", "1 GiB of memory");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_deployed_release_at_a_limit_fails_the_scan() {
+    let repository = Repository::with_chart("deployed-limit");
+    let application = "{apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: {name: web}, spec: {source: {path: web}}}";
+    repository
+        .file("web/templates/much.yaml", "{{ len (repeat 3000000000 \"x\") }}")
+        .file("argo/web.yaml", application);
+
+    let report = repository.scan_with_helm(&[]);
+
+    assert_eq!(report.code, 2, "{}", report.json);
+    assert!(report.json.to_string().contains("1 GiB of memory"));
+}
+
 #[test]
 #[ignore = "slow: each Helm runs until the limit"]
 fn time_is_limited() {
