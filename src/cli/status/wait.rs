@@ -13,13 +13,14 @@ use super::subject::Subject;
 use super::{controller, grants, listed};
 use crate::api::Kind;
 use crate::api::conditions::{ConditionStatus, PodsCondition, TenantReason};
+use crate::api::names::TENANT_UID_LABEL;
 use crate::api::secret_contract::EffectiveContract;
 use crate::api::secret_contract::effective::EffectiveWorkload;
-use crate::cli::exit::{Failure, tell};
-use crate::cli::json::conditions;
+use crate::cli::exit::{Code, Failure, tell};
+use crate::cli::json::{conditions, namespace_of};
 use crate::cli::server::Server;
 use crate::cli::view::{DatabaseView, TenantView};
-use crate::rules::facts::ReadFailure;
+use crate::rules::facts::{Lookup, ReadFailure};
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -53,6 +54,7 @@ pub(super) fn wait(
         // rotation could finish between the two checks. The wait would then end before the Pods have the new password.
         let password = match awaited_password(server, &subjects, &mut requests) {
             Ok(Continue(password)) => password,
+            Ok(Break(failure)) if failure.code() == Code::Unusable => return Err(failure),
             Ok(Break(failure)) => {
                 tell(failure);
                 return Ok((subjects, false));
@@ -174,14 +176,14 @@ fn in_plain_words(reason: &str) -> &str {
 
 /// Checks whether a password change is pending. This covers the selected Tenants and Databases, and any Tenant that writes
 /// the Secret of a selected contract. Returns `Continue` with a description of the pending change, if any. Returns `Break`
-/// if the change will never complete.
+/// if the change will never complete, or if the user may not see it.
 ///
 /// This does not wait until the old login of a rotation is disabled, which can take days.
 fn awaited_password(
     server: &Server,
     subjects: &[Subject],
     requests: &mut Tracker,
-) -> Result<ControlFlow<String, Option<String>>, ReadFailure> {
+) -> Result<ControlFlow<Failure, Option<String>>, ReadFailure> {
     let of_kind = |kind| subjects.iter().filter(move |subject| subject.kind == kind && subject.counts);
     let mut readings: Vec<_> =
         of_kind(Kind::PostgreSQLDatabase).map(|database| Reading::of_database(&database.object)).collect();
@@ -196,7 +198,17 @@ fn awaited_password(
             let Some(secret) = tenant.status.secret_name else { return tenant.may_hide_work };
             contracts.iter().any(|one| EffectiveContract::of_object(&one.object).secret_name == Some(&secret))
         };
-        let listed = if_visible(server.list(Kind::PostgreSQLTenant, namespace))?;
+        let listed = match server.list(Kind::PostgreSQLTenant, namespace) {
+            Err(ReadFailure::Status(403)) => {
+                for contract in contracts {
+                    if has_tenants_secret(server, contract)? {
+                        return Ok(Break(tenants_forbidden(contract)));
+                    }
+                }
+                Vec::new()
+            }
+            listed => if_visible(listed)?,
+        };
         tenants.extend(listed.into_iter().filter(delivers));
     }
 
@@ -217,11 +229,34 @@ fn awaited_password(
         }
     }
 
-    Ok(requests.update(&readings).map_continue(|awaited| awaited.or(undelivered)))
+    Ok(requests.update(&readings).map_break(Failure::stopped).map_continue(|awaited| awaited.or(undelivered)))
 }
 
-/// Turns a 403 or 404 into an empty result. A user must be able to wait for a contract even if they may not read Tenants and
-/// Databases, or if those CRDs are not installed.
+/// Whether Covenant delivers the Secret of `contract` to a Tenant. Only then does the wait need to list Tenants.
+fn has_tenants_secret(server: &Server, contract: &Subject) -> Result<bool, ReadFailure> {
+    let Some(name) = EffectiveContract::of_object(&contract.object).secret_name else { return Ok(false) };
+    match server.secret_has_label(namespace_of(&contract.object), name, TENANT_UID_LABEL) {
+        Lookup::Found(has_label) => Ok(has_label),
+        Lookup::Failed(failure) => Err(failure),
+        // The wait does not succeed with a Secret that is missing or forbidden.
+        _ => Ok(false),
+    }
+}
+
+/// The failure for a user who may not list the Tenant that delivers the Secret of `contract`.
+fn tenants_forbidden(contract: &Subject) -> Failure {
+    Failure::new(
+        format!("you may not list postgresqltenants in namespace {}", namespace_of(&contract.object)),
+        format!(
+            "--wait needs that to see whether a new password is on its way to the Secret of {}. Ask a cluster \
+             administrator for the ClusterRole covenant-tenant-viewer in that namespace",
+            contract.report.title()
+        ),
+    )
+}
+
+/// Turns a 403 or 404 into an empty result. The CRDs may not be installed, and no team's role may read Databases, which
+/// describe other teams too.
 fn if_visible<T: Default>(read: Result<T, ReadFailure>) -> Result<T, ReadFailure> {
     if matches!(read, Err(ReadFailure::Status(403 | 404))) { Ok(T::default()) } else { read }
 }

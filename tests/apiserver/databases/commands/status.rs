@@ -143,3 +143,32 @@ fn status_fails_without_a_controller_and_waiting_fails_with_a_failed_grant() {
     });
     team.run(&format!("{status} --wait 0s"), 1, "timed out: the grant of");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_wait_needs_to_list_tenants_only_for_the_secret_of_one() {
+    let world = World::new("wait-permission");
+    let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
+    world.tenant("shop", &new_database());
+    cluster.create(
+        &json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "mail", "namespace": namespace}}),
+    );
+    for (name, secret) in [("shop", "main-shop-postgresql"), ("mail", "mail")] {
+        cluster.create(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"name": name, "namespace": namespace}, "spec": {"secretRef": {"name": secret}}}));
+    }
+    let rules = json!([
+        {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]},
+        {"apiGroups": ["secrets.codepop.tech"], "resources": ["secretcontracts"], "verbs": ["get"]},
+        {"apiGroups": [super::user::GROUP], "resources": ["postgresqltenants"], "verbs": ["get"]},
+    ]);
+    cluster.create(&json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+        "metadata": {"name": "pipeline"}, "rules": rules}));
+    let pipeline = User::new(&world, "pipeline");
+
+    pipeline.run(&format!("status sctr/shop -n {namespace} --wait 5m"), 2, "may not list postgresqltenants");
+
+    // No controller evaluates contracts here, so this wait gets as far as its limit.
+    pipeline.run(&format!("status sctr/mail -n {namespace} --wait 0s"), 1, "timed out: SecretContract");
+    User::new(&world, "edit").run(&format!("status pgt/shop -n {namespace} --wait 1m"), 0, "is Ready");
+}
