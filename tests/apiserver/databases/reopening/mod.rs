@@ -70,9 +70,18 @@ fn a_stopped_drop_keeps_the_password_until_it_is_cancelled() {
     lab.create(TENANT, "next", &claim(&database));
     assert_turned_away(&world, "next");
     assert!(world.logs_in(&former));
+    let set_secret =
+        |name: &str| world.patch_spec(INSTANCE, "main", &json!({"adminCredentialRef": {"name": name}}));
+    set_secret("misspelt");
+    world.until_message(DATABASE, &database, "is not Ready");
 
-    lab.run_command(&format!("covenant reopen pgdb/{database} --access-checked"));
+    let target = format!("pgdb/{database}");
+    let waited = world.run_covenant(&["reopen", &target, "--access-checked", "--yes", "--timeout", "5s"]);
 
+    waited.assert_code(1);
+    assert_eq!(lab.until_reason(DATABASE, &database, "ServerUnreachable")["status"]["phase"], "Pending");
+
+    set_secret("main");
     lab.until_reason(TENANT, "next", "Ready");
     assert!(!world.logs_in(&former));
     assert_eq!(lab.get(DATABASE, &database)["status"]["formerPassword"], "Revoked");
