@@ -1,10 +1,11 @@
 //! `covenant connect`: runs `psql` or another program, logged in to a Tenant's database.
 //!
 //! `tenant` reads the Tenant's Secret, and `login` validates its keys. `address` finds the way to the server, and `trust`
-//! the CA file. `environment` turns all that into libpq's variables. `other_database` finds URLs in the arguments
+//! the CA file. `environment` turns all that into libpq's variables. `other_database` finds the arguments
 //! that lead elsewhere. Then this process becomes the program, so signals and the exit code are the program's.
 
 mod address;
+mod connection_string;
 mod environment;
 mod login;
 mod other_database;

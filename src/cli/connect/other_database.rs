@@ -4,6 +4,7 @@
 use std::ffi::OsString;
 
 use super::address::{Address, parse_port};
+use super::connection_string::{Settings, settings, settings_in};
 
 const DEFAULT_PORT: u16 = 5432;
 
@@ -15,13 +16,33 @@ pub(super) struct Target<'a> {
 
 impl Target<'_> {
     /// The position of the first of `words` that means another database. `own_url` is the caller's DATABASE_URL, which counts
-    /// anywhere in a word. Other URLs count only as a whole word or as a flag's value, because scripts and SQL are not parsed.
+    /// anywhere in a word. Other URLs and connection strings count only as a whole word or as a flag's value, because scripts
+    /// and SQL are not parsed.
     pub(super) fn find_other(&self, words: &[OsString], own_url: Option<&str>) -> Option<usize> {
-        let own_url = own_url.filter(|url| names_something(url) && self.is_meant_by(url) != Some(true));
-        words.iter().map(|word| word.to_string_lossy()).position(|word| {
+        let is_tenants =
+            |url| self.is_meant_by(url) == Some(true) || settings(url).is_some_and(|it| self.fits(&it));
+        let own_url = own_url.filter(|url| names_something(url) && !is_tenants(url));
+        let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+        let before = std::iter::once("").chain(words.iter().map(AsRef::as_ref));
+        words.iter().zip(before).position(|(word, before)| {
             own_url.is_some_and(|url| word.contains(url))
-                || values(&word).any(|value| self.is_meant_by(value) == Some(false))
+                || values(word).any(|value| self.is_meant_by(value) == Some(false))
+                || settings_in(word, before).is_some_and(|settings| !self.fits(&settings))
         })
+    }
+
+    /// Whether a connection string leads to this database. libpq takes a missing part from the variables.
+    fn fits(&self, settings: &Settings<'_>) -> bool {
+        let allows =
+            |name, is_right: &dyn Fn(&str) -> bool| settings.get(name).is_none_or(|value| is_right(value));
+        let is_server = |address: &Address| {
+            allows("host", &|host| host.eq_ignore_ascii_case(&address.host))
+                && allows("port", &|port| parse_port(port) == Some(address.port))
+        };
+        !settings.contains_key("service")
+            && allows("dbname", &|database| database == self.database)
+            && allows("hostaddr", &|host| self.addresses.iter().any(|address| address.host == host))
+            && self.addresses.iter().any(is_server)
     }
 
     /// Whether `url` leads to this database. `None` if it is no URL of PostgreSQL.
@@ -148,10 +169,41 @@ mod tests {
     }
 
     #[test]
+    fn a_connection_string_of_another_database_or_server_is_found() {
+        let addresses = vec![Address::parse("db:6432").unwrap()];
+        let target = Target { database: "shop", addresses };
+        for (words, expected) in [
+            (&["host=other dbname=shop"][..], true),
+            (&["dbname=other"], true),
+            (&["host= dbname="], true),
+            (&["host=db port=5432"], true),
+            (&["hostaddr=127.0.0.2"], true),
+            (&["service=other"], true),
+            (&["dbname=shop dbname=other"], true),
+            (&[r" password = 'a \' b'  host = other "], true),
+            (&["--dbname=host=other"], true),
+            (&["-ddbname=other"], true),
+            (&["-v", "host=other user=me"], true),
+            (&["host=DB dbname='shop' sslmode=require"], false),
+            (&["password='host=other' dbname=shop"], false),
+            (&["-v", "dbname=other"], false),
+            (&["--set=host=other"], false),
+            (&["--host=0.0.0.0"], false),
+            (&["port=3000"], false),
+            (&["UPDATE sites SET host='other'"], false),
+            (&["host='other' AND id=1"], false),
+        ] {
+            let words: Vec<OsString> = words.iter().map(Into::into).collect();
+            assert_eq!(target.find_other(&words, None).is_some(), expected, "{words:?}");
+        }
+    }
+
+    #[test]
     fn the_callers_own_url_is_found_anywhere_unless_it_is_the_tenants() {
         for (url, expected) in [
             ("postgres://other/shop", true),
             ("dbname=mine", true),
+            ("host=db dbname=shop", false),
             ("postgres://me:secret@db/shop", false),
             ("psql", false),
             ("", false),

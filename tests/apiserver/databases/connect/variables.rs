@@ -82,6 +82,7 @@ pub fn a_url_of_another_database_starts_no_program(team: &Team<'_>) {
         format!(r#"DATABASE_URL={OWN_URL}; CONNECT echo --url="$DATABASE_URL""#),
         r#"export DATABASE_URL='dbname=mine password=hunter2'; CONNECT echo "$DATABASE_URL""#.to_owned(),
         r#"PGHOST=db.invalid; CONNECT echo "-url=jdbc:postgresql://$PGHOST/orders""#.to_owned(),
+        r#"PGHOST=db.invalid; CONNECT echo "host=$PGHOST dbname=orders password=hunter2""#.to_owned(),
         format!("CONNECT echo postgres://me:hunter2@localhost:{port}/mine"),
     ] {
         let refused = team.shell(&script.replace("CONNECT", "covenant connect pgt/orders --"));
