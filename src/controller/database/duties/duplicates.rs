@@ -201,6 +201,17 @@ impl Namesake {
         )
     }
 
+    /// The status message for `own`, whose take-over would end the password of the import `self`. It may name the other
+    /// Database, because `own` has no Tenant.
+    pub(crate) fn take_over_conflict(&self, own: &Database) -> String {
+        format!(
+            "The take-over would replace the password of the role \"{}\", which PostgreSQLDatabase \"{}\" imports through \
+             PostgreSQLInstance \"{}\". If that is another server, make that Instance Ready. Otherwise ask a resource \
+             administrator to delete the PostgreSQLDatabase that is not needed, with reclaimPolicy Retain",
+            own.login_role, self.database.metadata.name, self.database.instance
+        )
+    }
+
     fn shared_name(&self, own: &Database) -> String {
         if self.database.database == own.database {
             format!("the database \"{}\"", own.database)

@@ -199,8 +199,11 @@ fn a_take_over_beside_an_import_drops_nothing_on_either_side() {
         spec["reclaimPolicy"] = "Delete".into();
         lab.create(DATABASE, &taken, &spec);
         world.annotate(DATABASE, &taken, "former-uid", &former);
+        world.until_message(DATABASE, &taken, &format!("which PostgreSQLDatabase \"{imported}\" imports"));
+        assert_has_row(world, &login);
+        // Only a revocation lets the take-over replace the password.
+        world.annotate(DATABASE, &taken, "revoke", "1");
         let stored = uid(&lab.until_reason(DATABASE, &taken, "Available"));
-        // The take-over has replaced the password.
         let template = "go-template={{.data.password | base64decode}}";
         let read = ["get", "secret", &stored, "-n", "covenant-credentials", "-o", template];
         login["password"] = harness::Finished::success(lab.cluster().kubectl(&read)).into();

@@ -26,7 +26,7 @@ const COMPARISONS: &str = "/comparisons";
 /// How long another Instance may take to give a connection, and then to answer.
 pub(super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
 
-impl Worker<'_> {
+impl<'a> Worker<'a> {
     /// Fails if another Database already refers to what this one imports. `namesakes` are the candidates: Databases with the
     /// same database or role name. Their Instances may lead to the same server, which is recognized by its start time. For
     /// an Instance that does not answer, its last inspection counts.
@@ -54,6 +54,43 @@ impl Worker<'_> {
             Duplicate::Absent | Duplicate::Unknown(_) => {
                 self.journal.lock().comparison = Comparison::NoDuplicate;
                 Ok(())
+            }
+        }
+    }
+
+    /// Fails if an import on another Instance may log in as the role that this Database is about to take over. Without a Tenant,
+    /// the take-over replaces the password, which would lock that import's team out. Only a revocation asks for that.
+    ///
+    /// Returns the connection for the take-over, which is a new one after a comparison.
+    pub(super) async fn spare_imported_role<'c>(
+        &self,
+        mut connection: Connection<'c>,
+    ) -> Result<Connection<'c>, Stop>
+    where
+        'a: 'c,
+    {
+        let own = self.database;
+        if own.former_holder().is_none() || own.pending_requests().revoke.is_some() {
+            return Ok(connection);
+        }
+        let mut imports = self.list_namesakes().await?;
+        imports
+            .retain(|other| other.database.login_role == own.login_role && !other.database.is_new_import());
+        if imports.is_empty() {
+            return Ok(connection);
+        }
+
+        let readings = self.begin_comparison(&mut connection, imports).await;
+        let (mut connection, catalog) = self.connect_and_read_catalog().await?;
+        let server = OwnServer {
+            identifier: catalog.server,
+            readings: [readings.own, read_server_start(&mut connection).await],
+        };
+        // Like a drop, this waits while the servers cannot be compared.
+        match find_duplicate(own, Purpose::Drop, &server, &readings.namesakes) {
+            Duplicate::Absent => Ok(connection),
+            Duplicate::Found(other) | Duplicate::Unknown(other) => {
+                Err(Stop::Failed(DatabaseReason::Conflict, other.take_over_conflict(own)))
             }
         }
     }

@@ -37,7 +37,10 @@ impl Worker<'_> {
                 drop(connection);
                 return self.store_first(&self.new_credential(None)?).await.map(Some);
             }
-            Creation::TakeOver => return self.take_over(&mut connection, ownership).await,
+            Creation::TakeOver => {
+                let mut connection = Box::pin(self.spare_imported_role(connection)).await?;
+                return self.take_over(&mut connection, ownership).await;
+            }
             Creation::CreateRole => {
                 let password = stored.ok_or(Stop::Outdated)?.credential.password.expose();
                 connection.admin_session().await?.create_role(role, password, &marker(self.uid())).await?;
