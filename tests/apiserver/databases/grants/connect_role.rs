@@ -154,3 +154,34 @@ fn a_former_connect_role_loses_connect_but_a_grant_by_hand_stays() {
     wait_until("CONNECT is revoked", || !may_connect(world, "second", "shop"));
     assert!(may_connect(world, "friend", "shop"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_former_connect_role_loses_its_sessions_or_the_status_says_so() {
+    on_each("former-sessions", |world| {
+        let set_role = |role: &str| world.patch_spec(INSTANCE, "main", &json!({"connectRole": role}));
+        world.sql("postgres", "CREATE ROLE first; CREATE ROLE second");
+        set_role("first");
+        world.tenant("shop", &new_database());
+        until_connects(world, "first", "shop");
+        let _sessions = [("leaving", "first"), ("staying", "first, second"), ("friend", "first")].map(
+            |(name, groups)| {
+                world.sql("postgres", &format!("CREATE ROLE {name} LOGIN PASSWORD 'other' IN ROLE {groups}"));
+                world.open_session(&json!({"username": name, "password": "other"}), "shop", "SELECT 1")
+            },
+        );
+        world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO friend");
+        let connected = "SELECT string_agg(usename, ' ' ORDER BY usename) FROM pg_stat_activity \
+            WHERE usename IN ('leaving', 'staying', 'friend')";
+
+        set_role("second");
+
+        world.until_message(TENANT, "shop", "must end its members' sessions");
+        assert!(!may_connect(world, "first", "shop"));
+
+        world.sql("postgres", &format!("GRANT pg_signal_backend TO {}", world.server.administrator));
+        world.check_again("shop");
+        until_connects(world, "second", "shop");
+        wait_until("one session has ended", || world.sql("postgres", connected) == "friend staying");
+    });
+}

@@ -14,7 +14,8 @@ use crate::controller::database::objects::Database;
 use crate::controller::database::server::ConnectRole;
 
 impl Worker<'_> {
-    /// Revokes CONNECT from the recorded role, if the Instance no longer names it. This needs no login of the team.
+    /// Revokes CONNECT from the recorded role and ends its sessions, if the Instance no longer names it. This needs no login of
+    /// the team.
     pub(super) async fn dismiss_former_connect_role(
         &self,
         connection: &mut Connection<'_>,
@@ -28,17 +29,17 @@ impl Worker<'_> {
         let access = connection.access.clone();
         let session = connection.admin_session().await?;
         let found = session.connect_role(role, &access.user, Some(database)).await?;
-        if !matches!(found, ConnectRole::Usable { databases } if databases.contains(database)) {
-            return Ok(());
-        }
+        let ConnectRole::Usable { databases } = found else { return Ok(()) };
 
         self.check_leadership()?;
-        session.revoke_connect_role(role, database, owner).await?;
-        self.report_change(
-            ChangeKind::ConnectRevoked,
-            format!("Revoked CONNECT on database {database:?} from role {role:?}"),
-        );
-        Ok(())
+        if databases.contains(database) {
+            session.revoke_connect_role(role, database, owner).await?;
+            self.report_change(
+                ChangeKind::ConnectRevoked,
+                format!("Revoked CONNECT on database {database:?} from role {role:?}"),
+            );
+        }
+        Ok(session.disconnect_members(role, wanted.map(String::as_str), database).await?)
     }
 
     /// Admits the Instance's `connectRole` if the status records it, and adds the role to record to `verification`.
@@ -52,7 +53,7 @@ impl Worker<'_> {
     ) -> Verification {
         let recorded = &self.database.status.connect_role;
         if let Err(stop) = dismissal {
-            let note = format!("The Instance's former connectRole can still connect: {}", stop.message());
+            let note = format!("The Instance's former connectRole still has access: {}", stop.message());
             return Verification { connect_role: recorded.clone(), ..verification.with_note(Some(note)) };
         }
 
