@@ -128,6 +128,36 @@ fn a_pod_template_and_a_url_with_a_fixed_user_block_a_rotation_without_any_pod()
     harness::wait_until("the owner is back", || world.secret("shop")["username"] == "shop");
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_variables_that_a_contract_injects_count_for_a_pod_template() {
+    let world = &World::new("blocked-by-injection");
+    let (cluster, namespace) = (world.lab.cluster(), &world.lab.namespace);
+    let inject = |keys: &[&str]| {
+        let keys: Vec<_> =
+            keys.iter().map(|key| json!({"name": key, "envName": key.to_uppercase()})).collect();
+        let workload =
+            json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "containers": ["web"]});
+        cluster.apply(&json!({"apiVersion": "secrets.codepop.tech/v1alpha1", "kind": "SecretContract",
+            "metadata": {"name": "db", "namespace": namespace},
+            "spec": {"secretRef": {"name": "main-shop-postgresql"}, "requiredKeys": keys,
+                "workloadRefs": [workload], "injection": {"mode": "EnvVars"}}}));
+    };
+    world.tenant("shop", &rotating_database());
+    let labels = json!({"secrets.codepop.tech/inject": "true"});
+    cluster.apply(&json!({"apiVersion": "apps/v1", "kind": "Deployment",
+        "metadata": {"name": "web", "namespace": namespace},
+        "spec": {"replicas": 0, "selector": {"matchLabels": labels}, "template": {
+            "metadata": {"labels": labels, "annotations": {"secrets.codepop.tech/contracts": "db"}},
+            "spec": {"containers": [{"name": "web", "image": "web"}]}}}}));
+    inject(&["password"]);
+
+    request_blocked_rotation(world, "1", "Deployment/web");
+
+    inject(&["password", "username"]);
+    assert_eq!(world.switch_login("shop", "2")["username"], "_shop");
+}
+
 /// Runs the SQL that a status message suggests: first the part for the team's login, then the rest as the role that it names.
 fn follow_advice(world: &World, message: &str) {
     let (first, rest) = message.split_once(" to run: ").unwrap_or((message, ""));

@@ -1,11 +1,13 @@
 //! Reads from the Tenant's namespace: the Secret with the database credentials, and the Pods that use it.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use serde_json::json;
 
 use super::deliver::secret_name;
 use crate::api::conditions::DatabaseReason;
-use crate::cluster::{stored_secret, workloads};
+use crate::cluster::{injection, stored_secret, workloads};
 use crate::controller::database::backend::Check;
 use crate::controller::database::backend::pool::{Connection, LOGIN_TESTS, Priority};
 use crate::controller::database::backend::worker::Worker;
@@ -17,6 +19,7 @@ use crate::controller::database::postgres::{Login, PgErrorKind};
 use crate::controller::database::rotation::{Clients, Consumer, PasswordReader};
 use crate::controller::database::server::{other_login, twin_name};
 use crate::rules::facts::{Lookup, ReadFailure};
+use crate::rules::injection::Contracts;
 
 /// The login in the Tenant's Secret.
 struct DeliveredLogin {
@@ -126,14 +129,57 @@ impl Worker<'_> {
         let secret = secret_name(tenant, self.instance);
 
         let mut readers = Vec::new();
-        let mut each = |kind: &'static str, object| {
-            readers.extend(PasswordReader::of(kind, object, &secret, &tenant.delivery));
+        let mut examine = |kind: &'static str, object, contracts: &Contracts| {
+            readers.extend(PasswordReader::of(kind, object, &secret, &tenant.delivery, contracts));
         };
-        let listed = workloads::for_each_workload(client, namespace, &mut each).await;
+
+        // Workloads with injected variables are kept until their contracts are read.
+        let mut injected = Vec::new();
+        let mut names = BTreeSet::new();
+        let each = |kind, mut object| {
+            let injecting = PasswordReader::injecting(kind, &mut object);
+            if injecting.is_empty() {
+                examine(kind, object, &Contracts::new());
+            } else {
+                names.extend(injecting);
+                injected.push((kind, object));
+            }
+        };
+        let listed = workloads::for_each_workload(client, namespace, each).await;
         listed.map_err(|failure| not_listed("workloads", failure))?;
-        let listed = workloads::for_each_pod(client, namespace, &json!({}), |pod| each("Pod", pod)).await;
+        let contracts = self.read_contracts(namespace, names).await?;
+        for (kind, object) in injected {
+            examine(kind, object, &contracts);
+        }
+
+        // A Pod has its variables already.
+        let each = |pod| examine("Pod", pod, &Contracts::new());
+        let listed = workloads::for_each_pod(client, namespace, &json!({}), each).await;
         listed.map_err(|failure| not_listed("Pods", failure))?;
         Ok(Some(Clients { namespace, tenant: &tenant.metadata.name, delivery: &tenant.delivery, readers }))
+    }
+
+    /// Reads those of the contracts `names` that exist and inject variables.
+    async fn read_contracts(&self, namespace: &str, names: BTreeSet<String>) -> Result<Contracts, Stop> {
+        let mut contracts = Contracts::new();
+        for name in names {
+            let read =
+                injection::contract(&self.backend.client, namespace, &name, &self.backend.installation);
+            let failure = match read.await {
+                Lookup::Found(contract) => {
+                    contracts.insert(name, contract);
+                    continue;
+                }
+                Lookup::Forbidden => ReadFailure::Status(403),
+                Lookup::Failed(failure) => failure,
+                Lookup::Absent | Lookup::NotInInput | Lookup::NotServed => continue,
+            };
+            let message = format!(
+                "A SecretContract that injects variables cannot be read ({failure}): Covenant retries"
+            );
+            return Err(Stop::Failed(DatabaseReason::Provisioning, message));
+        }
+        Ok(contracts)
     }
 
     /// After provisioning has failed with `stop`, tests whether the application can still log in with the Tenant's Secret.
