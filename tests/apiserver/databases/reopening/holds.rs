@@ -115,6 +115,26 @@ fn access_checked_ends_one_hold_and_keeps_the_reservation_and_the_new_password()
 
 #[test]
 #[ignore = "slow"]
+fn the_advice_of_a_hold_works_without_the_owners_password_and_the_reserved_tenant() {
+    let world = &World::new("hold-advice");
+    let lab = &world.lab;
+    let database = held(world, "shop");
+    world.annotate(DATABASE, &database, "reserved-for", &format!("{}/gone", lab.namespace));
+    world.sql("postgres", "GRANT CONNECT ON DATABASE shop TO PUBLIC");
+    check_again(world, &database);
+    lab.create(TENANT, "rival", &claim(&database));
+    world.until_message(DATABASE, &database, "/gone");
+    let advice = world.until_message(DATABASE, &database, "administrator to run: REVOKE CONNECT");
+
+    world.follow_sql("postgres", &advice, "REVOKE");
+    lab.follow(&advice, "covenant reopen");
+
+    lab.until_reason(DATABASE, &database, "Available");
+    assert_turned_away(world, "rival");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_reopened_import_is_always_held_and_its_server_stays_unchanged() {
     let world = &World::new("hold-import");
     let lab = &world.lab;
