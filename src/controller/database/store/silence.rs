@@ -1,10 +1,12 @@
-//! Tracks how long each server has given no answer. After [`LIMIT`], its Tenants are no longer known to be Ready.
+//! Tracks how long each server, or one of its databases, has given no answer. After [`LIMIT`], the Tenants are no longer known
+//! to be Ready.
 
 use std::time::Instant;
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::Store;
+use super::database::DatabaseState;
 use crate::api::conditions::{Condition, InstanceReason, READY};
 use crate::controller::database::backend::Inspection;
 use crate::controller::database::binding::{Observation, Silence};
@@ -64,17 +66,24 @@ fn unreachable_since(instance: &Instance) -> Option<Timestamp> {
         .filter(|_| instance.reason() == Some(InstanceReason::ServerUnreachable))
 }
 
+/// One database can hang while its server answers, as behind a lock or in a login trigger.
+fn has_hung_for_long(state: &DatabaseState) -> bool {
+    state.hangs_since.zip(state.checked_at).is_some_and(|(since, last)| last - since >= LIMIT.unsigned_abs())
+}
+
 impl Store {
-    /// What the silence of the database's server means for its Tenant.
+    /// What the silence of the database or its server means for its Tenant.
     pub(super) fn silence(&self, database: &Database) -> Silence {
         let Some(server) = self.servers.get(&database.instance) else { return Silence::Undecided };
+        let state = self.databases.get(&database.metadata.uid);
         match server.contact {
             Contact::Silent { is_lasting: true, .. } => Silence::Lasting,
             Contact::NotTried | Contact::Silent { .. } => Silence::Undecided,
             Contact::Answering { .. } if server.error().is_some() => Silence::Over,
+            Contact::Answering { .. } if state.is_some_and(has_hung_for_long) => Silence::Lasting,
             // The server may have come back with other passwords or data, so the login is tested first.
             Contact::Answering { since } => {
-                let is_checked = self.databases.get(&database.metadata.uid).is_some_and(|state| {
+                let is_checked = state.is_some_and(|state| {
                     state.checked_at > Some(since)
                         && !matches!(state.observation(), Observation::Unreachable { .. })
                 });

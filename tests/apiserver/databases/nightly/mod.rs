@@ -2,5 +2,6 @@
 
 mod change;
 mod first_day;
+mod hanging_database;
 mod other_operators;
 mod refused_reads;

@@ -110,6 +110,10 @@ impl Worker<'_> {
                     login_advice::refusal(self.database, ownership, credential.rotation.overlap_end());
                 return Err(Stop::Failed(DatabaseReason::CredentialRefused, format!("{error}. {advice}")));
             }
+            Err(error) if error.kind == PgErrorKind::TimedOut => {
+                self.journal.lock().has_login_timed_out = true;
+                return Err(Stop::login(error, self.database));
+            }
             opened => opened.map_err(|error| Stop::login(error, self.database))?,
         };
 

@@ -87,7 +87,8 @@ impl PostgresBackend {
         // `run.guests` is still the caller's list, while `run.job` is replaced by each read from the API server.
         let has_other_guests = result.duties.grants.as_ref().is_some_and(|report| report.list != run.guests);
         result.is_outdated = has_other_guests || requests(&run.job) != requests(job);
-        let Journal { exposure, comparison, has_closed_logins, unconfirmed, .. } = journal.into_inner();
+        let Journal { exposure, comparison, has_closed_logins, has_login_timed_out, unconfirmed, .. } =
+            journal.into_inner();
         // After any other result, the check has got past the revocation, or has lost the server.
         let is_held_up = matches!(result.observation, Observation::Failed { .. });
         result.access = AccessFacts {
@@ -95,6 +96,7 @@ impl PostgresBackend {
             awaits_logins: result.awaits_logins && is_held_up,
             comparison,
         };
+        result.has_login_timed_out = has_login_timed_out;
         result.duties.exposure = exposure;
         result.unconfirmed = unconfirmed_warning(&job.instance.metadata.name, unconfirmed);
         result

@@ -32,6 +32,8 @@ pub(super) struct Journal {
     pub(super) comparison: Comparison,
     /// Whether the call has left a revocation unfinished, with every role disabled and without sessions.
     pub(super) has_closed_logins: bool,
+    /// Whether the test of the stored login has got no answer.
+    pub(super) has_login_timed_out: bool,
     /// The commits that no standby has confirmed, each in a few words.
     pub(super) unconfirmed: Vec<String>,
 }
@@ -43,6 +45,7 @@ impl Journal {
             exposure: None,
             comparison: Comparison::NotMade,
             has_closed_logins: false,
+            has_login_timed_out: false,
             unconfirmed: Vec::new(),
         }
     }
