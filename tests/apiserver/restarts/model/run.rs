@@ -11,7 +11,7 @@ use super::diary::{Diary, SECOND, View};
 use super::fake_kubelet::FakeKubelet;
 use super::history::History;
 use super::leader::{self, Leader};
-use super::patience::{Patience, TICK};
+use super::patience::{TICK, Ticking};
 use super::scene::text;
 use super::steps::{Content, Step};
 use super::world::{Kind, Name, Setting, WORKLOADS, Workload, World};
@@ -273,36 +273,6 @@ impl Run<'_> {
             promises::check(&events, &self.diary, &self.kubelet).unwrap_or_else(|broken| panic!("{broken}"));
     }
 
-    fn tick(&mut self) {
-        self.history.receive(TICK);
-        self.kubelet.work(self.stage.cluster, &self.namespace, &self.history.scene, &self.world);
-        if let Some(leader) = &self.leader {
-            leader.keep_running();
-        }
-    }
-
-    fn pause(&mut self, time: SignedDuration) {
-        let end = clock::now() + time;
-        while clock::now() < end {
-            self.tick();
-        }
-    }
-
-    /// Waits until `missing` names nothing more.
-    fn wait(&mut self, missing: impl Fn(&Self) -> Option<String>) {
-        let mut patience = Patience::new(self.kubelet.starts());
-        while let Some(what) = missing(self) {
-            if let Some(waited) = patience.used_up(self.stage, self.kubelet.starts()) {
-                if self.stale_status().is_none() && self.unseen.is_none() && !self.diary.views.is_empty() {
-                    // Another broken promise may be the cause.
-                    self.check();
-                }
-                panic!("{what}, after {} s", waited.as_secs());
-            }
-            self.tick();
-        }
-    }
-
     /// Describes the running Pods, for a failure.
     fn pods(&self) -> Vec<String> {
         let describe = |pod| match self.kubelet.reading(pod) {
@@ -313,5 +283,30 @@ impl Run<'_> {
             None => format!("{pod:?}"),
         };
         self.history.scene.pods.values().map(describe).collect()
+    }
+}
+
+impl Ticking for Run<'_> {
+    fn stage(&self) -> &Stage {
+        self.stage
+    }
+
+    fn starts(&self) -> usize {
+        self.kubelet.starts()
+    }
+
+    fn tick(&mut self) {
+        self.history.receive(TICK);
+        self.kubelet.work(self.stage.cluster, &self.namespace, &self.history.scene, &self.world);
+        if let Some(leader) = &self.leader {
+            leader.keep_running();
+        }
+    }
+
+    fn before_giving_up(&mut self) {
+        if self.stale_status().is_none() && self.unseen.is_none() && !self.diary.views.is_empty() {
+            // Another broken promise may be the cause.
+            self.check();
+        }
     }
 }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::super::diary::SECOND;
 use super::super::history::History;
 use super::super::leader::{self, Leader};
-use super::super::patience::{Patience, TICK};
+use super::super::patience::{TICK, Ticking};
 use super::super::scene::text;
 use super::super::world::{DB, Kind, MAIL, Name, Workload};
 use super::super::{Model, Stage};
@@ -184,6 +184,16 @@ impl<'a> Run<'a> {
         }
         None
     }
+}
+
+impl Ticking for Run<'_> {
+    fn stage(&self) -> &Stage {
+        self.stage
+    }
+
+    fn starts(&self) -> usize {
+        self.kubelet.starts()
+    }
 
     fn tick(&mut self) {
         self.history.receive(TICK);
@@ -193,24 +203,6 @@ impl<'a> Run<'a> {
         }
         if let Some(harm) = self.harm() {
             panic!("{harm}");
-        }
-    }
-
-    fn pause(&mut self, time: SignedDuration) {
-        let end = clock::now() + time;
-        while clock::now() < end {
-            self.tick();
-        }
-    }
-
-    /// Waits until `missing` names nothing more.
-    fn wait(&mut self, missing: impl Fn(&Self) -> Option<String>) {
-        let mut patience = Patience::new(self.kubelet.starts());
-        while let Some(what) = missing(self) {
-            if let Some(waited) = patience.used_up(self.stage, self.kubelet.starts()) {
-                panic!("{what}, after {} s", waited.as_secs());
-            }
-            self.tick();
         }
     }
 }
